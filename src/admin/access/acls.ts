@@ -30,6 +30,7 @@ import { storedNames, withoutType, withType } from "./principal.ts";
 import { parseResource, resourceText, type ResourceWord, storedResources } from "./resource.ts";
 import { type Change } from "../change.ts";
 import { batch, needing, planOf, type Step } from "../plan.ts";
+import { mustKeepNodePermissions } from "./lockout.ts";
 import { whyUnmatchable } from "./unmatchable.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { type AclFilter, matchesFilter } from "../../security/acl/filter.ts";
@@ -224,6 +225,7 @@ export const addAcls = changeOperation({
   },
   async plan(cluster, rule) {
     const acls = aclsOf(rule);
+    await mustKeepNodePermissions(cluster, { created: acls });
     const applying = rule.resources.map((resource) =>
       client.listAcls(cluster, { ...ANY_ACL, ...resource, patternType: PatternType.MATCH })
     );
@@ -309,6 +311,7 @@ export const removeAcls = changeOperation({
       names.map((principal) => client.listAcls(cluster, { ...ANY_ACL, principal })),
     );
     const matching = principals.flat().filter((acl) => filters.some((filter) => matchesFilter(acl, filter)));
+    await mustKeepNodePermissions(cluster, { deleted: matching });
     const changeOf = (acl: Acl) => {
       const change = aclChange("delete", acl, userOf(cluster));
       // Whoever asks to remove a deny knows that it gives access back.

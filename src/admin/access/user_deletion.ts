@@ -4,31 +4,13 @@ import { deleteCredential, type UserSummary } from "../../client/admin/access/us
 import type { Cluster } from "../../client/cluster.ts";
 import { isRetriable } from "../../client/errors.ts";
 import { counted } from "../../core/text/amounts.ts";
-import { NetworkError } from "../../platform/network/network.ts";
 import { describeDelegationToken } from "../../protocol/messages/41_describe_delegation_token.ts";
-import { listConnections } from "../../protocol/own/list_connections.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
 import type { Change } from "../change.ts";
 import { needing, type Step, step } from "../plan.ts";
 import { pauseStepsOf } from "../applications.ts";
 import { userOf } from "../operation.ts";
-
-/** Counts the connections of a user on the brokers that list them. Returns null if none does, as with Apache Kafka. */
-async function connectionCount(cluster: Cluster, user: string): Promise<number | null> {
-  await cluster.refresh([]);
-  const responses = await Promise.all(
-    [...cluster.brokers.keys()].map((broker) =>
-      cluster.send(broker, listConnections, {}).catch((error) =>
-        error instanceof NetworkError ? null : Promise.reject(error)
-      )
-    ),
-  );
-  if (responses.every((response) => response === null)) return null;
-  return responses.flatMap((response) => response?.connections ?? []).filter((one) =>
-    one.user === user || one.via?.user === user
-  )
-    .length;
-}
+import { mustNotBeNodeUser, queryConnections } from "./lockout.ts";
 
 /** The ids of the tokens that a user owns or has created, as far as the client may see them. */
 async function tokenIds(cluster: Cluster, user: string): Promise<string[]> {
@@ -37,10 +19,13 @@ async function tokenIds(cluster: Cluster, user: string): Promise<string[]> {
     .map(({ tokenId }) => tokenId);
 }
 
-/** Lists what the brokers revoke with a user. Apache Kafka revokes nothing. */
+/** Lists what the brokers revoke with a user. Apache Kafka revokes nothing. Throws for the user of the nodes. */
 async function revocations(cluster: Cluster, user: string): Promise<string[]> {
-  const connections = await connectionCount(cluster, user);
-  if (connections === null) return [];
+  const responses = await queryConnections(cluster, {});
+  mustNotBeNodeUser(user, "delete", responses);
+  if (responses.length === 0) return [];
+  const connections = responses.flatMap((response) => response.connections)
+    .filter((one) => one.user === user || one.via?.user === user).length;
   return [
     ...connections > 0 ? [`closes ${counted(connections, "connection")}`] : [],
     ...(await tokenIds(cluster, user)).map((id) => `expires token ${id}`),

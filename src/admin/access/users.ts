@@ -11,11 +11,12 @@ import {
 } from "../../security/sasl/scram/scram_keys.ts";
 import { changeOperation, operation, userOf } from "../operation.ts";
 import { OperationError } from "../errors.ts";
-import { integer, list, type ShapeOf, string, struct, withDefault } from "../schema.ts";
+import { boolean, integer, list, optional, type ShapeOf, string, struct, withDefault } from "../schema.ts";
 import { type Change } from "../change.ts";
 import { needing, planOf, type Step, step } from "../plan.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { mustNotBeNodeUser, queryNodeUsers } from "./lockout.ts";
 import { userDeletionSteps } from "./user_deletion.ts";
 
 const user = string({
@@ -109,9 +110,13 @@ export const setPassword = changeOperation({
   tag: "Access",
   summary: "Changes the password of a user",
   needs: [ClusterPermission.ALTER],
-  input: credentials,
+  input: {
+    ...credentials,
+    force: optional(boolean({ description: "Change it even if the nodes authenticate as this user." })),
+  },
   async plan(cluster, input) {
     await expectUser(cluster, input.user, "existing");
+    if (!input.force) mustNotBeNodeUser(input.user, "change the password of", await queryNodeUsers(cluster));
     return planOf(passwordStep(cluster, input, ["new password"]));
   },
 });

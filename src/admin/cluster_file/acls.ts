@@ -23,6 +23,7 @@ import {
   parseOperation,
   ruleOf,
 } from "../access/acls.ts";
+import { mustKeepNodePermissions } from "../access/lockout.ts";
 import { withType } from "../access/principal.ts";
 import { parseResource } from "../access/resource.ts";
 import { parseRange } from "../../security/acl/hosts.ts";
@@ -104,6 +105,7 @@ export const aclsSection: Section = {
         options.beyond?.({ kind: "acl", name, isRevoked: holders.has(holderOf(acl)) });
       }
       const others = unnamed.filter((acl) => scopedNames(acl).every((name) => isPruned(options, name)));
+      await mustKeepNodePermissions(cluster, { created: missing, deleted: others });
       const user = cluster.options.login?.who?.user;
       const deletion = (acl: Acl): Change => {
         const whole = aclChange("delete", acl, user ?? WILDCARD);

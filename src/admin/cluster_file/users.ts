@@ -3,7 +3,7 @@
  * file omits are deleted; planning fails if one of them is the current user or a known super user.
  */
 
-import { listUsers, type UserSummary } from "../../client/admin/access/users.ts";
+import { hasCredential, listUsers, type UserSummary } from "../../client/admin/access/users.ts";
 import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
@@ -15,14 +15,19 @@ import type { Field } from "./field.ts";
 import { Secret, type Sources } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 import { concurrent, concurrentIfSingle, type Step } from "../plan.ts";
+import { mustNotBeNodeUser, queryNodeUsers } from "../access/lockout.ts";
 import { userDeletionSteps } from "../access/user_deletion.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
 
 /**
- * Creates a function that checks a user's password by logging in with it. This requires a listener that supports SCRAM.
+ * Creates a function that checks a user's password. Sluice's brokers compare it. With other brokers it logs in with the
+ * password, which requires a listener that supports SCRAM.
  */
-export function passwordCheckByLogin({ options }: Cluster): PlanOptions["hasPassword"] {
+export function passwordCheckOf(cluster: Cluster): PlanOptions["hasPassword"] {
+  const { options } = cluster;
   return async (user, password, mechanism) => {
+    const isSame = await hasCredential(cluster, user, { mechanism, password });
+    if (isSame !== null) return isSame;
     const login = options.login ? passwordLogin(mechanism, { user, password }, options) : null;
     if (login === null) return null;
     const trial = new Cluster({ ...options, login });
@@ -54,15 +59,15 @@ function readUser(name: string, field: Field, sources: Sources) {
 
 const iterationsOf = ({ mechanisms }: UserSummary) => Math.max(...mechanisms.map((one) => one.iterations));
 
-const NOT_COMPARED =
-  "existing passwords are not changed, because only a listener with SCRAM can compare them; " +
-  'run "sluice apply --reset-secrets" to overwrite them';
-
 /**
  * Whether to set an existing user's password again: it differs for some mechanism, a mechanism is missing, or their
- * iterations differ. A password that cannot be compared is set only with `resetSecrets`.
+ * iterations differ. Throws if the password cannot be compared, unless `resetSecrets` is set.
  */
-async function needsPassword(password: Secret, now: UserSummary, options: PlanOptions): Promise<boolean> {
+async function needsPassword(
+  { password, field }: { readonly password: Secret; readonly field: Field },
+  now: UserSummary,
+  options: PlanOptions,
+): Promise<boolean> {
   if (password.value === null) return password.overwrites(options);
   const isMixed = now.mechanisms.some(({ iterations }) => iterations !== iterationsOf(now));
   if (isMixed || now.mechanisms.length < SCRAM_MECHANISMS.length) return true;
@@ -72,9 +77,20 @@ async function needsPassword(password: Secret, now: UserSummary, options: PlanOp
   }
   if (results.includes(false)) return true;
   if (!results.includes(null)) return false;
-  // The text is the same for all users, so that it is printed once.
-  if (!options.resetSecrets) options.note(NOT_COMPARED);
-  return options.resetSecrets;
+  if (options.resetSecrets) return true;
+  throw field.impossible(
+    "cannot tell whether the password has changed, because these brokers compare it only on a listener with SCRAM; " +
+      'connect to one, or run "sluice apply --reset-secrets" to overwrite it',
+  );
+}
+
+/** Whether only the iterations or the mechanisms of a user change. */
+async function isUnchanged(
+  { name, mechanisms }: UserSummary,
+  password: string,
+  options: PlanOptions,
+): Promise<boolean> {
+  return await options.hasPassword(name, password, mechanisms[0]!.name) === true;
 }
 
 async function planUser(
@@ -94,9 +110,14 @@ async function planUser(
   }
   const details = iterations === before ? [] : [`iterations: ${before} -> ${iterations}`];
   if (now !== undefined && details.length === 0) {
-    if (!wanted.password || !await needsPassword(wanted.password, now, options)) return [];
+    if (!wanted.password || !await needsPassword({ ...wanted, password: wanted.password }, now, options)) {
+      return [];
+    }
   }
   const password = (wanted.password ?? wanted.field.missing("password")).need();
+  if (now !== undefined && !options.force && !await isUnchanged(now, password, options)) {
+    mustNotBeNodeUser(user, "change the password of", await queryNodeUsers(options.cluster));
+  }
   return [passwordStep(options.cluster, { user, password, iterations }, now && [...details, "new password"])];
 }
 

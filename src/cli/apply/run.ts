@@ -6,7 +6,7 @@
 
 import { exportCluster, readClusterFile, SECTION_NAMES } from "../../admin/cluster_file/cluster_file.ts";
 import type { Extra, Target } from "../../admin/cluster_file/section.ts";
-import { passwordCheckByLogin } from "../../admin/cluster_file/users.ts";
+import { passwordCheckOf } from "../../admin/cluster_file/users.ts";
 import { httpStore } from "../../admin/schemas/http_store.ts";
 import { mayMissTopics } from "../../admin/access/hidden_topics.ts";
 import { CommandError } from "../../core/command_error.ts";
@@ -80,7 +80,7 @@ export async function runApply(options: ApplyOptions, context: CliContext): Prom
       force,
       resetSecrets,
       beyond: (extra: Extra) => void extras.push(extra),
-      hasPassword: passwordCheckByLogin(cluster),
+      hasPassword: passwordCheckOf(cluster),
     };
     const asks = prune && !options.yes && !options.plan;
     const plan = await confirmedPlan(

@@ -39,7 +39,7 @@ export const passwordFlags = {
  * password.
  */
 export async function givePassword(
-  options: ValuesOf<typeof passwordFlags> & ConnectionOptions,
+  options: ValuesOf<typeof passwordFlags> & ConnectionOptions & { readonly force?: boolean },
   context: CliContext,
   expected: "new" | "existing",
 ): Promise<number> {
@@ -52,6 +52,6 @@ export async function givePassword(
       variable: "SLUICE_NEW_PASSWORD",
       question: `New password of ${name}: `,
     }, context);
-    return { user: name, password, iterations };
+    return { user: name, password, iterations, ...options.force && { force: true } };
   }, { options, context });
 }

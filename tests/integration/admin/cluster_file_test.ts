@@ -93,8 +93,7 @@ Deno.test("apply makes the changes that apply --plan listed for a cluster file, 
       assert.match(exported, /retention.bytes: 9223372036854775806\n/);
       assert.match(exported, /^groups:\n {2}workers:\n[^]*share.retry.backoff.ms: 2000\n/m);
       assert.match((await run("apply", saved("\n"))).stderr, /the file is empty/);
-      const { stderr } = await run("apply", saved(FILE));
-      assert.match(stderr, /^existing passwords are not changed, .*SCRAM.*--reset-secrets.*\n$/);
+      assert.equal((await run("apply", saved(FILE))).stderr, "");
     },
   );
 

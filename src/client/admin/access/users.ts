@@ -9,10 +9,12 @@ import {
   type AlterUserScramCredentialsRequest,
 } from "../../../protocol/messages/51_alter_user_scram_credentials.ts";
 import {
+  clientKeyOf,
   SALT_BYTES,
   saltPassword,
   SCRAM_MECHANISMS,
   scramMechanismOfType,
+  storedKeyOf,
 } from "../../../security/sasl/scram/scram_keys.ts";
 import type { Cluster } from "../../cluster.ts";
 import { mustSucceed } from "../../errors.ts";
@@ -37,6 +39,28 @@ export async function listUsers(cluster: Cluster): Promise<UserSummary[]> {
       iterations,
     })),
   })).sort((one, other) => one.name < other.name ? -1 : 1);
+}
+
+/** Whether a user has this password for a mechanism. Null if the broker does not compare credentials, as Kafka. */
+export async function hasCredential(
+  cluster: Cluster,
+  user: string,
+  { mechanism: name, password }: { readonly mechanism: string; readonly password: string },
+): Promise<boolean | null> {
+  const mechanism = SCRAM_MECHANISMS.find((one) => one.name === name);
+  if (mechanism === undefined) return null;
+  const compare = async (storedKey: Uint8Array) => {
+    const response = await cluster.sendToAny(describeUserScramCredentials, {
+      users: [{ name: user }],
+      storedKey,
+    });
+    mustSucceed(`cannot compare the password of user "${user}"`, response);
+    return response.results[0]?.credentialInfos.find((one) => one.mechanism === mechanism.type);
+  };
+  const { salt, iterations = 0 } = await compare(new Uint8Array(0)) ?? {};
+  if (!salt) return null;
+  const salted = await saltPassword(mechanism, password, { salt, iterations });
+  return (await compare(storedKeyOf(mechanism, clientKeyOf(mechanism, salted))))?.hasKey === true;
 }
 
 /** Sets a user's password for one mechanism, which creates the user if needed. Kafka accepts one per request. */
