@@ -42,6 +42,7 @@ const RUNS: readonly (readonly string[])[] = [
   ["platforms"],
   ["pairs"],
   ["mutate:permissions"],
+  ["mutate:security"],
   ["mutate", "--jobs", String(navigator.hardwareConcurrency), "--out", "tests/simulator/MUTATIONS.md"],
 ];
 

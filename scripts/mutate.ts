@@ -8,9 +8,8 @@
  * bug may well cause. Each result goes into the table of `--out` at once, beside those that are there.
  */
 
-import { execFileSync, spawn } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { spawn } from "node:child_process";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -18,6 +17,7 @@ import { countArgument, numberArgument, refuse, taskArguments, TEXT } from "./ar
 import type { MutantRun, SeedReport } from "./mutations/mutant.ts";
 import { updateTable } from "./mutations/mutation_table.ts";
 import { type Mutation, mutations } from "./mutations/mutations.ts";
+import { copySources } from "./mutations/copy_sources.ts";
 import { PlantedCode } from "./mutations/planted_code.ts";
 import { currentCommit } from "./simulation/simulation_host.ts";
 import { RUNTIME_ENV, runtimeArgs } from "./simulation/simulation_process.ts";
@@ -38,27 +38,6 @@ interface Outcome {
   readonly seeds: number | null;
   readonly virtualSeconds: number;
   readonly rule: string;
-}
-
-/** A copy of the sources as they were committed. */
-function copySources(): string {
-  const directory = mkdtempSync(join(tmpdir(), "sluice-mutate-"));
-  const paths = [
-    "src",
-    "scripts",
-    "tests/simulator",
-    "tests/harness",
-    "deno.json",
-    "deno.lock",
-    "package.json",
-  ];
-  const archive = execFileSync("git", ["archive", "HEAD", ...paths], {
-    cwd: root,
-    maxBuffer: 1 << 28,
-  });
-  execFileSync("tar", ["-x", "-C", directory], { input: archive });
-  symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
-  return directory;
 }
 
 function runOf(

@@ -1,6 +1,6 @@
 // Records golden files from a real Apache Kafka into tests/golden. Needs a JDK (17 or newer) and Maven.
 //
-//   deno run -A scripts/golden/capture.ts [configs] [data] [messages] [wire] [cluster] [rights] [odd] [records] [streams] [groups] [segments]     (no argument: all of them)
+//   deno run -A scripts/golden/capture.ts [configs] [data] [messages] [wire] [cluster] [rights] [odd] [records] [streams] [groups] [segments] [security]     (no argument: all of them)
 
 import { fileURLToPath } from "node:url";
 import { captureCluster } from "./capture_cluster.ts";
@@ -10,6 +10,7 @@ import { captureMessages } from "./capture_messages.ts";
 import { captureOdd } from "./capture_odd.ts";
 import { captureOldRecords } from "./capture_old_records.ts";
 import { capturePermissions } from "./capture_permissions.ts";
+import { captureSecurity } from "./capture_security.ts";
 import { captureStoredSegments } from "./capture_stored_segments.ts";
 import { captureStreams } from "./capture_streams.ts";
 import { captureStreamsGroups } from "./capture_streams_groups.ts";
@@ -28,6 +29,7 @@ const steps: Record<string, (tools: JavaTools, goldenDir: string) => Promise<voi
   streams: captureStreams,
   groups: captureStreamsGroups,
   segments: captureStoredSegments,
+  security: captureSecurity,
 };
 
 async function main(names: string[]): Promise<void> {
