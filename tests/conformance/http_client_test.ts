@@ -128,6 +128,7 @@ for (const runtime of RUNTIMES) {
           [{ via, url: service.url }, untrusted],
           [{ via, url: company.url }, "served /"],
           [{ via, url: company.url, credentials: bundle }, "served /"],
+          [{ via, url: company.url, credentials: { ...alice, trusted: null } }, "served /"],
           [{ via, url: company.url, credentials: store }, untrusted],
           [{ via, url: service.url, credentials: bundle }, "served /"],
           [{ via, url: `${service.url}/client`, credentials: alice }, "alice"],

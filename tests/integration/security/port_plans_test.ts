@@ -16,6 +16,7 @@ import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { startNode, type TestNode } from "../../harness/node.ts";
 import { startNodes } from "../../harness/node_cluster.ts";
 import { testPlatform } from "../../harness/platform.ts";
+import { programs } from "../../harness/runtimes.ts";
 import { logInWith } from "../../harness/secured.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
 import { WireClient } from "../../harness/wire.ts";
@@ -127,6 +128,31 @@ Deno.test("HTTP begins to require a login when a dynamic config secures the last
   await becomes(async () => (await request(node, "/topics")).status, 401);
   assert.match((await request(node, "/topics")).text, /sluice user create NAME/);
 });
+
+for (const [runtime, [command, ...words]] of Object.entries(programs)) {
+  Deno.test(`on ${runtime}, a command without a trust store trusts the CAs of NODE_EXTRA_CA_CERTS`, async () => {
+    const authority = await TestAuthority.make();
+    await using node = await startNode({
+      "listeners": "SSL://127.0.0.1:0",
+      "ssl.keystore.location": fileWith(pemOf(await authority.issue("node"))),
+    });
+    const { code, stderr } = await new Deno.Command(command!, {
+      args: [
+        ...words,
+        "topic",
+        "list",
+        "-b",
+        formatAddress(node.address),
+        "--set",
+        "security.protocol=SSL",
+        "--timeout",
+        "30s",
+      ],
+      env: { NODE_EXTRA_CA_CERTS: fileWith(authority.identity.certificate) },
+    }).output();
+    assert.equal(code, 0, new TextDecoder().decode(stderr));
+  });
+}
 
 Deno.test("a restarted node never admits the CA that a dynamic config removed, on a broker or controller listener", async () => {
   const [old, current] = [await TestAuthority.make("old"), await TestAuthority.make("current")];

@@ -9,21 +9,27 @@ import type { ExtraAuthorities, HttpCredentials } from "../../http.ts";
 const contexts = new WeakMap<object, tls.SecureContext>();
 
 export function secureContextOf(credentials: HttpCredentials | ExtraAuthorities): tls.SecureContext {
-  // As in Java's trust stores, every certificate in the store is trusted, not only self-signed ones.
-  const context = contexts.get(credentials) ??
-    tls.createSecureContext({ allowPartialTrustChain: true, ...optionsOf(credentials) });
+  const context = contexts.get(credentials) ?? tls.createSecureContext(optionsOf(credentials));
   contexts.set(credentials, context);
   return context;
 }
 
 function optionsOf(credentials: HttpCredentials | ExtraAuthorities): tls.SecureContextOptions {
-  if ("authorities" in credentials) return { ca: [credentials.authorities, ...defaultAuthorities()] };
+  if ("authorities" in credentials) return trusting([credentials.authorities, ...defaultAuthorities()]);
   const { key, chain, trusted } = credentials;
   return {
     ...key !== null && { key },
     ...chain !== null && { cert: chain },
-    ...trusted !== null && { ca: trusted },
+    ...trusted !== null && trusting(trusted),
   };
+}
+
+/**
+ * As in Java's trust stores, every certificate in the list is trusted, not only self-signed ones. Without a list, that
+ * option would make Node.js ignore NODE_EXTRA_CA_CERTS.
+ */
+function trusting(ca: string | string[]): tls.SecureContextOptions {
+  return { ca, allowPartialTrustChain: true };
 }
 
 /** The CAs that the runtime trusts unless a context has its own list. */

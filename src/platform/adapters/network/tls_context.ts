@@ -26,11 +26,11 @@ export class SystemTlsContext implements TlsContext {
       this.secure = tls.createSecureContext({
         minVersion,
         maxVersion,
-        // As in Java's trust stores, every certificate in the store is trusted, not only self-signed ones.
-        allowPartialTrustChain: true,
         ...(key === null ? {} : { key }),
         ...(chain === null ? {} : { cert: chain }),
-        ...(trusted === null ? {} : { ca: trusted }),
+        // As in Java's trust stores, every certificate in the store is trusted, not only self-signed ones. Without a
+        // store, that option would make Node.js ignore NODE_EXTRA_CA_CERTS.
+        ...(trusted === null ? {} : { ca: trusted, allowPartialTrustChain: true }),
         ...(ciphers.length === 0 ? {} : { ciphers: ciphers.join(":") }),
       });
     } catch (error) {
