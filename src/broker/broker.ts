@@ -16,7 +16,6 @@ import { type EndpointImage, isAlive, type MetadataImage } from "../metadata/ima
 import type { Address, Network } from "../platform/network/network.ts";
 import type { Platform } from "../platform/platform.ts";
 import type { RegisteredSchemas } from "../schemas/registered.ts";
-import type { ConnectionQuota } from "../server/limits/connection_quota.ts";
 import { ClientQuotas } from "../server/limits/client_quotas.ts";
 import { Access } from "../server/access/access.ts";
 import { AuditLog } from "../server/access/audit_log.ts";
@@ -272,7 +271,7 @@ export class Broker {
     const services = { nodeId, config, logger, platform, replicas, metadata, hasLease, tellController };
     this.#parts.list = this.#listParts(allPeers, options.tiering?.(services));
     const handlers = brokerHandlers(this.#context)
-      .map((one) => this.#redirection.guard(this.#context.quotas.measured(one)));
+      .map((one) => this.#redirection.guard(this.#context.quotas.measured(one, this.#context.access)));
     this.handlers = config.get("test.controls.enable")
       ? withFaultRules(this.#context, handlers, { dryRun: produceHandler(this.#context), peers: faultPeers })
       : handlers;
@@ -504,9 +503,9 @@ export class Broker {
     return this.#heardMs;
   }
 
-  /** The connection rate quota, for the server of this broker's listeners. */
-  get connectionQuota(): ConnectionQuota {
-    return this.#context.quotas.connections;
+  /** The client quotas, for the servers of this broker's listeners and of HTTP. */
+  get quotas(): ClientQuotas {
+    return this.#context.quotas;
   }
 
   /** The newest metadata applied on this broker. */
@@ -723,6 +722,7 @@ function channelToController(
     random: platform.random,
     logger,
     clientId: `broker-${nodeId}`,
+    nodeSecret: options.nodeSecret,
     softwareVersion: options.softwareVersion,
     requestTimeoutMs: config.get("request.timeout.ms"),
     login: options.logins?.controllers ?? null,

@@ -9,6 +9,7 @@
  */
 
 import { messageOf } from "../core/errors.ts";
+import type { WorkMeter } from "../core/work/meter.ts";
 import type { Logger } from "../core/logger.ts";
 import { type Address, isTimeout, type Network, NetworkError } from "../platform/network/network.ts";
 import type { Clock, Random, Timers } from "../platform/platform.ts";
@@ -71,6 +72,10 @@ export interface ClusterOptions
   readonly requestTimeoutMs: number;
   /** How long to try to reach any broker, in milliseconds. */
   readonly connectTimeoutMs: number;
+  /** How long a change of topics waits for the controller mutation quota, in milliseconds. By default, until it passes. */
+  readonly maxThrottleMs?: number;
+  /** The account to which a node charges the work that it does with this client. */
+  readonly meter?: WorkMeter | undefined;
   /** Called when an open connection fails, or the broker closes it. */
   readonly onLost?: (address: Address, error: unknown) => void;
   /** Called each time that a coordinator refuses a request because it is loading. The request is retried. */

@@ -6,6 +6,7 @@
 import type { Cluster, ClusterOptions } from "../client/cluster.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Logger } from "../core/logger.ts";
+import type { WorkMeter } from "../core/work/meter.ts";
 import type { MetadataImage } from "../metadata/image.ts";
 import type { Clock, Random, Timers } from "../platform/platform.ts";
 import type { Past } from "./dashboard/snapshot.ts";
@@ -41,6 +42,10 @@ interface CommonContext {
   cluster(): Cluster;
   /** Returns the options of a Kafka client whose requests are authorized as those of an HTTP client. */
   clientOptions(client: Client): ClusterOptions;
+  /** Returns the account to which the work for an HTTP client is charged. Only a node has quotas. */
+  meterOf?(client: Client): WorkMeter;
+  /** The account of the user whose request is being served. Only the context of a REST route has it. */
+  readonly meter?: WorkMeter | undefined;
   /** Aborts when the server starts to stop; streaming responses end then. */
   readonly stopping: AbortSignal;
   /** Lets a listener of `stopping` finish `work` while the brokers are still reachable. The work must be bounded. */

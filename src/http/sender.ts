@@ -5,6 +5,7 @@ import type { HttpRequestInfo } from "../platform/http.ts";
 import type { HttpRequest, HttpResponse } from "../platform/http_messages.ts";
 import type { Client } from "../security/acl/authorizer.ts";
 import type { Permission } from "../security/acl/permissions.ts";
+import { ANONYMOUS } from "../security/principal.ts";
 
 /**
  * Brokers authorize everything that a route does through its Kafka clients. `has` and `demand` are only for data that
@@ -29,6 +30,15 @@ export interface Sender {
 
 /** The sender where HTTP has neither authentication nor ACLs. A node sends its requests as `User:ANONYMOUS`. */
 export const anybody: Sender = { has: () => true, demand: () => {} };
+
+/** Stands for the host of a client whose address does not matter. */
+export const ANY_HOST = "0.0.0.0";
+const UNIDENTIFIED: Client = { principal: ANONYMOUS, remote: { host: ANY_HOST } };
+
+/** Returns the identity with which a node works for a sender. */
+export function identityOf({ client }: Sender): Client {
+  return client ?? UNIDENTIFIED;
+}
 
 /** The context of a request. If `sender` is missing, the sender is {@link anybody}. */
 export interface SentInfo extends HttpRequestInfo {

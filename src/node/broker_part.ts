@@ -149,7 +149,7 @@ export class BrokerPart {
     context.onFailure(() => broker.stop());
     quorum.member.quorum.onImage((image, change) => broker.onImage(image, change));
     broker.findingSources.push(() => Promise.resolve(context.tls.findings()));
-    listeners.server.connectionQuota = broker.connectionQuota;
+    listeners.server.connectionQuota = broker.quotas.connections;
     const apis = handlerTable(broker.handlers, quorum.features, metas.metadata);
     context.clients.useBroker(listeners.server, apis);
     return new BrokerPart(context, place, { broker, logs, apis, remote });

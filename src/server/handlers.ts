@@ -42,6 +42,8 @@ export interface ConnectionInfo {
    * socket connections have it.
    */
   readonly isInternal?: boolean;
+  /** Whether the client has presented the secret of a registered node. Only socket connections have it. */
+  readonly hasNodeSecret?: boolean;
   /** The SASL state of the connection; null on a listener without SASL. */
   readonly gate: LoginGate | null;
   /** Whether a response may reference file ranges instead of holding their bytes. Some runtimes still copy them. */

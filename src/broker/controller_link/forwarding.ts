@@ -1,6 +1,6 @@
 /**
- * Forwards requests of clients to the controller, with the client's principal and address (KIP-590). The node's own
- * requests are sent unchanged.
+ * Forwards requests of clients to the controller, with the client's principal and address (KIP-590). The cluster's own
+ * requests are sent unchanged, so that the controller charges them to no user.
  */
 
 import type { ClientConnection } from "../../client/connection/connection.ts";
@@ -12,7 +12,7 @@ import { requestHeader } from "../../protocol/header.ts";
 import { envelope } from "../../protocol/messages/58_envelope.ts";
 import { refusalOf } from "../../protocol/refusals.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
-import { NODE } from "../../security/principal.ts";
+import { isClusterWork } from "../../server/limits/cluster_work.ts";
 import { describeClient } from "../../server/access/forwarded_client.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { Access } from "../../server/access/access.ts";
@@ -45,7 +45,7 @@ export function forwardToController<A extends Api>(
   const body = request as Encodable<A["request"]>;
   const version = context.apiVersion;
   const times = timesOf(request as object, config.get("request.timeout.ms"));
-  if (context.connection.principal === NODE) return channel.send(api, body, { version, ...times });
+  if (isClusterWork(context.connection)) return channel.send(api, body, { version, ...times });
   return channel.ask(api.name, async (connection, timeoutMs) => {
     if (connection.versionsOf(envelope) === undefined && !access.isRestricted) {
       // Sends the request without an envelope. During an upgrade, the controller may be an older version that supports

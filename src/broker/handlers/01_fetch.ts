@@ -25,9 +25,10 @@ import {
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { type CurrentLeader, CurrentLeaders } from "../current_leaders.ts";
-import { planFetch } from "../fetch/plan.ts";
+import { type FetchPlan, planFetch } from "../fetch/plan.ts";
 import { type Fetch, fetchOf, hasMovedOn, hasNews, readRound, type Round } from "../fetch/round.ts";
 import type { FetchedPartition } from "../fetch/session.ts";
+import type { SessionLinks } from "../fetch/session_links.ts";
 import { type FetchPlace, type FetchWait, FetchWatch } from "../fetch/watch.ts";
 import type { PartitionRead } from "../fetch/partition_reads.ts";
 import type { FetchReader } from "../fetch/readers.ts";
@@ -136,9 +137,7 @@ function maxWaitMs({ config }: BrokerContext, { request }: Fetch, { isComing }: 
 function waitThenRespond(broker: BrokerContext, fetch: Fetch, first: Round): Promise<FetchResponse> {
   const { context, plan, reader } = fetch;
   const links = plan.session?.links;
-  if (links !== undefined) {
-    first.partitions.forEach((one, index) => hasNews(one, first.reads[index]!) && links.change(one));
-  }
+  if (links !== undefined) keepNews(links, first);
   return new Promise((resolve, reject) => {
     const wait: FetchWait = {
       missingBytes: fetch.minBytes - first.bytes,
@@ -183,6 +182,8 @@ function placesOf({ reader }: Fetch, { partitions, reads }: Round): FetchPlace[]
 
 function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchResponse {
   const { plan } = fetch;
+  const throttleTimeMs = fetch.reader.isReplica ? 0 : broker.quotas.admitFetch(fetch.context, round.bytes);
+  if (throttleTimeMs > 0) return { ...withheld(broker, plan, round), throttleTimeMs };
   const leaders = new CurrentLeaders(broker, fetch.context);
   const responses: { topic: string; topicId: string; partitions: Mutable<Topic["partitions"][number]>[] }[] =
     [];
@@ -219,6 +220,30 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
   if (round.bytes > 0 && !fetch.reader.isReplica) broker.groups.readers.onRecords(fetch.context.connection);
   const sessionId = session?.id ?? 0;
   return { errorCode: ErrorCode.NONE, sessionId, responses, nodeEndpoints: leaders.endpoints() };
+}
+
+/**
+ * Builds the response to a consumer that is over its quota. As in Kafka, it has no partitions and opens no session. An
+ * existing session reports these partitions in its next response.
+ */
+function withheld(
+  { fetchSessions }: BrokerContext,
+  { session, incremental }: FetchPlan,
+  round: Round,
+): FetchResponse {
+  const empty = { errorCode: ErrorCode.NONE, sessionId: 0, responses: [] };
+  if (session === null) return empty;
+  if (!incremental) {
+    fetchSessions.remove(session.id);
+    return empty;
+  }
+  keepNews(session.links, round);
+  return { ...empty, sessionId: session.id };
+}
+
+/** Makes the session read the partitions again whose news in `round` is not sent. */
+function keepNews(links: SessionLinks, { partitions, reads }: Round): void {
+  partitions.forEach((one, index) => hasNews(one, reads[index]!) && links.change(one));
 }
 
 function countRead(

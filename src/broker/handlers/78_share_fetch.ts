@@ -188,7 +188,7 @@ function limitsOf({ config, quotas }: BrokerContext, { request, context, session
   const maxBytes = Math.min(
     request.maxBytes,
     config.get("fetch.max.bytes"),
-    quotas.maxFetchBytes(context),
+    quotas.maxShareFetchBytes(context),
     context.connection.unsent?.responseBytes ?? Infinity,
     COPIED_BYTES,
   );

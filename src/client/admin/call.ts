@@ -1,4 +1,4 @@
-/** Retries requests if the controller has moved to another node, or if an error is temporary. */
+/** Retries requests if the controller has moved to another node, if a quota refuses them, or if an error is temporary. */
 
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
@@ -16,6 +16,9 @@ export interface Outcome {
 
 /** The errors that mean that another controller is active now. */
 const MOVED: ReadonlySet<number> = new Set([ErrorCode.NOT_CONTROLLER, ErrorCode.NOT_LEADER_OR_FOLLOWER]);
+
+/** The shortest wait for the controller mutation quota, in milliseconds. */
+const MIN_THROTTLE_MS = 100;
 
 /** Whether any part of a response says that another controller is now active. */
 function hasMoved(response: unknown): boolean {
@@ -65,5 +68,39 @@ export async function askUntilServed<T>(cluster: Cluster, ask: () => Promise<T>)
       }
       if (!isTransient || !await retries.next()) throw error;
     }
+  }
+}
+
+/**
+ * Sends `items` with `send`, and again those that the controller mutation quota has refused, after the throttle time
+ * (KIP-599). Returns the last result of each item. Gives up if the wait would exceed `maxThrottleMs`.
+ */
+export async function withinMutationQuota<Item extends { readonly name: string }, Result extends Outcome>(
+  cluster: Cluster,
+  items: readonly Item[],
+  send: (
+    items: readonly Item[],
+  ) => Promise<{ readonly results: readonly Result[]; readonly throttleTimeMs: number }>,
+): Promise<Result[]> {
+  const { clock, timers, logger, maxThrottleMs = Infinity } = cluster.options;
+  const deadlineMs = clock.monotonicMs() + maxThrottleMs;
+  let { results, throttleTimeMs } = await send(items);
+  while (true) {
+    const refused = new Set(
+      results.filter(({ errorCode }) => errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED).map(({ name }) =>
+        name
+      ),
+    );
+    const resumeMs = clock.monotonicMs() + Math.max(throttleTimeMs, MIN_THROTTLE_MS);
+    if (refused.size === 0 || resumeMs > deadlineMs) return [...results];
+    if (throttleTimeMs >= LONG_WAIT_MS) {
+      logger.warn("waiting for the controller mutation quota", { topics: refused.size, throttleTimeMs });
+    }
+    // Sleeps in parts, so that a closed client does not keep its process alive.
+    while (!cluster.isClosed && clock.monotonicMs() < resumeMs) await timers.sleep(MIN_THROTTLE_MS);
+    const again = await send(items.filter(({ name }) => refused.has(name)));
+    const byName = new Map(again.results.map((result) => [result.name, result]));
+    results = results.map((result) => byName.get(result.name) ?? result);
+    throttleTimeMs = again.throttleTimeMs;
   }
 }

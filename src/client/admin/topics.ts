@@ -9,7 +9,7 @@ import { createPartitions as createPartitionsApi } from "../../protocol/messages
 import { type Cluster, type PartitionMetadata, type TopicMetadata, topicMetadataOf } from "../cluster.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 import { askLeaders, partitionFinder, requestTopics, type TopicPartition } from "../leaders.ts";
-import { callController, type Outcome } from "./call.ts";
+import { callController, type Outcome, withinMutationQuota } from "./call.ts";
 import { mapConcurrently } from "../../core/work/concurrently.ts";
 
 /** A topic to create. */
@@ -39,8 +39,11 @@ export async function createTopics(
     timeoutMs: cluster.options.requestTimeoutMs,
     validateOnly: options.validateOnly ?? false,
   };
-  const response = await callController(cluster, createTopicsApi, request);
-  return response.topics.map((
+  const created = await withinMutationQuota(cluster, request.topics, async (topics) => {
+    const response = await callController(cluster, createTopicsApi, { ...request, topics });
+    return { results: response.topics, throttleTimeMs: response.throttleTimeMs };
+  });
+  return created.map((
     { name, topicId, errorCode, errorMessage, numPartitions, replicationFactor },
   ) => ({
     name,
@@ -81,19 +84,21 @@ export async function deleteTopics(
   ids: readonly (string | null)[] = [],
 ): Promise<Outcome[]> {
   const topics = names.map((name, index) => ({ name, topicId: ids[index] ?? ZERO_UUID }));
-  const request = {
-    topics: topics.map(({ name, topicId }) => ({ name: topicId === ZERO_UUID ? name : null, topicId })),
-    topicNames: names,
-    timeoutMs: cluster.options.requestTimeoutMs,
-  };
-  const response = await callController(cluster, deleteTopicsApi, request);
-  for (const name of names) cluster.forget(name);
   const namesById = new Map(topics.map(({ name, topicId }) => [topicId, name]));
-  return response.responses.map(({ name, topicId, errorCode, errorMessage }) => ({
-    name: name ?? namesById.get(topicId) ?? "",
-    errorCode: errorCode === ErrorCode.UNKNOWN_TOPIC_ID ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode,
-    errorMessage,
-  }));
+  return await withinMutationQuota(cluster, topics, async (left) => {
+    const { responses, throttleTimeMs } = await callController(cluster, deleteTopicsApi, {
+      topics: left.map(({ name, topicId }) => ({ name: topicId === ZERO_UUID ? name : null, topicId })),
+      topicNames: left.map(({ name }) => name),
+      timeoutMs: cluster.options.requestTimeoutMs,
+    });
+    for (const { name } of left) cluster.forget(name);
+    const results = responses.map(({ name, topicId, errorCode, errorMessage }) => ({
+      name: name ?? namesById.get(topicId) ?? "",
+      errorCode: errorCode === ErrorCode.UNKNOWN_TOPIC_ID ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : errorCode,
+      errorMessage,
+    }));
+    return { results, throttleTimeMs };
+  });
 }
 
 /** Increases the number of a topic's partitions to `count`. */
@@ -108,9 +113,13 @@ export async function growTopic(
     timeoutMs: cluster.options.requestTimeoutMs,
     validateOnly,
   };
-  const response = await callController(cluster, createPartitionsApi, request);
+  const results = await withinMutationQuota(
+    cluster,
+    request.topics,
+    () => callController(cluster, createPartitionsApi, request),
+  );
   cluster.expire(name);
-  return response.results[0] ?? { name, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null };
+  return results[0] ?? { name, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: null };
 }
 
 /** All topics, or the named topics, sorted by name. Throws `BrokerError` for a missing topic. */

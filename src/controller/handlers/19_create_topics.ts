@@ -17,7 +17,7 @@ import type { ClusterView } from "../partitions/cluster_view.ts";
 export function createTopicsHandler(controller: ControllerContext): Handler {
   return handler(createTopics, async (request, context) => {
     const { access } = controller;
-    const quota = controller.mutations.of(context, STRICT_QUOTA_SINCE);
+    const quota = controller.mutations.of(context, STRICT_QUOTA_SINCE, request);
     const byName = Map.groupBy(request.topics, ({ name }) => name);
     const plan = function* (at: PlanPoint) {
       const mayCreateAll = access.has(context, ClusterPermission.CREATE);

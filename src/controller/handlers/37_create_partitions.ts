@@ -31,7 +31,7 @@ export function createPartitionsHandler(controller: ControllerContext): Handler 
   return handler(createPartitions, async (request, context) => {
     const { topics, validateOnly, timeoutMs } = request;
     const byName = Map.groupBy(topics, ({ name }) => name);
-    const quota = controller.mutations.of(context, STRICT_QUOTA_SINCE);
+    const quota = controller.mutations.of(context, STRICT_QUOTA_SINCE, request);
     const plan = function* ({ view }: PlanPoint) {
       const records: MetadataRecordDraft[] = [];
       const results: CreatePartitionsResponse["results"][number][] = [];

@@ -9,9 +9,9 @@ import type { QuotaWindows } from "../../security/quota/sampled_rate.ts";
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { Clock } from "../../platform/platform.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
-import { NODE } from "../../security/principal.ts";
 import { TokenMeters } from "../../security/quota/meters.ts";
 import { clientOf, type QuotaMap } from "../../server/limits/client_quotas.ts";
+import { isClusterWork } from "../../server/limits/cluster_work.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import { type Refusal, refuse } from "../outcome.ts";
 
@@ -47,12 +47,12 @@ export class MutationQuota {
 
   /**
    * Returns the quota handle for one request. `strictSince` is the first API version whose clients know
-   * THROTTLING_QUOTA_EXCEEDED.
+   * THROTTLING_QUOTA_EXCEEDED. A request that only validates changes nothing, and is free.
    */
-  of(context: RequestContext, strictSince: number): MutationAllowance {
+  of(context: RequestContext, strictSince: number, { validateOnly = false } = {}): MutationAllowance {
     const { meters } = this;
     const clock = this.#clock;
-    const isFree = !meters.isActive || context.connection.principal === NODE;
+    const isFree = !meters.isActive || validateOnly || isClusterWork(context.connection);
     const isStrict = context.apiVersion >= strictSince;
     let throttleTimeMs = 0;
     return {

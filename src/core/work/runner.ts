@@ -3,6 +3,7 @@
  * in one turn (one iteration of the event loop).
  */
 
+import { charged, metered, type WorkMeter } from "./meter.ts";
 import type { Steps } from "./steps.ts";
 import type { Turns } from "./turns.ts";
 
@@ -48,6 +49,8 @@ export interface Loop {
      */
     work?(steps: number): number;
   };
+  /** The account to which the work is charged; absent for work that no quota limits. */
+  readonly meter?: WorkMeter | undefined;
 }
 
 /**
@@ -82,7 +85,9 @@ export interface Work {
  * Runs the steps. Returns the result directly if they finish quickly. Otherwise returns a promise, and lets other work
  * run between the steps.
  */
-export function runSteps<R>(steps: Steps<R>, work: Work): R | Promise<R> {
+export function runSteps<R>(given: Steps<R>, work: Work): R | Promise<R> {
+  const { meter } = work.loop;
+  const steps = meter?.isActive === true ? metered(given, meter) : given;
   const first = steps.next();
   // Fast path: most work finishes in its first step. Reading the clock would take longer than such work.
   if (first.done === true) return first.value;
@@ -92,10 +97,10 @@ export function runSteps<R>(steps: Steps<R>, work: Work): R | Promise<R> {
 }
 
 /** Runs `task` synchronously, and records how long it blocked the event loop. */
-export function inOneTurn<T>({ clock, timers }: Loop, what: string, task: () => T): T {
+export function inOneTurn<T>({ clock, timers, meter }: Loop, what: string, task: () => T): T {
   const startMs = clock.monotonicMs();
   try {
-    return task();
+    return charged(meter, task);
   } finally {
     const nowMs = clock.monotonicMs();
     timers.turns?.note(what, nowMs - startMs, nowMs);

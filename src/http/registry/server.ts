@@ -14,11 +14,12 @@ import { jsonTextSteps } from "../json.ts";
 import { BodyReader, contentTypeOf, parseJson } from "../rest/body/body.ts";
 import { problemOf } from "../../admin/problem.ts";
 import type { Call } from "../router.ts";
-import type { Sender } from "../sender.ts";
+import { identityOf, type Sender } from "../sender.ts";
 import { inContext } from "./context_path.ts";
 import { matchRegistryRoute } from "./routes/routes.ts";
 import { asksForPlan, handlePlanned } from "./plans.ts";
 import { type RegistryApi } from "../../admin/schemas/registry_api.ts";
+import { charged, inAccount } from "../../core/work/meter.ts";
 import { printExact } from "../../core/text/exact_json.ts";
 import type { HttpRequest } from "../../platform/http_messages.ts";
 
@@ -48,17 +49,18 @@ export class RegistryServer {
   /** `isStep` marks the lookups and changes of a plan. Only the outcome of the whole plan is logged. */
   async handle(request: HttpRequest, sender: Sender, { isStep = false } = {}): Promise<Response> {
     const http = this.#http;
+    const meter = http.meterOf?.(identityOf(sender));
     const type = typeFor(request.headers.get("accept"));
     const reply = async (value: unknown, status: number) => {
       const text = await runSteps(jsonTextSteps(value as object), {
-        loop: http,
+        loop: { ...http, meter },
         what: "answering for the schema registry",
       });
       return http.load.respond(text.trimEnd(), { status, headers: { "content-type": type ?? TYPES[0] } });
     };
     try {
       if (type === null) throw new RegistryError(406, "HTTP 406 Not Acceptable");
-      const result = await this.#run(request, sender);
+      const result = await inAccount(meter, () => this.#run(request, sender));
       if (!(result instanceof Response)) return await reply(result, 200);
       result.headers.set("content-type", type);
       return result;
@@ -140,7 +142,9 @@ export class RegistryServer {
       throw new RegistryError(415, "HTTP 415 Unsupported Media Type");
     }
     const text = await this.#bodies.read(request, this.#http.config.get("http.max.body.bytes"), sender);
-    return text.trim() === "" ? null : parseJson(text);
+    return text.trim() === ""
+      ? null
+      : charged(this.#http.meterOf?.(identityOf(sender)), () => parseJson(text));
   }
 
   #refusalOf(error: unknown, { url }: HttpRequest): Pick<RegistryError, "code" | "message"> {

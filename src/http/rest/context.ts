@@ -50,7 +50,7 @@ export class RestContext {
 
   constructor(shared: SharedResources, client: Client) {
     const { http } = shared;
-    this.http = http;
+    this.http = { ...http, meter: http.meterOf?.(client) };
     this.streams = shared.streams;
     this.waiting = shared.waiting;
     this.controlling = shared.controlling;
@@ -151,6 +151,8 @@ export class RestContext {
     return new Cluster({
       ...this.http.clientOptions(this.#client),
       clientId,
+      meter: this.http.meter,
+      maxThrottleMs: REQUEST_TIMEOUT_MS,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
     });

@@ -5,6 +5,7 @@
 
 import { messageOf } from "../../core/errors.ts";
 import { addTo } from "../../core/collections/lists.ts";
+import { charged } from "../../core/work/meter.ts";
 import { inOneTurn, type Loop, runSteps } from "../../core/work/runner.ts";
 import { pathOf } from "../origin/url.ts";
 import { jsonPieceSteps } from "../json.ts";
@@ -90,7 +91,8 @@ export class RouteServer {
     if (rawBody !== undefined) return undefined;
     const text = await this.#rest.bodies.read(request, MAX_BODY_BYTES, sender);
     if (body === undefined) return undefined;
-    return readValue(body, text === "" && this.#route.isBodyOptional === true ? {} : parseJson(text));
+    const isOmitted = text === "" && this.#route.isBodyOptional === true;
+    return charged(this.#rest.http.meter, () => readValue(body, isOmitted ? {} : parseJson(text)));
   }
 }
 

@@ -4,10 +4,10 @@
  * shutdown.
  */
 
+import { inAccount } from "../../core/work/meter.ts";
 import type { Client } from "../../security/acl/authorizer.ts";
-import { ANONYMOUS } from "../../security/principal.ts";
 import type { ConsoleContext } from "../context.ts";
-import type { Sender } from "../sender.ts";
+import { ANY_HOST, identityOf, type Sender } from "../sender.ts";
 import { RestContext } from "./context.ts";
 import { type SharedResources, sharedResources } from "./shared.ts";
 
@@ -18,8 +18,6 @@ const MAX_CONTEXTS = 256;
  * open new connections for each request.
  */
 const MAX_HOSTS_PER_USER = 32;
-const ANY_HOST = "0.0.0.0";
-const UNIDENTIFIED: Client = { principal: ANONYMOUS, remote: { host: ANY_HOST } };
 
 interface Entry {
   readonly client: Client;
@@ -41,13 +39,13 @@ export class UserContexts {
     http.stopping.addEventListener("abort", () => http.delayStop(this.#close()));
   }
 
-  /** Handles a request with the context of its sender. The context stays open until `handle` has finished. */
+  /** Handles a request with the context of its sender, once the sender's quota allows it. The context stays open until `handle` has finished. */
   async use<T>(sender: Sender, handle: (rest: RestContext) => Promise<T>): Promise<T> {
-    const entry = this.#entryOf(sender.client ?? UNIDENTIFIED);
+    const entry = this.#entryOf(identityOf(sender));
     entry.requests++;
     entry.lastUse = ++this.#uses;
     try {
-      return await handle(entry.rest);
+      return await inAccount(entry.rest.http.meter, () => handle(entry.rest));
     } finally {
       entry.requests--;
     }

@@ -12,6 +12,9 @@ import { Access } from "../../server/access/access.ts";
 import { AuditLog } from "../../server/access/audit_log.ts";
 import type { NodeContext } from "../node_context.ts";
 
+/** The client id for which quotas count the work of an HTTP request. */
+export const REST_CLIENT_ID = "sluice-rest";
+
 export class HttpUsers {
   readonly audit: AuditLog;
   readonly #context: NodeContext;
@@ -57,7 +60,7 @@ export class HttpUsers {
       });
     };
     const options: ClusterOptions = {
-      ...this.#context.clients.options("sluice-rest"),
+      ...this.#context.clients.options(REST_CLIENT_ID),
       localTopic: (name) => this.#context.image().topics.byName.get(name),
       impersonation: { user: principal.name, host: remote.host, authorizeLocally },
     };

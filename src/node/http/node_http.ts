@@ -28,12 +28,14 @@ import type { Address } from "../../platform/network/network.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { every } from "../../platform/time/repeater.ts";
 import type { HttpResponse } from "../../platform/http_messages.ts";
+import { ClientQuotas } from "../../server/limits/client_quotas.ts";
+import { RequestTimeMeter } from "../../server/limits/request_time_meter.ts";
 import type { NodeContext } from "../node_context.ts";
 import { ConnectionRoom } from "./connection_room.ts";
 import { Trends } from "./findings/trends.ts";
 import { NodeHealth } from "./health.ts";
 import { withAccessControl } from "./http_access.ts";
-import { HttpUsers } from "./http_users.ts";
+import { HttpUsers, REST_CLIENT_ID } from "./http_users.ts";
 import { LoopDelay } from "./loop_delay.ts";
 import { MachineRoutes } from "./machine/machine_routes.ts";
 import { NodeMetrics } from "./metrics_source.ts";
@@ -271,9 +273,20 @@ export class NodeHttp {
     this.#serving?.timestamps.look();
   }
 
+  /** HTTP shares the quotas of the node's broker. A node without a broker measures its HTTP clients alone. */
+  #quotasOf({ serving, config, quorum }: ShownNode): () => ClientQuotas {
+    if (serving !== null) return () => serving.broker.quotas;
+    const quotas = new ClientQuotas(config, this.#context.platform, this.#context.logger);
+    return () => {
+      quotas.useQuotas(quorum.image.clientQuotas);
+      return quotas;
+    };
+  }
+
   #contextOf(node: ShownNode, serving: Serving, load: HttpLoad): NodePart {
     const { platform: { clock, timers, random }, logger, clients, schemas } = this.#context;
     const roles = node.roles.filter((role) => role === "broker" || role === "controller");
+    const meterParts = { clock, timers, quotas: this.#quotasOf(node) };
     return {
       node: {
         id: node.id,
@@ -290,6 +303,8 @@ export class NodeHttp {
       image: () => node.serving?.broker.image ?? node.quorum.image,
       cluster: () => serving.cluster ??= clients.open("sluice-http"),
       clientOptions: (client) => this.#users.clientOptions(client),
+      meterOf: ({ principal }) =>
+        new RequestTimeMeter({ user: principal.name, clientId: REST_CLIENT_ID }, meterParts),
       hasHostAcls: () => this.#users.access.hasHostAcls,
       registry: () => schemas.open(),
       stopping: serving.stopping.signal,

@@ -7,6 +7,7 @@
  * failing the read.
  */
 
+import type { WorkMeter } from "../../core/work/meter.ts";
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -102,6 +103,8 @@ export interface Reading<Found extends FoundSchema> {
    * larger than their encoded bytes.
    */
   readonly onProgress?: () => Promise<void>;
+  /** The account to which decoding on this thread is charged. */
+  readonly meter?: WorkMeter | undefined;
   readonly namesMessages?: boolean;
   readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
 }
@@ -217,7 +220,9 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     if (!visitReady()) return false;
     if (reading.namesMessages) await nameMessages(pending, `reading ${topic}`);
     const task = { kind: "decode", maxJsonBytes: this.#maxJsonBytes } as const;
-    for await (const outcomes of outcomesOf(pending, { task, party: `reading ${topic}` })) {
+    for await (
+      const outcomes of outcomesOf(pending, { task, party: `reading ${topic}`, meter: reading.meter })
+    ) {
       outcomes.forEach(({ problem }, index) => {
         const ambiguity = problem && pending[done + index]!.use?.ambiguity;
         if (ambiguity) ambiguity.hasNumbers = true;

@@ -4,6 +4,7 @@
  * fails on its own.
  */
 
+import type { WorkMeter } from "../../core/work/meter.ts";
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../core/bytes/byte_writer.ts";
 import type { Steps } from "../../core/work/steps.ts";
@@ -37,7 +38,11 @@ export type ItemTask = Exclude<RecordTask, { readonly kind: "encode" }> | { read
  */
 export async function* outcomesOf(
   items: readonly Item[],
-  { task, party }: { readonly task: ItemTask; readonly party: string },
+  { task, party, meter }: {
+    readonly meter?: WorkMeter | undefined;
+    readonly task: ItemTask;
+    readonly party: string;
+  },
 ): AsyncGenerator<readonly Outcome[]> {
   /**
    * Set when an item made the helper process exceed a time or memory limit and exit. The exit also loses the results of
@@ -58,6 +63,7 @@ export async function* outcomesOf(
           ? []
           : await first.schema.sandbox.runHere(
             cheapOutcomes(items, { task, from: done, to: itemAtLimit?.index }),
+            meter,
           );
         if (cheap.length > 0) {
           done += cheap.length;

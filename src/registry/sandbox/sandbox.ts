@@ -10,6 +10,7 @@
 
 import { concatenate } from "../../core/bytes/byte_writer.ts";
 import { messageOf } from "../../core/errors.ts";
+import type { WorkMeter } from "../../core/work/meter.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import type { Steps } from "../../core/work/steps.ts";
 import type { Clock, Platform, Timer, Timers } from "../../platform/platform.ts";
@@ -124,8 +125,9 @@ export class Sandbox {
   }
 
   /** Runs cheap steps in this process, and lets other work run between them. */
-  runHere<T>(steps: Steps<T>): T | Promise<T> {
-    return runSteps(steps, { loop: this.#parts.platform, what: "decoding records" });
+  runHere<T>(steps: Steps<T>, meter?: WorkMeter): T | Promise<T> {
+    const { clock, timers } = this.#parts.platform;
+    return runSteps(steps, { loop: { clock, timers, meter }, what: "decoding records" });
   }
 
   /** Stops the helper processes. All waiting and later jobs fail. */

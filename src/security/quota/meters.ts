@@ -57,7 +57,7 @@ abstract class Meters<M> {
   protected abstract newMeter(): M;
 }
 
-/** Meters for quotas whose usage is recorded after a request was processed: byte rates and request time. */
+/** Meters for quotas whose usage is recorded after a request was processed: produced bytes and request time. */
 export class RateMeters extends Meters<SampledRate> {
   /** Records usage; returns the throttle time in milliseconds. */
   record(client: MeasuredClient, value: number, nowMs: number): number {
@@ -70,14 +70,10 @@ export class RateMeters extends Meters<SampledRate> {
     return waitMs;
   }
 
-  /**
-   * Returns the most that a client should use in one request, in the quota's unit, such as bytes. A larger request
-   * could be throttled for longer than the total length of the quota windows.
-   */
-  most(client: MeasuredClient): number {
+  /** Returns the throttle time that the usage so far requires, in milliseconds. */
+  waitMs(client: MeasuredClient, nowMs: number): number {
     const found = this.find(client);
-    if (found === null) return Infinity;
-    return found.limit * Math.max(1, this.windows.count - 1) * this.windows.sizeMs / 1000;
+    return found === null ? 0 : found.meter.waitMs(found.limit, nowMs);
   }
 
   protected override newMeter(): SampledRate {
@@ -85,16 +81,19 @@ export class RateMeters extends Meters<SampledRate> {
   }
 }
 
-/** Token-bucket meters for the controller mutation quota, which can reject a request before it is executed. */
+/**
+ * Token-bucket meters, for quotas that can refuse work: controller mutations and fetched bytes. Unlike a sampled rate, a
+ * bucket never forgets a debt, so a client gains nothing by reconnecting.
+ */
 export class TokenMeters extends Meters<TokenBucket> {
   /**
-   * Takes tokens and returns 0. If the client's bucket is already overdrawn, takes nothing and returns the throttle
-   * time in milliseconds.
+   * Takes tokens and returns 0. If the client's bucket lacks the tokens that the request needs in advance, takes nothing
+   * and returns the throttle time in milliseconds.
    */
   take(client: MeasuredClient, tokens: number, nowMs: number): number {
     const found = this.find(client);
     if (found === null) return 0;
-    const waitMs = found.meter.waitMs(found.limit, nowMs);
+    const waitMs = found.meter.waitMs(found.limit, nowMs, this.neededInAdvance(tokens, found.limit));
     if (waitMs > 0) this.heldBack++;
     else {
       found.meter.take(tokens, found.limit, nowMs);
@@ -104,8 +103,8 @@ export class TokenMeters extends Meters<TokenBucket> {
   }
 
   /**
-   * Takes tokens even if the bucket is already empty. This is for old API versions, whose requests cannot be rejected
-   * for exceeding the quota. Returns the throttle time in milliseconds.
+   * Takes tokens even if the bucket is already empty. This is for requests that cannot be rejected for exceeding the
+   * quota, such as those of old API versions. Returns the throttle time in milliseconds.
    */
   overdraw(client: MeasuredClient, tokens: number, nowMs: number): number {
     const found = this.find(client);
@@ -117,7 +116,43 @@ export class TokenMeters extends Meters<TokenBucket> {
     return waitMs;
   }
 
+  /** The balance that a request for `tokens` needs. By default, any bucket that is not overdrawn will do. */
+  protected neededInAdvance(_tokens: number, _limit: number): number {
+    return 0;
+  }
+
   protected override newMeter(): TokenBucket {
     return new TokenBucket(this.windows);
+  }
+}
+
+/** Meters for `consumer_byte_rate`. As in Kafka, the burst is the quota of all windows but one. */
+export class FetchMeters extends TokenMeters {
+  constructor({ count, sizeMs }: QuotaWindows) {
+    super("consumer_byte_rate", { count: Math.max(1, count - 1), sizeMs });
+  }
+
+  /** Returns the most bytes to read for one response: what is left of the quota, but at least the quota of one window. */
+  most(client: MeasuredClient, nowMs: number): number {
+    const found = this.find(client);
+    if (found === null) return Infinity;
+    return Math.ceil(Math.max(found.meter.balance(found.limit, nowMs), this.#perWindow(found.limit)));
+  }
+
+  isOverdrawn(client: MeasuredClient, nowMs: number): boolean {
+    const found = this.find(client);
+    return found !== null && found.meter.waitMs(found.limit, nowMs) > 0;
+  }
+
+  /**
+   * A response needs its bytes in advance, but at most the quota of one window. So a batch that is larger than the
+   * burst is still delivered, and the user's other consumers cannot starve it with smaller responses.
+   */
+  protected override neededInAdvance(bytes: number, limit: number): number {
+    return Math.min(bytes, this.#perWindow(limit));
+  }
+
+  #perWindow(limit: number): number {
+    return limit * this.windows.sizeMs / 1000;
   }
 }

@@ -1,5 +1,5 @@
 /**
- * A token bucket for the controller mutation quota (KIP-599). Its capacity is the rate multiplied by the total length
+ * A token bucket for the controller mutation quota (KIP-599) and the fetch quota. Its capacity is the rate multiplied by the total length
  * of the quota windows. A request may take more tokens than are left, which makes the balance negative.
  */
 
@@ -15,16 +15,16 @@ export class TokenBucket {
     this.#windows = windows;
   }
 
-  /** The time until the balance is no longer negative, in milliseconds. `rate` is per second. */
-  waitMs(rate: number, nowMs: number): number {
-    return Math.max(0, Math.round(-this.#fill(rate, nowMs) / rate * 1000));
+  /** The time until the balance has reached `needed`, in milliseconds. `rate` is per second. */
+  waitMs(rate: number, nowMs: number, needed = 0): number {
+    return Math.max(0, Math.round((needed - this.balance(rate, nowMs)) / rate * 1000));
   }
 
   take(tokens: number, rate: number, nowMs: number): void {
-    this.#tokens = this.#fill(rate, nowMs) - tokens;
+    this.#tokens = this.balance(rate, nowMs) - tokens;
   }
 
-  #fill(rate: number, nowMs: number): number {
+  balance(rate: number, nowMs: number): number {
     const { count, sizeMs } = this.#windows;
     const capacity = rate * count * sizeMs / 1000;
     const filled = (this.#tokens ?? capacity) + rate * (nowMs - this.#filledMs) / 1000;

@@ -134,6 +134,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** Undefined until the first request has arrived. */
   #nodeClaim: NodeClaim | null | undefined;
   #isInternal: boolean;
+  #hasNodeSecret = false;
   #mayStay: ((frame: ByteReader) => boolean) | undefined;
 
   constructor(stream: Connection, identity: ConnectionIdentity, shared: ConnectionShared) {
@@ -499,6 +500,11 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     const holds = this.#shared.verifyNodeClaim?.(this.#nodeClaim, this) ?? false;
     this.#isInternal = holds && this.isLoggedIn;
     return holds;
+  }
+
+  get hasNodeSecret(): boolean {
+    if (this.#hasNodeSecret || this.#nodeClaim?.kind !== "secret") return this.#hasNodeSecret;
+    return this.#hasNodeSecret = this.#shared.verifyNodeClaim?.(this.#nodeClaim, this) ?? false;
   }
 
   get pushes(): Pushes {

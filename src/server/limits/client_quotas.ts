@@ -1,25 +1,25 @@
 /**
  * Enforces the quotas of clients for produce, fetch and request time. The response is sent immediately and contains the
  * throttle time. During that time, the server starts no further request of the connection. So the quota also works if
- * the client ignores the throttle time (KIP-219). Follower fetches, WriteTxnMarkers, Impersonate and the internal
- * principal NODE are exempt.
+ * the client ignores the throttle time (KIP-219). A Fetch over the quota also gets no records, because its
+ * client could otherwise escape the quota by reconnecting. `cluster_work.ts` decides which requests are exempt.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
-import type { Logger } from "../../core/logger.ts";
+import type { LogFields, Logger } from "../../core/logger.ts";
+import { metered } from "../../core/work/meter.ts";
 import { isSteps, type Steps } from "../../core/work/steps.ts";
 import type { Clock } from "../../platform/platform.ts";
-import { fetch, type FetchRequest, type FetchResponse } from "../../protocol/messages/01_fetch.ts";
+import { fetch, type FetchResponse } from "../../protocol/messages/01_fetch.ts";
 import { produce, type ProduceRequest } from "../../protocol/messages/00_produce.ts";
-import { writeTxnMarkers } from "../../protocol/messages/27_write_txn_markers.ts";
 import { shareFetch } from "../../protocol/messages/78_share_fetch.ts";
-import { impersonate } from "../../protocol/own/impersonate.ts";
 import type { Api } from "../../protocol/schema.ts";
-import { NODE } from "../../security/principal.ts";
 import type { QuotaEntity } from "../../security/quota/limits.ts";
 import { HostAddresses, type HostSource } from "../../security/quota/host_addresses.ts";
-import { type MeasuredClient, RateMeters } from "../../security/quota/meters.ts";
+import { FetchMeters, type MeasuredClient, RateMeters } from "../../security/quota/meters.ts";
 import type { QuotaWindows } from "../../security/quota/sampled_rate.ts";
+import type { Access } from "../access/access.ts";
+import { isClusterRequest, isClusterWork } from "./cluster_work.ts";
 import { ConnectionQuota } from "./connection_quota.ts";
 import { type Handler, NO_RESPONSE, type RequestContext } from "../handlers.ts";
 import { EventLog } from "../../core/event_log.ts";
@@ -42,7 +42,7 @@ const EMPTY: QuotaMap = new Map();
 
 export class ClientQuotas {
   readonly produced: RateMeters;
-  readonly consumed: RateMeters;
+  readonly consumed: FetchMeters;
   /** Meters for the request time quota, in percent of one CPU. */
   readonly requestTime: RateMeters;
   readonly connections: ConnectionQuota;
@@ -56,7 +56,7 @@ export class ClientQuotas {
     this.#events = new EventLog({ clock: platform.clock, logger }, { linesPerSubject: 1 });
     this.#windows = quotaWindows(config);
     this.produced = new RateMeters("producer_byte_rate", this.#windows);
-    this.consumed = new RateMeters("consumer_byte_rate", this.#windows);
+    this.consumed = new FetchMeters(this.#windows);
     this.requestTime = new RateMeters("request_percentage", this.#windows);
     this.connections = new ConnectionQuota(this.#windows, { hosts: new HostAddresses(platform), logger });
   }
@@ -72,23 +72,60 @@ export class ClientQuotas {
 
   /** Returns the maximum bytes of records that the client's fetch quota allows in one response. */
   maxFetchBytes(context: RequestContext): number {
-    return this.consumed.isActive ? Math.max(1, this.consumed.most(clientOf(context))) : Infinity;
+    if (!this.consumed.isActive || isClusterWork(context.connection)) return Infinity;
+    return this.consumed.most(clientOf(context), this.#clock.monotonicMs());
+  }
+
+  /** Like {@link maxFetchBytes}, but 0 while the quota is exceeded, because acquired records cannot be withheld. */
+  maxShareFetchBytes(context: RequestContext): number {
+    const bytes = this.maxFetchBytes(context);
+    const isOverdrawn = bytes < Infinity &&
+      this.consumed.isOverdrawn(clientOf(context), this.#clock.monotonicMs());
+    return isOverdrawn ? 0 : bytes;
+  }
+
+  /**
+   * Counts the `bytes` of a consumer's Fetch response, and returns 0. If a quota does not allow the response, counts
+   * nothing and returns the throttle time in milliseconds. The response must then have no partitions.
+   */
+  admitFetch(context: RequestContext, bytes: number): number {
+    if (this.#quotas.size === 0 || isClusterWork(context.connection)) return 0;
+    const client = clientOf(context);
+    // The HTTP server pauses for this quota itself, and resumes just below the limit. Its fetches would rarely pass.
+    const timeMs = context.connection.principal.via === undefined ? this.timeThrottleMs(client) : 0;
+    if (timeMs > 0) return this.#throttle(context, "request_percentage", timeMs);
+    const bytesMs = this.consumed.take(client, bytes, this.#clock.monotonicMs());
+    return this.#throttle(context, "consumer_byte_rate", bytesMs);
+  }
+
+  /** Counts time on the event loop against the client's request quota, and returns its {@link timeThrottleMs}. */
+  recordTime(client: MeasuredClient, busyMs: number): number {
+    // The request quota is a percentage of one CPU. Dividing `busyMs` by 10 converts it to percent of a second.
+    const waitMs = this.requestTime.record(client, busyMs / 10, this.#clock.monotonicMs());
+    return Math.min(waitMs, this.#windows.sizeMs);
+  }
+
+  /** Returns the throttle time for the client's request quota. As in Kafka, it is at most one quota window. */
+  timeThrottleMs(client: MeasuredClient): number {
+    return Math.min(this.requestTime.waitMs(client, this.#clock.monotonicMs()), this.#windows.sizeMs);
+  }
+
+  logThrottle(quota: string, { user, clientId }: MeasuredClient, fields: LogFields): void {
+    const subject = `${quota} ${user} ${clientId}`;
+    this.#events.info("a quota throttles a client", { quota, ...fields }, { subject });
   }
 
   /**
    * Wraps a handler so that its requests count against client quotas. If no quota is configured, the overhead is one
    * comparison.
    */
-  measured(handler: Handler): Handler {
+  measured(handler: Handler, access: Pick<Access, "has">): Handler {
     const { api, handle } = handler;
-    if (api.key === writeTxnMarkers.key || api.key === impersonate.key) return handler;
     return {
       ...handler,
       handle: (request, context: RequestContext) => {
-        if (this.#quotas.size === 0 || context.connection.principal === NODE || isReplica(api, request)) {
-          return handle(request, context);
-        }
-        return this.#measure(handler, request, context);
+        const isFree = this.#quotas.size === 0 || isClusterRequest({ api, request, context }, access);
+        return isFree ? handle(request, context) : this.#measure(handler, request, context);
       },
     };
   }
@@ -103,7 +140,13 @@ export class ClientQuotas {
       const work = handle(request, context);
       return isSteps(work) ? yield* work : work;
     };
-    const result = yield* timed(steps(), this.#clock, (tookMs) => void (busyMs += tookMs));
+    const measure = <T>(step: () => T): T => {
+      const startMs = this.#clock.monotonicMs();
+      const result = step();
+      busyMs += this.#clock.monotonicMs() - startMs;
+      return result;
+    };
+    const result = yield* metered(steps(), { measure, pause: () => null });
     const settle = (body: unknown) => this.#recordAndThrottle({ api, context, sentBytes, busyMs }, body);
     return result instanceof Promise ? result.then(settle) : settle(result);
   }
@@ -112,53 +155,35 @@ export class ClientQuotas {
   #recordAndThrottle({ api, context, sentBytes, busyMs }: FinishedRequest, body: unknown): unknown {
     const nowMs = this.#clock.monotonicMs();
     const client = clientOf(context);
-    // The request quota is a percentage of one CPU. Dividing `busyMs` by 10 converts it to percent of a second.
-    // The resulting throttle time is capped at the length of one quota window.
-    const waitForTimeMs = Math.min(
-      this.requestTime.record(client, busyMs / 10, nowMs),
-      this.#windows.sizeMs,
-    );
+    const waitForTimeMs = this.recordTime(client, busyMs);
     const waitForBytesMs = api.key === produce.key
       ? this.produced.record(client, sentBytes, nowMs)
-      : api.key === fetch.key || api.key === shareFetch.key
-      ? this.consumed.record(client, consumedBytes(body as FetchResponse), nowMs)
+      : api.key === shareFetch.key
+      ? this.consumed.overdraw(client, consumedBytes(body as FetchResponse), nowMs)
       : 0;
-    // The response may already contain a throttle time, for example from the controller mutation quota. The longest
-    // time wins.
+    // The response may already contain a throttle time, from the controller mutation quota or from `admitFetch`. The
+    // longest time wins.
     const { throttleTimeMs: existingThrottleMs = 0 } = body === NO_RESPONSE
       ? {}
       : body as { throttleTimeMs?: number };
     const waitMs = Math.max(waitForTimeMs, waitForBytesMs, existingThrottleMs);
-    if (waitMs === 0) return body;
-    context.connection.mute(waitMs);
+    if (waitMs === 0 || (api.key === fetch.key && waitMs === existingThrottleMs)) return body;
     const byteQuota = api.key === produce.key ? "producer_byte_rate" : "consumer_byte_rate";
     const otherQuota = waitMs === waitForTimeMs ? "request_percentage" : "controller_mutation_rate";
-    const quota = waitMs === waitForBytesMs ? byteQuota : otherQuota;
-    this.#events.info("a quota throttles a client", { quota, ...clientFields(context), delayMs: waitMs }, {
-      subject: `${quota} ${client.user} ${client.clientId}`,
-    });
-    return body === NO_RESPONSE ? body : { ...body as object, throttleTimeMs: Math.min(waitMs, 0x7fffffff) };
+    const throttleTimeMs = this.#throttle(
+      context,
+      waitMs === waitForBytesMs ? byteQuota : otherQuota,
+      waitMs,
+    );
+    return body === NO_RESPONSE ? body : { ...body as object, throttleTimeMs };
   }
-}
 
-/** Wraps `steps`, and reports the duration of each step to `onStep`. */
-function* timed<R>(
-  steps: Steps<R>,
-  clock: Pick<Clock, "monotonicMs">,
-  onStep: (tookMs: number) => void,
-): Steps<R> {
-  let next = () => steps.next();
-  while (true) {
-    const startMs = clock.monotonicMs();
-    const step = next();
-    onStep(clock.monotonicMs() - startMs);
-    if (step.done === true) return step.value;
-    next = () => steps.next();
-    try {
-      yield step.value;
-    } catch (error) {
-      next = () => steps.throw(error);
-    }
+  /** Mutes the connection, and returns the throttle time for the response. */
+  #throttle(context: RequestContext, quota: string, delayMs: number): number {
+    if (delayMs === 0) return 0;
+    context.connection.mute(delayMs);
+    this.logThrottle(quota, clientOf(context), { ...clientFields(context), delayMs });
+    return Math.min(delayMs, 0x7fffffff);
   }
 }
 
@@ -168,14 +193,6 @@ function* timed<R>(
  */
 export function clientOf({ clientId, connection }: RequestContext): MeasuredClient {
   return { user: connection.principal.name, clientId: clientId ?? "" };
-}
-
-/**
- * Whether a request is a follower's fetch. Such requests are exempt from client quotas, because replication has its own
- * quotas.
- */
-function isReplica(api: Api, request: FetchRequest): boolean {
-  return api.key === fetch.key && (request.replicaId >= 0 || request.replicaState.replicaId >= 0);
 }
 
 function producedBytes({ topicData }: ProduceRequest): number {

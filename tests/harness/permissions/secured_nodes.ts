@@ -80,6 +80,8 @@ export async function startSecuredNodes() {
     cluster,
     wire,
     user: new Rest(second.node.httpAddress!, `${USER}:${USER}`),
+    /** The log of the node to which the user talks. */
+    userLog: second.log,
     createResources,
     httpAddress: first.node.httpAddress!,
     /** Makes the log of a topic on the first node fail. */

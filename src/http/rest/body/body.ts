@@ -3,6 +3,7 @@
  * as JSON.
  */
 
+import { charged } from "../../../core/work/meter.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { textOfFile } from "../../../core/text/text_file.ts";
 import { type HttpRequest, ReceivedRequest } from "../../../platform/http_messages.ts";
@@ -257,7 +258,7 @@ export function parseJson(text: string, parse = parseExact): unknown {
 
 /** Parses a body with records, which may be large: other requests are served while it is parsed. */
 export async function parseLargeJson(text: string, loop: Loop): Promise<unknown> {
-  if (text.length <= SHORT_LENGTH) return parseJson(text, parseGiven);
+  if (text.length <= SHORT_LENGTH) return charged(loop.meter, () => parseJson(text, parseGiven));
   try {
     return await runSteps(jsonSteps(text), { loop, what: "parsing JSON" });
   } catch (error) {

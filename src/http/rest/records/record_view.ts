@@ -7,6 +7,7 @@
 import type { TransactionState } from "../../../admin/records/fetch_with_states.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
+import { charged } from "../../../core/work/meter.ts";
 import type { Loop } from "../../../core/work/runner.ts";
 import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import type { PlainType } from "../../../registry/reading/plain_types.ts";
@@ -114,13 +115,15 @@ export class RecordView {
       return await walk(visit);
     }
     await readable.forEach(fetched, (record) => {
-      const goesOn = visit(record);
+      // A record with a schema is visited after its decoding, outside the slices of `walk`.
+      const goesOn = charged(work.loop.meter, () => visit(record));
       // Marks the response as full if the decoder hit its limit on this record. The next record may be equally slow to
       // decode, so it is left for the next response.
       if (record.decodedKey?.isAtLimit || record.decodedValue?.isAtLimit) this.#decodedLength = Infinity;
       return goesOn;
     }, {
       walk,
+      meter: work.loop.meter,
       maySee: (schema) => maySeeSchema(this.#options.sender, schema),
       namesMessages: true,
       readAs: { key: keyAs, value: valueAs },

@@ -6,7 +6,7 @@ import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
 import { entityProblem, limitProblem } from "../../../../src/security/quota/entities.ts";
 import { HostAddresses } from "../../../../src/security/quota/host_addresses.ts";
 import { ClientLimits } from "../../../../src/security/quota/limits.ts";
-import { RateMeters, TokenMeters } from "../../../../src/security/quota/meters.ts";
+import { FetchMeters, RateMeters, TokenMeters } from "../../../../src/security/quota/meters.ts";
 import { AcceptRate } from "../../../../src/server/limits/accept_rate.ts";
 import { ConnectionQuota } from "../../../../src/server/limits/connection_quota.ts";
 import { until } from "../../../harness/eventually.ts";
@@ -26,7 +26,10 @@ function entityOf(name: string) {
   return [...part("client-id", clientId), ...part("user", user)];
 }
 
-const quota = (name: string, limit: number) => ({ entity: entityOf(name), limits: new Map([[KIND, limit]]) });
+const quota = (name: string, limit: number, kind = KIND) => ({
+  entity: entityOf(name),
+  limits: new Map([[kind, limit]]),
+});
 
 Deno.test("when several user and client-id quotas match, the most specific one applies, in Kafka's order of precedence", () => {
   const order = ["alice/app", "alice/*", "alice", "*/app", "*/*", "*", "/app", "/*"];
@@ -59,8 +62,32 @@ Deno.test("a client over its quota is delayed until its rate matches the quota",
   assert.equal(meters.record(alice, 2_000, 100), 2_000);
   assert.equal(meters.record({ user: "bob", clientId: "a" }, 1e9, 100), 0);
   assert.equal(meters.record(alice, 0, 12_000), 0, "it is forgotten by then");
-  assert.equal(meters.most(alice), 10_000);
-  assert.equal(meters.most({ user: "bob", clientId: "a" }), Infinity);
+});
+
+Deno.test("a fetch may read what is left of the quota, and refused bytes are not counted", () => {
+  const meters = new FetchMeters(windows);
+  meters.useQuotas([quota("alice", 1000, "consumer_byte_rate")]);
+  const alice = { user: "alice", clientId: "a" };
+  assert.equal(meters.most(alice, 0), 10_000);
+  assert.equal(meters.most({ user: "bob", clientId: "a" }, 0), Infinity);
+  assert.equal(meters.take(alice, 7_000, 0), 0);
+  assert.equal(meters.most(alice, 0), 3_000);
+  assert.equal(meters.take(alice, 3_000, 0), 0);
+  assert.equal(meters.take(alice, 500, 0), 500);
+  assert.equal(meters.take(alice, 500, 500), 0);
+  assert.equal(meters.counted, 10_500);
+});
+
+Deno.test("consumers that ignore the throttle time get the user's rate together, whatever the size of their batches", () => {
+  for (const batchBytes of [100, 900, 5_000, 50_000]) {
+    const meters = new FetchMeters(windows);
+    meters.useQuotas([quota("alice", 1000, "consumer_byte_rate")]);
+    for (let nowMs = 0; nowMs < 1_000_000; nowMs += 50) {
+      meters.take({ user: "alice", clientId: `consumer-${nowMs}` }, batchBytes, nowMs);
+    }
+    const rate = meters.counted / 1_000;
+    assert.ok(rate >= 1000 && rate <= 1060, `${rate} bytes per second in batches of ${batchBytes}`);
+  }
 });
 
 Deno.test("controller mutations are throttled while the token bucket is negative, until it has refilled", () => {

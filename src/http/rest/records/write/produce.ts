@@ -3,6 +3,7 @@
  * the status is 207.
  */
 
+import { charged } from "../../../../core/work/meter.ts";
 import { type SendResult } from "../../../../admin/records/send.ts";
 import { contentTypeOf, parseLargeJson } from "../../body/body.ts";
 import { partitionIndex, topicName } from "../../../../admin/fields.ts";
@@ -101,9 +102,9 @@ export const produceRoute = route({
   async handle({ params: { topic }, query: { acks, partitioner }, request, sender }, rest) {
     const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
     const to = { rest, sender, topic };
-    const records = contentTypeOf(request) === LINES_TYPE
-      ? recordsOfLines(text, to)
-      : recordsOf(await parseLargeJson(text, rest.http), to);
+    const isLines = contentTypeOf(request) === LINES_TYPE;
+    const body = isLines ? undefined : await parseLargeJson(text, rest.http);
+    const records = charged(rest.http.meter, () => isLines ? recordsOfLines(text, to) : recordsOf(body, to));
     return await produceAll(rest, { topic, acks, partitioner, sender }, await records);
   },
 });

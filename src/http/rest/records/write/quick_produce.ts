@@ -5,6 +5,7 @@
  */
 
 import { parseGiven } from "../../../../core/text/exact_json.ts";
+import { charged } from "../../../../core/work/meter.ts";
 import type { App } from "../../../app.ts";
 import { jsonResponse } from "../../../json.ts";
 import type { UserContexts } from "../../user_contexts.ts";
@@ -69,7 +70,7 @@ async function handleProduce(
   try {
     rest.checkServing();
     const text = await rest.bodies.read(request, MAX_BYTES, to.sender);
-    const read = recordsOf(parseJson(text, parseGiven), to);
+    const read = charged(rest.http.meter, () => recordsOf(parseJson(text, parseGiven), to));
     const records = read instanceof Promise ? await read : read;
     const { status, body } = await produceAll(rest, {
       topic: target.topic,
