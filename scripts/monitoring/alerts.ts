@@ -16,11 +16,20 @@ interface Alert {
 const p99 = (histogram: string, by: string, labels = "") =>
   `histogram_quantile(0.99, sum by (le, ${by}) (rate(${histogram}_bucket${labels}[5m])))`;
 
+/**
+ * The targets that are nodes. A job's name does not tell, because Kubernetes puts the pods of all programs into one job,
+ * or names the job after the release. The alert itself keeps a node known, however long it is down.
+ */
+const KNOWN_NODES = '(last_over_time(sluice_node_info[1h]) or ALERTS{alertname="SluiceNodeDown"})';
+const UNCLEAN = "sluice_controller_unclean_elections_total";
+
 const groups: Readonly<Record<string, readonly Alert[]>> = {
   "sluice-cluster": [
     {
       name: "SluiceNodeDown",
-      expr: 'up{job=~".*sluice.*"} == 0',
+      // A replaced pod keeps its name, but not its address. Only the job "sluice" also covers a node that never ran.
+      expr: `(up == 0 and on (job, instance) ${KNOWN_NODES}) or ` +
+        `(up{pod!=""} == 0 and on (job, namespace, pod) ${KNOWN_NODES}) or up{job="sluice"} == 0`,
       lasts: "1m",
       severity: "critical",
       summary: "{{ $labels.instance }} does not respond",
@@ -45,7 +54,10 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceNoActiveController",
-      expr: "sum by (job) (sluice_controller_active) == 0",
+      // Several clusters may share a job.
+      expr:
+        "sum by (job, cluster_id) (sluice_controller_active * on (job, instance) group_left (cluster_id) " +
+        "group by (job, instance, cluster_id) (sluice_node_info)) == 0",
       lasts: "1m",
       severity: "critical",
       summary: "There is no active controller",
@@ -78,7 +90,8 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceRestarts",
-      expr: "changes(process_start_time_seconds[15m]) > 3",
+      expr:
+        "changes(process_start_time_seconds[15m]) > 3 and on (job, instance) last_over_time(sluice_node_info[15m])",
       lasts: "0m",
       severity: "warning",
       summary: "{{ $labels.instance }} restarts repeatedly",
@@ -123,7 +136,9 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
     },
     {
       name: "SluiceUncleanElection",
-      expr: "increase(sluice_controller_unclean_elections_total[5m]) > 0",
+      // increase() misses an election before the first scrape of a node that has just started.
+      expr: `increase(${UNCLEAN}[5m]) > 0 or (${UNCLEAN} > 0 unless ${UNCLEAN} offset 5m ` +
+        "unless on (job, instance) time() - process_start_time_seconds > 600)",
       lasts: "0m",
       severity: "critical",
       summary: "An out-of-sync replica was elected leader",

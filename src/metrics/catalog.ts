@@ -456,12 +456,22 @@ export const gossipMetrics: Metrics<GossipSample> = [
   }),
 ];
 
-/** The metric that shows whether this node is the active controller. Every node reports it. */
-export const activeControllerMetrics: Metrics<{ readonly isActive: boolean }> = [
+/**
+ * The controller metrics that every node reports. A counter of rare events must exist before its first event, or
+ * Prometheus sees no increase.
+ */
+export const activeControllerMetrics: Metrics<
+  { readonly isActive: boolean; readonly uncleanElections: number }
+> = [
   gauge("sluice_controller_active", {
     help: "Whether this node is the active controller.",
     read: (one) => one.isActive,
     jmx: "kafka.controller:type=KafkaController,name=ActiveControllerCount",
+  }),
+  counter("sluice_controller_unclean_elections_total", {
+    help: "Leaders that this node has elected from outside the ISR, as the active controller.",
+    read: (one) => one.uncleanElections,
+    jmx: "kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec",
   }),
 ];
 
@@ -495,12 +505,6 @@ export const controllerMetrics: Metrics<ControllerSample> = [
     help: "Partitions that are not led by their preferred replica.",
     read: (one) => one.notPreferredLeaders,
     jmx: "kafka.controller:type=KafkaController,name=PreferredReplicaImbalanceCount",
-  }),
-  counter("sluice_controller_unclean_elections_total", {
-    help:
-      "Leaders that were elected from outside the ISR, seen since this node became the active controller.",
-    read: (one) => one.uncleanElections,
-    jmx: "kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec",
   }),
 ];
 

@@ -192,7 +192,6 @@ export interface ControllerSample {
   readonly partitions: number;
   readonly offlinePartitions: number;
   readonly notPreferredLeaders: number;
-  readonly uncleanElections: number;
 }
 
 export interface ProcessSample {
@@ -287,6 +286,8 @@ export interface MetricsSource {
   certificates(): readonly CertificateSample[] | null;
   /** Null unless this node is the active controller. */
   controller(): ControllerSample | null;
+  /** The unclean elections that this node has held as the active controller. */
+  uncleanElections(): number;
   process(): ProcessSample;
   http(): HttpSample;
   schemaHelpers(): SchemaHelperSample;

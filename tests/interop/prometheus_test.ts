@@ -11,6 +11,7 @@ import { batch } from "../harness/batches.ts";
 import { type BrokerProcess, startBroker, temporaryDirectory } from "../harness/broker.ts";
 import { eventually } from "../harness/eventually.ts";
 import { GroupMember } from "../harness/group_member.ts";
+import { PROMTOOL } from "../harness/promtool.ts";
 import { createTopic, produceTo, tryFetch, tryProduce } from "../harness/requests.ts";
 import { debianPackage } from "../harness/requirements.ts";
 import { requires } from "../harness/requires.ts";
@@ -32,7 +33,6 @@ async function run(command: string, args: readonly string[], input = ""): Promis
 }
 
 const PROMETHEUS = debianPackage("prometheus");
-const PROMTOOL = debianPackage("prometheus", ["promtool", "--version"]);
 
 function prometheus(name: string, fn: () => Promise<void>): void {
   requires(PROMETHEUS, PROMTOOL).test({

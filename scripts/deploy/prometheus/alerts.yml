@@ -3,7 +3,7 @@ groups:
   - name: sluice-cluster
     rules:
       - alert: SluiceNodeDown
-        expr: "up{job=~\".*sluice.*\"} == 0"
+        expr: "(up == 0 and on (job, instance) (last_over_time(sluice_node_info[1h]) or ALERTS{alertname=\"SluiceNodeDown\"})) or (up{pod!=\"\"} == 0 and on (job, namespace, pod) (last_over_time(sluice_node_info[1h]) or ALERTS{alertname=\"SluiceNodeDown\"})) or up{job=\"sluice\"} == 0"
         for: 1m
         labels:
           severity: critical
@@ -27,7 +27,7 @@ groups:
           summary: "{{ $labels.instance }}: a certificate of listener {{ $labels.listener }} expires within two weeks"
           description: "Renew it, or replace its CA. `sluice doctor` names the certificate."
       - alert: SluiceNoActiveController
-        expr: "sum by (job) (sluice_controller_active) == 0"
+        expr: "sum by (job, cluster_id) (sluice_controller_active * on (job, instance) group_left (cluster_id) group by (job, instance, cluster_id) (sluice_node_info)) == 0"
         for: 1m
         labels:
           severity: critical
@@ -59,7 +59,7 @@ groups:
           summary: "{{ $labels.instance }}: the check {{ $labels.check }} is failing"
           description: "See /health of the node for details."
       - alert: SluiceRestarts
-        expr: "changes(process_start_time_seconds[15m]) > 3"
+        expr: "changes(process_start_time_seconds[15m]) > 3 and on (job, instance) last_over_time(sluice_node_info[15m])"
         for: 0m
         labels:
           severity: warning
@@ -101,7 +101,7 @@ groups:
           summary: "{{ $labels.instance }}: replicas leave the ISR repeatedly"
           description: "Followers keep falling behind. Check the network, the disks and the event loop delay."
       - alert: SluiceUncleanElection
-        expr: "increase(sluice_controller_unclean_elections_total[5m]) > 0"
+        expr: "increase(sluice_controller_unclean_elections_total[5m]) > 0 or (sluice_controller_unclean_elections_total > 0 unless sluice_controller_unclean_elections_total offset 5m unless on (job, instance) time() - process_start_time_seconds > 600)"
         for: 0m
         labels:
           severity: critical

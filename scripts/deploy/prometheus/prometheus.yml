@@ -1,5 +1,5 @@
-# Scrapes the three nodes of compose.yaml. Put your own nodes in the place of these; keep "sluice" in the job's name, by
-# which alerts.yml knows them.
+# Scrapes the three nodes of compose.yaml. Put your own nodes in the place of these; in the job "sluice", alerts.yml
+# also reports a node that has never responded.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -101,7 +101,10 @@ class Page {
     yield* this.#writeSample(catalog.gossipMetrics, metrics.gossip());
     yield* this.#writeSample(catalog.certificateMetrics, metrics.certificates());
     const controller = metrics.controller();
-    yield* this.#writeSample(catalog.activeControllerMetrics, { isActive: controller !== null });
+    yield* this.#writeSample(catalog.activeControllerMetrics, {
+      isActive: controller !== null,
+      uncleanElections: metrics.uncleanElections(),
+    });
     yield* this.#writeSample(catalog.controllerMetrics, controller);
     yield* this.#writeSample(catalog.schemaMetrics, metrics.schemaHelpers());
     yield* this.#writeSample(catalog.httpMetrics, metrics.http());

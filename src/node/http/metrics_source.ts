@@ -44,7 +44,9 @@ export class NodeMetrics implements MetricsSource {
   readonly #http: HttpCounters;
   #leader = { id: -1, epoch: -1 };
   #elections = 0;
+  /** The unclean elections that this node has seen, and those among them that it has held itself. */
   #uncleanElections = 0;
+  #ownUncleanElections = 0;
   /**
    * The time at which the applied metadata fell behind the committed metadata; null if all committed metadata is
    * applied.
@@ -170,7 +172,11 @@ export class NodeMetrics implements MetricsSource {
   controller(): ControllerSample | null {
     const { controller } = this.#node;
     if (controller?.isActive !== true) return null;
-    return { ...countCluster(controller.image), uncleanElections: this.#uncleanElections };
+    return countCluster(controller.image);
+  }
+
+  uncleanElections(): number {
+    return this.#ownUncleanElections;
   }
 
   process(): ProcessSample {
@@ -228,13 +234,15 @@ export class NodeMetrics implements MetricsSource {
         const now = after?.partitions[index];
         const then = before?.partitions[index];
         if (now?.leaderRecoveryState !== RECOVERING || now.leader < 0) continue;
-        if (then?.leader !== now.leader || then.leaderEpoch !== now.leaderEpoch) this.#uncleanElections++;
+        if (then?.leader === now.leader && then.leaderEpoch === now.leaderEpoch) continue;
+        this.#uncleanElections++;
+        if (this.#node.controller?.isActive === true) this.#ownUncleanElections++;
       }
     }
   }
 }
 
-function countCluster(image: MetadataImage): Omit<ControllerSample, "uncleanElections"> {
+function countCluster(image: MetadataImage): ControllerSample {
   const counts = {
     activeBrokers: 0,
     fencedBrokers: 0,

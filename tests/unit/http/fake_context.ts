@@ -86,6 +86,7 @@ const nobody: MetricsSource = {
   gossip: () => null,
   certificates: () => null,
   controller: () => null,
+  uncleanElections: () => 0,
   process: () => ({
     cpuUserSeconds: 0,
     cpuSystemSeconds: 0,

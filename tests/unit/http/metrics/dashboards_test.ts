@@ -57,7 +57,7 @@ Deno.test("the Compose monitoring setup loads alerts.yml, scrapes every node, an
   const nodes = read("compose.yaml").services;
   const { rule_files: rules, scrape_configs: [scrape] } = read("prometheus/prometheus.yml");
   assert.deepEqual(rules, ["alerts.yml"]);
-  assert.match(scrape.job_name, /sluice/, "the alert for nodes that are down goes by it");
+  assert.equal(scrape.job_name, "sluice", "the alert for a node that never ran goes by it");
   const [{ targets }] = scrape.static_configs;
   assert.deepEqual(targets, Object.keys(nodes).map((name) => `${name}:8080`));
   const { services } = read("monitoring.yaml");

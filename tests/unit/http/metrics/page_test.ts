@@ -93,7 +93,7 @@ Deno.test("a partition with an unknown lag has a committed offset sample but no 
 
 Deno.test("only the active controller reports cluster metrics, and every node reports whether it is active", async () => {
   const counts = { activeBrokers: 3, fencedBrokers: 0, topics: 0, partitions: 0 };
-  const sample = { ...counts, offlinePartitions: 0, notPreferredLeaders: 0, uncleanElections: 0 };
+  const sample = { ...counts, offlinePartitions: 0, notPreferredLeaders: 0 };
   const valueOf = (samples: readonly Sample[], name: string) =>
     samples.find((one) => one.name === name)?.value;
   const { samples: active } = await pageOf({ controller: () => sample });
@@ -101,6 +101,7 @@ Deno.test("only the active controller reports cluster metrics, and every node re
   assert.equal(valueOf(active, "sluice_controller_active_brokers"), 3);
   const { samples: other } = await pageOf({ controller: () => null });
   assert.equal(valueOf(other, "sluice_controller_active"), 0);
+  assert.equal(valueOf(other, "sluice_controller_unclean_elections_total"), 0);
   assert.equal(valueOf(other, "sluice_controller_active_brokers"), undefined);
 });
 

@@ -84,11 +84,14 @@ Deno.test("the unclean elections metric increases by one when a partition's lead
     node.change([{ before, after, partitions: [0] } as unknown as TopicChange]);
   change(at(1, 1, 0), at(2, 2, 0));
   change(at(2, 2, 0), at(-1, 3, 0));
-  assert.equal(metrics.controller()!.uncleanElections, 0);
+  assert.equal(metrics.uncleanElections(), 0);
   change(at(-1, 3, 0), at(3, 4, 1));
   change(at(3, 4, 1), at(3, 4, 1));
   change(at(3, 4, 1), at(3, 4, 0));
-  assert.equal(metrics.controller()!.uncleanElections, 1);
+  assert.equal(metrics.uncleanElections(), 1);
+  controller.isActive = false;
+  change(at(-1, 5, 0), at(2, 6, 1));
+  assert.equal(metrics.uncleanElections(), 1, "the sum over all nodes counts each election once");
 });
 
 Deno.test("a node that is not the active controller reports no cluster metrics", () => {
