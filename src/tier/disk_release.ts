@@ -12,11 +12,13 @@ import { hasAllBatches } from "./catalogue/listed_segments.ts";
 import { LOG, segmentKey, type TieredPartition } from "./catalogue/object_keys.ts";
 import { BatchSurvey } from "./repair/batch_survey.ts";
 import { CorruptObjectError, type ObjectStore, StoreError } from "./store/object_store.ts";
+import type { StoreScheduler } from "./store_scheduler.ts";
 import type { StoreWarning } from "./store/store_warnings.ts";
 import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
 export interface DiskReleaseParts {
   readonly store: ObjectStore;
+  readonly scheduler: StoreScheduler;
   readonly partition: TieredPartition;
   readonly warning: StoreWarning;
   /** Called when a stored segment is missing, or when the request that checks it fails. */
@@ -67,7 +69,7 @@ export class DiskRelease {
       if (to <= confirmedTo) continue;
       if (from > confirmedTo || confirmedTo >= offset) return;
       this.#checkedFrom = log.logStartOffset;
-      await this.#confirm(log, segment);
+      await this.#parts.scheduler.run("verification", this, () => this.#confirm(log, segment));
       confirmedTo = to;
       const end = Math.min(to, offset, log.copiedTo);
       if (log.isBusy || log.truncations !== truncations || end <= log.logStartOffset) return;

@@ -11,18 +11,18 @@ import type { NodeId } from "../core/ids.ts";
 import { sum } from "../core/collections/lists.ts";
 import type { Logger } from "../core/logger.ts";
 import { WarningLimiter } from "../core/warning_limiter.ts";
-import type { Long } from "../core/bytes/long.ts";
 import type { OffsetRange } from "../log/offset_range.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
-import { recordInBatches, type TimestampSearch } from "../log/read/list_offsets.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
 import type { Platform } from "../platform/platform.ts";
+import { within } from "../platform/time/within.ts";
 import { BatchCursor } from "../records/batch.ts";
 import { DiskRelease } from "./disk_release.ts";
 import { fieldsOfId } from "./history/history.ts";
 import { discardDiverging, restartAtRemoteEnd } from "./history/reconcile.ts";
 import { NotWriterError, type StorePermissions } from "./history/store_permissions.ts";
 import { ListingSchedule } from "./catalogue/listing_schedule.ts";
+import { SEGMENTS_PER_REMOVAL } from "./catalogue/removal.ts";
 import { LOG, type TieredPartition } from "./catalogue/object_keys.ts";
 import { CorruptObjectError, type ObjectStore, StoreError } from "./store/object_store.ts";
 import { storeWarning } from "./store/store_warnings.ts";
@@ -42,6 +42,8 @@ import {
 import type { SegmentFault } from "./read/stored_indexes.ts";
 import { StoredSegments } from "./catalogue/stored_segments.ts";
 import { StretchLoader } from "./read/stretch_loader.ts";
+import { StoredSearch } from "./read/stored_search.ts";
+import type { StoreScheduler } from "./store_scheduler.ts";
 import { retainedFrom, sizeOf } from "./tier_retention.ts";
 import type { TierTimes } from "./tier_times.ts";
 import { TieredReads } from "./read/tiered_reads.ts";
@@ -51,6 +53,8 @@ import { reportExpired } from "../log/retention/retention.ts";
  * How often a partition's summary object (its list of segments) is rewritten while a backlog of segments is uploaded.
  */
 const SUMMARY_INTERVAL_MS = 5_000;
+/** How often a partition looks for new segments to upload while its removals are still running. */
+const UPLOAD_CHECK_MS = 5_000;
 
 /** The remote storage services and settings that all partitions of a broker share. */
 export interface TierContext {
@@ -67,6 +71,7 @@ export interface TierContext {
   readonly retentionClock: RetentionClock;
   readonly logger: Logger;
   readonly memory: ReadMemory;
+  readonly scheduler: StoreScheduler;
   readonly brokerId: NodeId;
   /** Throttles uploads: resolves when `bytes` more bytes may be uploaded. */
   readonly throttleUpload: (bytes: number) => Promise<void>;
@@ -77,6 +82,11 @@ export interface TierOwner {
   readonly log: PartitionLog;
   /** Whether this broker is certain that it still leads the partition. */
   readonly isLeader: () => boolean;
+  /**
+   * Returns a promise if this broker leads the partition according to its metadata, but has not heard from the quorum
+   * for a moment. The promise resolves when that has changed, or after a short time.
+   */
+  readonly doubt: () => Promise<void> | null;
   /**
    * Whether remote storage was enabled while this broker was the leader. If true:
    * - The partition begins at the local log start offset.
@@ -100,6 +110,8 @@ export interface TierOwner {
 
 export class PartitionTier {
   readonly reads: TieredReads;
+  /** Complete only once the store has been listed; see {@link whenLoaded}. */
+  readonly search: StoredSearch;
   /** The reason why the last task of this partition failed. Null if it succeeded. */
   #failure: string | null = null;
   readonly #corruptionWarnings: WarningLimiter;
@@ -162,6 +174,7 @@ export class PartitionTier {
     this.#corruption = new StoreCorruption({ ...context, partition, stored, loader });
     this.#release = new DiskRelease({
       store: context.store,
+      scheduler: context.scheduler,
       partition,
       warning: storeWarning(
         context,
@@ -184,6 +197,16 @@ export class PartitionTier {
         // The read may have failed because an object is truncated. Schedules a listing, which shows the object's size.
         if (this.#isLoaded) this.#schedule.onStoreFailure();
       },
+    });
+    this.search = new StoredSearch({
+      scheduler: context.scheduler,
+      reads: this.reads,
+      indexes: loader.indexes,
+      loop: context.platform,
+      segments: () =>
+        this.#inForce.filter(({ from }) => from < owner.log.logStartOffset)
+          .map((part) => part.from < this.#start ? { ...part, from: this.#start } : part),
+      gaps: () => this.#gaps,
     });
   }
 
@@ -348,29 +371,62 @@ export class PartitionTier {
   }
 
   /**
-   * Runs the partition's due work: listing, retention, repairs, cleanup and uploads. Throws StoreError and DiskError.
+   * Runs the partition's due work: listing, retention, repairs, cleanup and uploads. Each step waits for its turn in the
+   * scheduler. Throws StoreError and DiskError.
    */
   async work(): Promise<void> {
+    const { scheduler, platform: { timers } } = this.#context;
+    await this.#owner.doubt();
+    // A partition refuses writes until its end offset is known. The others count as one party, so that it need not wait
+    // for them all.
+    if (!await scheduler.run("upkeep", this.#isEndUnknown ? this : PartitionTier, () => this.#catchUp())) {
+      return;
+    }
+    // Uploads go on even if the cleanup fails. Otherwise a bucket that denies removals would stop uploads, and the local
+    // disk would fill up.
+    const prepared = scheduler.run("upkeep", this, () => this.#expire()).then(() => this.#repair());
+    await Promise.allSettled([prepared]);
+    const cleanup = prepared.then(() => this.#removeUnneeded());
+    const cleaned = Promise.allSettled([cleanup]);
+    try {
+      // Uploads only the records that exist now, so that a busy partition also gets to its other work.
+      do await this.#copyUpTo(this.#owner.log.logEndOffset); while (
+        !await within(timers, UPLOAD_CHECK_MS, cleaned)
+      );
+    } finally {
+      await cleaned;
+    }
+    await this.#summarize();
+    await cleanup;
+  }
+
+  /** Lists the store if that is due, and compares it with the log. Returns whether this broker may change the store. */
+  async #catchUp(): Promise<boolean> {
+    if (this.#isClosed) return false;
     const isDue = this.#schedule.isDue({ hasGaps: this.#gaps.length > 0 }) || this.#stored.isHistoryChanged;
     if (!this.#isLoaded || isDue) await this.refresh();
-    const { log, isLeader } = this.#owner;
-    if (!isLeader()) return;
+    if (this.#isClosed || !this.#owner.isLeader()) return false;
     await this.#whenReconciled();
-    // Uploads only the records that exist now. Newer records wait for the next run, so that a busy partition does not
-    // starve other partitions.
-    const { logEndOffset } = log;
-    try {
-      await this.expire();
-      await this.#repair();
-      // An orphan is an object that is not part of a complete segment. Orphans are kept as long as any records are
-      // missing or not yet uploaded, because an orphan may be the only remote copy of these records.
-      const keepsOrphans = this.missing.length > 0 || uncopiedSegments(log).length > 0;
-      await this.#stored.removeNeedless({ keepsOrphans });
-    } finally {
-      // Uploads even if the cleanup failed. Otherwise a bucket that denies removals would stop uploads, and the local
-      // disk would fill up.
-      await this.#copyUpTo(logEndOffset);
+    return true;
+  }
+
+  async #removeUnneeded(): Promise<void> {
+    const { scheduler } = this.#context;
+    const inTurn = (remove: () => Promise<void>) =>
+      scheduler.run("removal", this, async () => {
+        if (!this.#isClosed && this.#owner.isLeader()) await remove();
+      });
+    const { expired } = this.#stored;
+    // The first turn removes one segment. If the store refuses, only that segment is left without its manifest.
+    for (let count = 1; expired.length > 0; count = SEGMENTS_PER_REMOVAL) {
+      const keys = expired.splice(0, count);
+      await inTurn(() => this.#stored.removeExpired(keys));
     }
+    // An orphan is an object that is not part of a complete segment. Orphans are kept as long as any records are
+    // missing or not yet uploaded, because an orphan may be the only remote copy of these records.
+    const keepsOrphans = () => this.missing.length > 0 || uncopiedSegments(this.#owner.log).length > 0;
+    if (!this.#stored.hasNeedless) return;
+    await inTurn(() => this.#stored.removeNeedless({ keepsOrphans: keepsOrphans() }));
   }
 
   async #load(): Promise<void> {
@@ -406,6 +462,7 @@ export class PartitionTier {
       stored: this.#stored,
       log: this.#owner.log,
       isLeader: () => !this.#isClosed && this.#owner.isLeader(),
+      doubt: () => this.#isClosed ? null : this.#owner.doubt(),
     };
   }
 
@@ -467,8 +524,9 @@ export class PartitionTier {
 
   async #repair(): Promise<void> {
     const state = (): TierState => ({ log: this.#owner.log, inForce: this.#inForce, missing: this.missing });
+    const repairNext = async () => !this.#isClosed && await this.#corruption.repairNext(state());
     while (
-      this.#stored.incomplete.size > 0 && !this.#isClosed && await this.#corruption.repairNext(state())
+      this.#stored.incomplete.size > 0 && await this.#context.scheduler.run("verification", this, repairNext)
     ) {
       this.#loader.indexes.clear();
       this.#updateSegments();
@@ -476,14 +534,21 @@ export class PartitionTier {
   }
 
   async #copyUpTo(offset: number): Promise<void> {
-    const { clock } = this.#context.platform;
+    const { scheduler, platform: { clock } } = this.#context;
     let summarizedMs = clock.monotonicMs();
-    while (this.#owner.log.copiedTo < offset && await this.copyNext()) {
+    const hasClosedSegment = () =>
+      this.#owner.log.copiedTo < Math.min(offset, this.#owner.log.active.baseOffset);
+    while (hasClosedSegment() && await scheduler.run("upload", this, () => this.copyNext())) {
       if (clock.monotonicMs() - summarizedMs < SUMMARY_INTERVAL_MS) continue;
-      await this.#stored.summarize();
+      await this.#summarize();
       summarizedMs = clock.monotonicMs();
     }
-    if (!this.#isClosed && this.#owner.isLeader()) await this.#stored.summarize();
+  }
+
+  #summarize(): Promise<void> {
+    return this.#context.scheduler.run("upkeep", this, async () => {
+      if (!this.#isClosed && this.#owner.isLeader()) await this.#stored.summarize();
+    });
   }
 
   /**
@@ -492,10 +557,11 @@ export class PartitionTier {
    */
   async copyNext(): Promise<boolean> {
     const { log } = this.#owner;
-    if (!this.#isReconciled) return false;
+    if (!this.#isReconciled || this.#isClosed) return false;
     // Recomputes which offsets are already uploaded. The previous result may be stale, because the log may have moved
     // to another directory, or its start offset may have advanced.
     this.#updateSegments();
+    const { copiedTo } = log;
     const copied = await copyNextSegment(log, this.#parts);
     if (copied === null || this.#isClosed) return false;
     this.#copies.copies++;
@@ -504,15 +570,18 @@ export class PartitionTier {
     this.#updateSegments();
     // The upload must have advanced `copiedTo`. If it has not, this method throws, so that the same segment is not
     // uploaded again and again.
-    if (log.copiedTo >= copied.endOffset || log.isBusy || !this.#isReconciled) return true;
+    // A removal that has run meanwhile may have moved it back instead.
+    if (log.copiedTo >= copied.endOffset || log.copiedTo < copiedTo || log.isBusy || !this.#isReconciled) {
+      return true;
+    }
     throw new StoreError(
       `${this.#name}: ignored the uploaded segment that ends at offset ${copied.endOffset}, because its ` +
         "leader epochs do not match the local log",
     );
   }
 
-  /** Applies the topic's retention, and removes expired segments. Throws StoreError. */
-  async expire(): Promise<void> {
+  /** Applies the topic's retention to the start offset. Throws StoreError. */
+  async #expire(): Promise<void> {
     this.#updateSegments();
     if (!this.#isReconciled) return;
     const { offset, limit } = await retainedFrom(
@@ -524,7 +593,6 @@ export class PartitionTier {
     if (offset > this.startOffset) await this.raiseStart(offset);
     this.#raiseLocalStart(offset);
     reportExpired(this.#owner.log, { from, to: Math.min(offset, this.startOffset) }, limit);
-    await this.#stored.removeExpired();
   }
 
   /**
@@ -576,32 +644,6 @@ export class PartitionTier {
     const cursor = new BatchCursor(bytes);
     while (cursor.next()) if (cursor.lastOffset >= offset) return bytes.subarray(cursor.at);
     return bytes.subarray(0, 0);
-  }
-
-  /**
-   * Finds the first record with a timestamp at or after `timestampMs`. Searches only the records that are in remote
-   * storage but not on the disk.
-   */
-  async offsetForTimestamp(timestampMs: Long): Promise<TimestampSearch> {
-    await this.whenLoaded();
-    const { log } = this.#owner;
-    for (const { segment, from, to } of this.#inForce) {
-      if (from >= log.logStartOffset || segment.maxTimestampMs < timestampMs) continue;
-      const before = await this.#loader.indexes.offsetBefore(segment, timestampMs);
-      for (let offset = Math.max(before, from, this.#start); offset < to;) {
-        const stretch = await this.reads.stretchAt(offset);
-        const wanted = { timestampMs, startOffset: offset };
-        const found = await recordInBatches(stretch.bytes, wanted, this.#context.platform);
-        // Returns an error if lost records directly precede the record that was found. One of the lost records may have
-        // been the correct result.
-        if (typeof found === "object" && this.#gaps.some((gap) => gap.to === found?.offset)) {
-          return "storage-error";
-        }
-        if (found !== null) return found;
-        offset = stretch.to;
-      }
-    }
-    return null;
   }
 
   /** Stops this tier's work. Called when the broker stops or is no longer the leader, or remote storage is disabled. */

@@ -6,8 +6,8 @@ import type { PartitionLog } from "../log/partition_log.ts";
 import { writtenMs } from "../log/retention/retention.ts";
 import type { Segment } from "../log/segments/segment.ts";
 import type { TieredPartition } from "./catalogue/object_keys.ts";
-import { StoreError } from "./store/object_store.ts";
-import { type RemovalParts, removeSegment } from "./catalogue/removal.ts";
+import { isLocalError, type ObjectStore, StoreError } from "./store/object_store.ts";
+import { type RemovalParts, removeSegments } from "./catalogue/removal.ts";
 import { copySegment } from "./segment_copy.ts";
 import type { TieredSegment } from "./catalogue/segment_manifest.ts";
 import type { StoredSegments } from "./catalogue/stored_segments.ts";
@@ -21,6 +21,8 @@ export interface CopierParts extends RemovalParts {
   readonly throttleUpload: (bytes: number) => Promise<void>;
   /** Whether this broker still leads the partition. */
   readonly isLeader: () => boolean;
+  /** Returns a promise to wait for if it is uncertain whether this broker still leads the partition. */
+  readonly doubt: () => Promise<void> | null;
 }
 
 /** Returns the closed segments that have not been uploaded yet; none if the topic has disabled uploads. */
@@ -41,6 +43,7 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
   if (log.isBusy || segment === log.active || log.endOf(segment) > log.lastStableOffset) return null;
   if (!await isDue(log, segment, parts)) return null;
   await parts.throttleUpload(segment.sizeBytes);
+  await parts.doubt();
   if (!parts.isLeader() || log.truncations !== truncations) return null;
   if (log.repair.damage !== null) {
     throw new StoreError(
@@ -48,7 +51,27 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
     );
   }
   let untilMs = Infinity;
-  return await copySegment(store, {
+  /** Waits while the leadership is in doubt, because giving up would throw away what is uploaded. */
+  const isWanted = async () => {
+    while (clock.monotonicMs() < untilMs) {
+      const doubt = parts.doubt();
+      if (doubt === null) return parts.isLeader();
+      await doubt;
+    }
+    if (!parts.isLeader()) return false;
+    throw new StoreError(
+      `the upload of the indexes of ${log.name} took longer than ${parts.times.copyMs / 1000} s; ` +
+        "check the connection to remote storage",
+      { isTransient: true },
+    );
+  };
+  // The store, too, refuses a write while this broker is in doubt.
+  const put: ObjectStore["put"] = (key, content) =>
+    store.put(key, content).catch(async (error) => {
+      if (!isLocalError(error) || parts.doubt() === null || !await isWanted()) throw error;
+      await put(key, content);
+    });
+  return await copySegment({ put }, {
     log,
     segment,
     brokerId,
@@ -56,19 +79,11 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
     isEncoded: parts.isEncoding,
     newId: (lastCrc) => stored.newId(lastCrc),
     onBatchesStored: () => untilMs = clock.monotonicMs() + parts.times.copyMs,
-    isWanted: () => {
-      if (!parts.isLeader()) return false;
-      if (clock.monotonicMs() < untilMs) return true;
-      throw new StoreError(
-        `the upload of the indexes of ${log.name} took longer than ${parts.times.copyMs / 1000} s; ` +
-          "check the connection to remote storage",
-        { isTransient: true },
-      );
-    },
+    isWanted,
     // Removes the objects of an abandoned upload. If this node may not remove objects right now, they stay until a
     // later cleanup.
     remove: async (key, reason) => {
-      if (permissions.mayRemove(key)) await removeSegment(parts, key, reason);
+      if (permissions.mayRemove(key)) await removeSegments(parts, [key], reason);
     },
   });
 }

@@ -38,7 +38,7 @@ export interface SegmentCopy {
    * Returns whether the upload should still be completed. It is checked before the manifest is stored, and may throw
    * StoreError to fail the upload.
    */
-  readonly isWanted: () => boolean;
+  readonly isWanted: () => Promise<boolean>;
   /** Called when the object with the batches is complete. */
   readonly onBatchesStored?: () => void;
   /** Removes the objects of a failed or abandoned upload. */
@@ -50,11 +50,14 @@ export interface SegmentCopy {
  * longer wanted, or if the local segment is corrupt. The objects of a failed upload are removed at once if possible, or
  * else by a later cleanup. Throws StoreError if the store fails, and DiskError if the local log fails.
  */
-export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promise<TieredSegment | null> {
+export async function copySegment(
+  store: Pick<ObjectStore, "put">,
+  copy: SegmentCopy,
+): Promise<TieredSegment | null> {
   const { partition, segment, log, log: { truncations } } = copy;
   const endOffset = log.endOf(segment);
   // Abandons the upload if the log is truncated during the upload, or if the segment's records are deleted meanwhile.
-  const isWanted = () => log.truncations === truncations && log.logStartOffset < endOffset && copy.isWanted();
+  const isUnchanged = () => log.truncations === truncations && log.logStartOffset < endOffset;
   // Does not store a segment that is corrupt on this disk, because another replica may have an intact copy.
   const { fault, lastCrc } = await verifyLocalSegment(copy);
   if (fault !== null) {
@@ -66,7 +69,7 @@ export async function copySegment(store: ObjectStore, copy: SegmentCopy): Promis
   let mayHaveManifest = false;
   try {
     const described = await segment.withFile(() => copyFiles(store, { ...copy, id }, key));
-    if (isWanted()) {
+    if (isUnchanged() && await copy.isWanted() && isUnchanged()) {
       mayHaveManifest = true;
       await store.put(key + MANIFEST, contentOf(encodeManifest(partition, described)));
       return described;
@@ -98,7 +101,7 @@ async function verifyLocalSegment(
  * indexes in memory.
  */
 async function copyFiles(
-  store: ObjectStore,
+  store: Pick<ObjectStore, "put">,
   copy: SegmentCopy & { readonly id: Uuid },
   key: string,
 ): Promise<TieredSegment> {

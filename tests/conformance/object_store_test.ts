@@ -6,7 +6,7 @@ import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { FolderStore } from "../../src/tier/store/folder_store.ts";
 import { contentOf, type ObjectStore, StoreError } from "../../src/tier/store/object_store.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
-import { damaged, element, mockBucket } from "../harness/bucket_mock.ts";
+import { damaged, type Difference, element, mockBucket, refusal } from "../harness/bucket_mock.ts";
 import { bucketServices } from "../harness/bucket_services.ts";
 import { S3_SERVER, SEAWEEDFS } from "../harness/requirements.ts";
 import { requires } from "../harness/requires.ts";
@@ -72,6 +72,10 @@ async function conforms(store: ObjectStore): Promise<void> {
       position === 0 ? Promise.resolve() : Promise.reject(new StoreError("the segment was cut")),
   };
   await assert.rejects(store.put("orders-1/0/half.log", failing), /the segment was cut/);
+
+  await put("other-2/1/b.log", bytes(3));
+  await store.remove("other-2/1/a b+c&d=~é.log", "other-2/1/none.log", "other-2/1/b.log");
+  assert.deepEqual(await keysIn("other-2/1/"), []);
 
   await store.remove("orders-1/0/a.log");
   await assert.rejects(store.get("orders-1/0/a.log"), isMissing);
@@ -167,6 +171,38 @@ Deno.test("s3: a folder marker from a web console is not listed, and is deleted 
   assert.deepEqual(await store.list("orders-1/"), []);
   await store.removeFolder("orders-1/");
   assert.equal(bucket.objects.size, 0);
+});
+
+Deno.test("s3: objects are deleted 1,000 per request, and singly where DeleteObjects is refused or skips them", async () => {
+  const keys = Array.from({ length: 1_002 }, (_, at) => `t/${at}`);
+  const requestsWith = async (difference: Difference) => {
+    const requests = { POST: 0, DELETE: 0 };
+    await using bucket = mockBucket({
+      difference: (
+        request,
+        serve,
+      ) => (requests[request.method as "POST" | "DELETE"]++, difference(request, serve)),
+    });
+    for (const key of keys) bucket.objects.set(`some/prefix/${key}`, new Uint8Array(0));
+    await (await s3StoreAt(bucket.endpoint)).remove(...keys);
+    assert.equal(bucket.objects.size, 0);
+    return requests;
+  };
+  assert.deepEqual(await requestsWith((request, serve) => serve(request)), { POST: 2, DELETE: 0 });
+  assert.deepEqual(
+    await requestsWith((request, serve) =>
+      request.method === "POST" ? refusal(501, "NotImplemented") : serve(request)
+    ),
+    { POST: 1, DELETE: 1_002 },
+  );
+  const withoutFirst = (body: Uint8Array) =>
+    new TextEncoder().encode(new TextDecoder().decode(body).replace(/<Object>.*?<\/Object>/, ""));
+  assert.deepEqual(
+    await requestsWith((request, serve) =>
+      serve({ ...request, headers: new Headers(), body: withoutFirst(request.body) })
+    ),
+    { POST: 2, DELETE: 2 },
+  );
 });
 
 /** Answers with the first of `answers` first, and with the last from then on; counts requests. */

@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { concatenate } from "../../src/core/bytes/bytes.ts";
+import { elementsIn } from "../../src/tier/s3/xml.ts";
 
 export interface BucketRequest {
   readonly method: string;
@@ -51,12 +52,22 @@ class MemoryBucket {
       return refusal(400, "BadDigest");
     }
     if (listsUploads(request)) return this.#listUploads(query.get("prefix")!);
+    if (query.has("delete")) return this.#deleteObjects(body);
     if (key === "") return this.#list(query);
     if (query.has("uploads") || query.has("uploadId")) return this.#upload(request);
     if (method === "GET") return this.#get(request);
     if (method === "DELETE") this.objects.delete(key);
     else this.objects.set(key, body);
     return new Response(null, method === "DELETE" ? { status: 204 } : { headers: { etag: '"1"' } });
+  }
+
+  #deleteObjects(body: Uint8Array): Response {
+    const keys = elementsIn(new TextDecoder().decode(body), "Key");
+    if (keys.length > 1_000) return refusal(400, "MalformedXML");
+    for (const key of keys) this.objects.delete(key);
+    return new Response(
+      element("DeleteResult", ...keys.map((key) => element("Deleted", element("Key", escaped(key))))),
+    );
   }
 
   #get({ key, headers }: BucketRequest): Response {

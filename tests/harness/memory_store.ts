@@ -38,8 +38,8 @@ export class MemoryStore implements ObjectStore {
     return Promise.resolve([...new Set([...this.objects.keys()].map((key) => key.split("/")[0]!))]);
   }
 
-  remove(key: string): Promise<void> {
-    this.objects.delete(key);
+  remove(...keys: string[]): Promise<void> {
+    for (const key of keys) this.objects.delete(key);
     return Promise.resolve();
   }
 

@@ -1,5 +1,6 @@
 /** One partition's tier without a broker: a log in memory, and a folder on a disk that can fail and crash. */
 
+import { BrokerConfig } from "../../src/config/broker_config.ts";
 import type { NodeId, Uuid } from "../../src/core/ids.ts";
 import { silentLogger } from "../../src/core/logger.ts";
 import { Prng } from "../../src/core/prng.ts";
@@ -13,6 +14,7 @@ import { partitionPrefix, SUMMARY, type TieredPartition } from "../../src/tier/c
 import type { ObjectStore } from "../../src/tier/store/object_store.ts";
 import { PartitionTier, type TierContext } from "../../src/tier/partition_tier.ts";
 import { ReadMemory } from "../../src/tier/read/read_memory.ts";
+import { StoreScheduler } from "../../src/tier/store_scheduler.ts";
 import { TIER_TIMES } from "../../src/tier/tier_times.ts";
 import { batches } from "../../src/records/batch.ts";
 import { appended, batchOf, manualPlatform, openTinyLog, RestlessTime } from "./log_world.ts";
@@ -56,7 +58,11 @@ export function fillLog(log: PartitionLog, segments: number, leaderEpoch = 0): v
 
 /** The memory that reads of stored records share. */
 export function readMemory(): ReadMemory {
-  const limits = { running: () => 10, waiting: () => 100, isThrottled: () => false };
+  const limits = {
+    scheduler: new StoreScheduler(new BrokerConfig()),
+    waiting: () => 100,
+    isThrottled: () => false,
+  };
   return new ReadMemory({ clock: time.clock, timers: time }, limits);
 }
 
@@ -82,6 +88,7 @@ export function tierOn(
       retentionClock: new RetentionClock(time.clock),
       logger: silentLogger,
       memory,
+      scheduler: new StoreScheduler(new BrokerConfig()),
       brokerId: 1 as NodeId,
       throttleUpload: () => Promise.resolve(),
       ...context,
@@ -90,6 +97,7 @@ export function tierOn(
     {
       log,
       isLeader,
+      doubt: () => null,
       isNew: false,
       mayBeLost: log.logEndOffset === 0 && log.epochs.latestEpoch > 0,
       onReadFinished() {},
@@ -124,6 +132,12 @@ export async function readStored(tier: PartitionTier, offset: number, to: number
     at = stretch.to;
   }
   return found;
+}
+
+/** Finds the first stored record at or after a timestamp, as ListOffsets does. */
+export async function searchByTime(tier: PartitionTier, timestampMs: number) {
+  await tier.whenLoaded();
+  return await tier.search.first(timestampMs, { connectionId: 1, isWaiting: () => true });
 }
 
 /** Makes the store as an earlier release has left it. */

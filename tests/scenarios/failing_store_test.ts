@@ -20,6 +20,8 @@ import { Bucket } from "../simulator/store/bucket.ts";
 import { Transcript } from "../simulator/transcript.ts";
 import { StoreError } from "../../src/tier/store/object_store.ts";
 import { PartitionTier } from "../../src/tier/partition_tier.ts";
+import { BrokerConfig } from "../../src/config/broker_config.ts";
+import { StoreScheduler } from "../../src/tier/store_scheduler.ts";
 import { ReadMemory } from "../../src/tier/read/read_memory.ts";
 import { soleWriter } from "../harness/store_permissions.ts";
 import { fillLog, logOf, readStored } from "../harness/tier_world.ts";
@@ -96,7 +98,8 @@ class StoreWorld {
     const life = new Life("leader");
     const clock = new MachineClock(this.scheduler, { driftPpm: 0, wallMs: 0, monotonicMs: 0 });
     const platform = { clock, timers: new MachineTimers(this.scheduler, clock, life), random: this.prng };
-    const limits = { running: () => 10, waiting: () => 100, isThrottled: () => false };
+    const scheduler = new StoreScheduler(new BrokerConfig());
+    const limits = { scheduler, waiting: () => 100, isThrottled: () => false };
     const store = this.bucket.clientOf(life);
     return new PartitionTier(
       {
@@ -109,12 +112,13 @@ class StoreWorld {
         platform,
         logger: silentLogger,
         memory: new ReadMemory(platform, limits),
+        scheduler,
         brokerId: 1 as NodeId,
         throttleUpload: () => Promise.resolve(),
         retentionClock: new RetentionClock(clock),
       },
       partition,
-      { log, isLeader, isNew: false, mayBeLost: false, onReadFinished() {}, onStale() {} },
+      { log, isLeader, doubt: () => null, isNew: false, mayBeLost: false, onReadFinished() {}, onStale() {} },
     );
   }
 

@@ -29,6 +29,7 @@ export interface ReadParts {
 
 type Reader = Pick<
   FetchReader,
+  | "connectionId"
   | "isReplica"
   | "mayReadFollowers"
   | "readCommitted"
@@ -160,7 +161,7 @@ function readStored(
   options: PartitionReadOptions,
 ): PartitionRead | null {
   const { reader } = options;
-  const read = partition.tier!.reads.read(wanted.fetchOffset, options);
+  const read = partition.tier!.reads.read(wanted.fetchOffset, options, reader.connectionId);
   if (read === "on-disk") return null;
   if (read === "failed") {
     return { ...refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, partition), isRemoteFailure: true };

@@ -60,6 +60,7 @@ export interface Detour {
 export interface FetchReader {
   /** Whether the reader is a follower, which copies the log unchanged. */
   readonly isReplica: boolean;
+  readonly connectionId: number;
   /** Whether followers may serve this reader (KIP-392). */
   readonly mayReadFollowers: boolean;
   /** Whether the reader needs to know at once that a high watermark has moved. */
@@ -134,6 +135,10 @@ class ConsumerReader implements FetchReader {
     this.readCommitted = request.isolationLevel === READ_COMMITTED;
     // From v11 on, consumers support a redirect to a follower.
     this.mayReadFollowers = context.apiVersion >= FIRST_RACK_VERSION && readsNearby(broker.config);
+  }
+
+  get connectionId(): number {
+    return this.#context.connection.id;
   }
 
   /** Limits the response size by the consumer's quota, so that the consumer is not throttled for long. */
@@ -217,6 +222,10 @@ class FollowerReader implements FetchReader {
     this.readCommitted = isolationLevel === READ_COMMITTED;
     // With rack-aware reads, followers serve consumers too, so they need each new high watermark at once.
     this.wantsHighWatermark = readsNearby(broker.config);
+  }
+
+  get connectionId(): number {
+    return this.#context.connection.id;
   }
 
   onRequest(): void {

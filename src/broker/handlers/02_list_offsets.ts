@@ -2,7 +2,7 @@
  * ListOffsets (2): looks up offsets by timestamp. Negative timestamps have special meanings:
  * - -1: the latest offset; with read_committed (v2+), the last stable offset
  * - -2: the earliest offset
- * - -3: the record with the largest timestamp in the local log (KIP-734, v7+)
+ * - -3: the record with the largest timestamp, in remote storage too (KIP-734, v7+)
  * - -4: the earliest offset on the local disk (KIP-405, v8+)
  * - -5: the latest offset in remote storage (KIP-1005, v9+)
  * - -6: the earliest offset that is not in remote storage yet (KIP-1023, v11+)
@@ -11,7 +11,7 @@
  */
 
 import type { Long } from "../../core/bytes/long.ts";
-import { mapInGroups } from "../../core/work/steps.ts";
+import { mapInGroups, waitFor } from "../../core/work/steps.ts";
 import {
   offsetForTimestamp,
   offsetOfMaxTimestamp,
@@ -26,6 +26,7 @@ import {
 import { TopicPermission } from "../../security/acl/permissions.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import type { Searcher } from "../../tier/read/stored_search.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import { within } from "../../platform/time/within.ts";
 import type { Partition } from "../replica/partition.ts";
@@ -51,9 +52,11 @@ const specialSince: ReadonlyMap<Long, number> = new Map([
   [EARLIEST_PENDING_UPLOAD, 11],
 ]);
 /** The special timestamps that need only the local log. */
-const onlyLocal: ReadonlySet<Long> = new Set([LATEST, MAX_TIMESTAMP, EARLIEST_LOCAL]);
+const onlyLocal: ReadonlySet<Long> = new Set([LATEST, EARLIEST_LOCAL]);
 
 type Position = Required<Pick<PartitionResponse, "timestamp" | "offset" | "leaderEpoch">>;
+/** A search that waits for its turn in remote storage. It is wrapped, so that the next partitions do not wait for it. */
+type Scheduled = { readonly scheduled: Promise<PartitionResponse> };
 const NOT_FOUND: Position = { timestamp: -1, offset: -1, leaderEpoch: -1 };
 
 export function listOffsetsHandler(broker: BrokerContext): Handler {
@@ -63,11 +66,14 @@ export function listOffsetsHandler(broker: BrokerContext): Handler {
       [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()]
         .map((requested) => ({ topic, requested }))
     );
-    const responses = yield* mapInGroups(
+    const begun = yield* mapInGroups<(typeof places)[number], PartitionResponse | Scheduled>(
       places,
       ({ topic, requested }) =>
         handlePartition(broker, { topic: topic.name, request, context, duplicates }, requested),
     );
+    const responses = begun.some((one) => "scheduled" in one)
+      ? yield* waitFor(Promise.all(begun.map((one) => "scheduled" in one ? one.scheduled : one)))
+      : begun as PartitionResponse[];
     const byTopic = Map.groupBy(responses, (_, index) => places[index]!.topic);
     return {
       topics: request.topics.map((topic) => ({ name: topic.name, partitions: byTopic.get(topic) ?? [] })),
@@ -104,7 +110,7 @@ function handlePartition(
   broker: BrokerContext,
   asked: Asked,
   requested: Requested,
-): PartitionResponse | Promise<PartitionResponse> {
+): PartitionResponse | Promise<PartitionResponse> | Scheduled {
   const { partitionIndex, timestamp } = requested;
   const refuse = (errorCode: number): PartitionResponse => ({ partitionIndex, errorCode });
   if (!broker.access.allows(asked.context, TopicPermission.DESCRIBE, asked.topic)) {
@@ -122,9 +128,12 @@ function handlePartition(
   }
   const isBehind = asked.request.replicaId < 0 && partition.highWatermark < partition.epochStartOffset;
   const wanted = timestamp === EARLIEST && asked.request.replicaId >= 0 ? EARLIEST_LOCAL : timestamp;
-  const look = () => lookUp(partition, wanted, readableEnd(partition, asked.request));
+  let isWaiting = true;
+  const searcher = { connectionId: asked.context.connection.id, isWaiting: () => isWaiting };
+  const look = () => lookUp(partition, wanted, { end: readableEnd(partition, asked.request), searcher });
   const isLocal = partition.tier === null || onlyLocal.has(wanted) && !partition.tier.isEndUnknown;
   const respond = (position: Position | number | "remote-failure"): PartitionResponse => {
+    isWaiting = false;
     if (position === "remote-failure") {
       return {
         ...refuse(ErrorCode.KAFKA_STORAGE_ERROR),
@@ -139,7 +148,16 @@ function handlePartition(
       : { partitionIndex, errorCode: ErrorCode.NONE, ...position };
   };
   const found = isLocal ? look() : lookUpInStore(broker, partition, look);
-  return found instanceof Promise ? found.then(respond) : respond(found);
+  if (!(found instanceof Promise)) return respond(found);
+  if (!mayNeedStoredRecords(partition, wanted)) return found.then(respond);
+  const scheduled = found.then(respond);
+  // Prevents an unhandled rejection. The handler awaits the promise later, and still gets the error.
+  scheduled.catch(() => {});
+  return { scheduled };
+}
+
+function mayNeedStoredRecords({ tier }: Partition, timestamp: Long): boolean {
+  return tier !== null && (timestamp >= 0 || timestamp === MAX_TIMESTAMP) && tier.search.reaches(timestamp);
 }
 
 /**
@@ -164,7 +182,7 @@ function readableEnd(partition: Partition, { replicaId, isolationLevel }: ListOf
 function lookUp(
   partition: Partition,
   timestamp: Long,
-  end: number,
+  { end, searcher }: { readonly end: number; readonly searcher: Searcher },
 ): Position | Promise<Position | number> {
   const { log } = partition;
   switch (timestamp) {
@@ -184,20 +202,28 @@ function lookUp(
       return offset < end ? startOf(partition, offset) : NOT_FOUND;
     }
     case MAX_TIMESTAMP:
-      return offsetOfMaxTimestamp(log).then((found) => below(end, found));
+      return searchLatest(partition, searcher).then((found) => below(end, found));
     default:
-      return search(partition, timestamp).then((found) => below(end, found));
+      return search(partition, timestamp, searcher).then((found) => below(end, found));
   }
 }
 
-async function search(partition: Partition, timestamp: Long): Promise<TimestampSearch> {
+async function search(partition: Partition, timestamp: Long, searcher: Searcher): Promise<TimestampSearch> {
   const { tier, log, log: { logStartOffset } } = partition;
-  const stored = await tier?.offsetForTimestamp(timestamp) ?? null;
+  const stored = await tier?.search.first(timestamp, searcher) ?? null;
   if (stored !== null) return stored;
   const local = await offsetForTimestamp(log, timestamp);
   // If the local log start offset has moved, a local segment was deleted during the search. Both the remote search and
   // the local search may have missed that segment, so the search is repeated.
-  return tier !== null && log.logStartOffset !== logStartOffset ? await search(partition, timestamp) : local;
+  return tier !== null && log.logStartOffset !== logStartOffset
+    ? await search(partition, timestamp, searcher)
+    : local;
+}
+
+/** Searches the local log first, so that a segment that leaves the disk meanwhile is found in remote storage. */
+async function searchLatest({ log, tier }: Partition, searcher: Searcher): Promise<TimestampSearch> {
+  const local = await offsetOfMaxTimestamp(log);
+  return tier === null || typeof local === "string" ? local : await tier.search.latest(local, searcher);
 }
 
 /** Builds the result for a known offset, with the leader epoch at that offset and no timestamp. */

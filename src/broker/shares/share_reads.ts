@@ -59,6 +59,8 @@ export class ShareReader {
     const { topic, topicId, index } = partition;
     const readCommitted = !wasDelivered && this.#readsCommitted();
     const reader: PartitionReadOptions["reader"] = {
+      // These reads belong to no connection, so all share groups count as one reader of remote storage.
+      connectionId: -1,
       isReplica: false,
       mayReadFollowers: false,
       readCommitted,

@@ -8,7 +8,6 @@
  */
 
 import type { Uuid } from "../../core/ids.ts";
-import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { every } from "../../platform/time/repeater.ts";
@@ -16,6 +15,7 @@ import { clustersIn } from "../../tier/store/marked_store.ts";
 import { partitionPrefix, topicIdOfFolder } from "../../tier/catalogue/object_keys.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import { type StoreWarning, storeWarning } from "../../tier/store/store_warnings.ts";
+import type { StoreScheduler } from "../../tier/store_scheduler.ts";
 import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
@@ -29,8 +29,6 @@ const FIRST_SEARCH_MS = 1_000;
 const WAIT_MS = 1_000;
 /** The delay before a failed removal is retried. */
 const RETRY_MS = 30_000;
-/** Each removal sends several requests at once, and a deleted topic may have thousands of partitions. */
-const REMOVALS_AT_ONCE = 8;
 
 export class Leftovers {
   readonly #parts: TieringParts;
@@ -46,14 +44,15 @@ export class Leftovers {
   #unknownFolders: ReadonlySet<string> = new Set();
   /** The key prefixes that wait for the permission to remove objects or for a retry, each with the reason to log. */
   readonly #waiting = new Map<string, string>();
-  readonly #removals = new LimitedRuns(REMOVALS_AT_ONCE);
+  readonly #scheduler: StoreScheduler;
   #waitTimer: Timer | null = null;
   #timer: Timer;
   #isStopped = false;
   readonly #searchWarning: StoreWarning;
   readonly #removalWarning: StoreWarning;
 
-  constructor(parts: TieringParts) {
+  constructor(parts: TieringParts, scheduler: StoreScheduler) {
+    this.#scheduler = scheduler;
     this.#parts = parts;
     this.#searchWarning = storeWarning(parts, "failed to check remote storage for data of deleted topics");
     this.#removalWarning = storeWarning(
@@ -89,7 +88,7 @@ export class Leftovers {
     const due = [...this.#waiting].sort(([a], [b]) => a < b ? -1 : 1);
     this.#waiting.clear();
     const errors = await Promise.all(
-      due.map(([prefix, reason]) => this.#removals.run(() => this.#remove(prefix, reason))),
+      due.map(([prefix, reason]) => this.#scheduler.run("removal", this, () => this.#remove(prefix, reason))),
     );
     if (this.#isStopped) return;
     // Only the first failure in key order is reported, because each new error message is logged again.

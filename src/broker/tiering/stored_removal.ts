@@ -4,11 +4,13 @@ import type { Random } from "../../platform/platform.ts";
 import { newObjectId } from "../../tier/history/history.ts";
 import { offsetOfStart, partitionPrefix, startKey } from "../../tier/catalogue/object_keys.ts";
 import { contentOf } from "../../tier/store/object_store.ts";
-import type { RemovalParts } from "../../tier/catalogue/removal.ts";
+import type { StoreScheduler } from "../../tier/store_scheduler.ts";
+import { OBJECTS_PER_REMOVAL, type RemovalParts } from "../../tier/catalogue/removal.ts";
 import type { Partition } from "../replica/partition.ts";
 
 export interface StoredRemovalParts extends RemovalParts {
   readonly random: Random;
+  readonly scheduler: StoreScheduler;
   /**
    * Returns whether the removal may continue. This broker must be sure that it is the leader, and remote storage must
    * still be disabled for the topic.
@@ -54,21 +56,36 @@ export class StoredRemoval {
   }
 
   async #remove(): Promise<void> {
-    const { store, permissions, clock, logger } = this.#parts;
+    const { store, scheduler, permissions, clock, logger } = this.#parts;
     const prefix = partitionPrefix(this.#partition);
-    const keys = (await store.list(prefix)).map(({ key }) => key);
+    const keys = (await scheduler.run("upkeep", this, () => store.list(prefix))).map(({ key }) => key);
     if (keys.length > 0) {
       await permissions.confirm();
       const isMarker = (key: string) => offsetOfStart(key) !== null;
       const markers = [...keys.filter(isMarker), ...await this.#markStart(keys)];
-      for (const key of [...keys.filter((one) => !isMarker(one)), ...markers]) {
-        if (!this.#isWanted || !permissions.mayRemove(prefix)) return;
-        await store.remove(key);
+      const others = keys.filter((one) => !isMarker(one));
+      // The newest marker goes last, because it explains why the other objects are missing.
+      for (const group of [others, markers.slice(0, -1), markers.slice(-1)]) {
+        if (!await this.#removeInTurns(group, prefix)) return;
       }
       const reason = "remote storage was disabled for its topic";
       logger.info("removed a partition from remote storage", { prefix, reason });
     }
     this.#doneMs = clock.monotonicMs();
+  }
+
+  /** Returns false if the removal is no longer wanted or allowed. */
+  async #removeInTurns(keys: readonly string[], prefix: string): Promise<boolean> {
+    const { store, scheduler, permissions } = this.#parts;
+    for (let at = 0; at < keys.length; at += OBJECTS_PER_REMOVAL) {
+      const isRemoved = await scheduler.run("removal", this, async () => {
+        if (!this.#isWanted || !permissions.mayRemove(prefix)) return false;
+        await store.remove(...keys.slice(at, at + OBJECTS_PER_REMOVAL));
+        return true;
+      });
+      if (!isRemoved) return false;
+    }
+    return true;
   }
 
   /**

@@ -5,7 +5,7 @@
  * - After remote storage was disabled with deletion, a `StoredRemoval` deletes the partition's remote segments.
  *
  * Each task runs every `remote.log.manager.task.interval.ms`, or after a growing backoff if it has failed. The class
- * also owns the read memory, the quotas, the cleanup of deleted topics and the change list for read-only nodes.
+ * also owns the scheduler in which the tasks take turns, the read memory, the quotas, the cleanup of deleted topics and the change list for read-only nodes.
  */
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
@@ -31,7 +31,7 @@ import { ChangesWriter } from "./store_changes.ts";
 import { StoredRemoval } from "./stored_removal.ts";
 import { StoreLimits } from "./store_limits.ts";
 import { isAboutRemoved } from "../../log/segments/segment.ts";
-import { LimitedRuns } from "../../core/work/limited_runs.ts";
+import { StoreScheduler } from "../../tier/store_scheduler.ts";
 
 /** The parts of a broker that remote storage uses. */
 export interface TieringServices {
@@ -63,11 +63,13 @@ interface Task {
   /** Why the store has failed since the last success; null if it has not. */
   reason: string | null;
   readonly warning: StoreWarning;
-  /** The timer for the next run; null while the task is running or queued. */
+  /** The timer for the next run; null while the task is running. */
   timer: Timer | null;
 }
 
-const MAX_END_LOOKUPS = 10;
+/** A broker that has lost its lease checks for it at this interval, and lets its tasks decide anew after the longer time. */
+const LEASE_POLL_MS = 50;
+const LEASE_WAIT_MS = 1_000;
 
 export class Tiering {
   readonly #parts: TieringParts;
@@ -91,19 +93,17 @@ export class Tiering {
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
   readonly #leftovers: Leftovers;
   readonly #changes: ChangesWriter;
-  /** The tasks that are due but cannot start until a running task has finished. */
-  readonly #waiting: Task[] = [];
-  #running = 0;
-  /** A partition refuses writes until its end offset is known, so its task must not wait behind uploads. */
-  readonly #endLookups = new LimitedRuns(MAX_END_LOOKUPS);
+  /** The wait for the lease, which all partitions share. */
+  #leaseWait: Promise<void> | null = null;
   #timer: Timer;
   #isStopped = false;
 
   constructor(parts: TieringParts) {
     this.#parts = parts;
     const { nodeId, config, logger, platform, store, permissions, times = TIER_TIMES } = parts;
+    const scheduler = new StoreScheduler(config);
     const memory = new ReadMemory(platform, {
-      running: () => config.get("remote.log.reader.threads"),
+      scheduler,
       waiting: () => config.get("remote.log.reader.max.pending.tasks"),
       isThrottled: () => this.#limits.reads.waitMs > 0,
     });
@@ -118,13 +118,14 @@ export class Tiering {
       retentionClock,
       logger,
       memory,
+      scheduler,
       brokerId: nodeId,
       throttleUpload,
       cachedStore: limits.store,
       isFollowing: permissions instanceof StoreFollower,
       isEncoding: config.get("rsm.config.compression.enabled") || config.get("rsm.config.encryption.enabled"),
     };
-    this.#leftovers = new Leftovers(parts);
+    this.#leftovers = new Leftovers(parts, scheduler);
     this.#changes = new ChangesWriter(parts);
     this.#timer = this.#startUpdates();
   }
@@ -151,7 +152,7 @@ export class Tiering {
     );
     const newTask: Task = { partition, tier, warning, failures: 0, reason: null, timer: null };
     this.#tasks.set(partition, newTask);
-    this.#queue(newTask);
+    void this.#run(newTask);
   }
 
   #removalOf(partition: Partition): StoredRemoval {
@@ -170,11 +171,22 @@ export class Tiering {
         return partition.log;
       },
       isLeader: () => partition.isLeader && this.#parts.hasLease(),
+      doubt: () =>
+        partition.isLeader && !this.#parts.hasLease() ? this.#leaseWait ??= this.#awaitLease() : null,
       isNew,
       mayBeLost: hasNoRecords(partition.log) && partition.leaderEpoch > 0,
       onReadFinished: () => partition.fetches.onStored(),
       onStale: () => this.#runSoon(partition),
     });
+  }
+
+  async #awaitLease(): Promise<void> {
+    const { platform: { timers }, hasLease } = this.#parts;
+    for (let waitedMs = 0; waitedMs < LEASE_WAIT_MS; waitedMs += LEASE_POLL_MS) {
+      await timers.sleep(LEASE_POLL_MS);
+      if (this.#isStopped || hasLease()) break;
+    }
+    this.#leaseWait = null;
   }
 
   /** Called when a partition leaves this broker, because it was deleted or has moved to other brokers. */
@@ -225,7 +237,7 @@ export class Tiering {
     const task = this.#tasks.get(partition);
     if (task === undefined || task.timer === null || task.failures > 0) return;
     task.timer.cancel();
-    this.#queue(task);
+    void this.#run(task);
   }
 
   /** Re-evaluates which task each partition needs, because the configs of a topic may have changed. */
@@ -242,22 +254,8 @@ export class Tiering {
     });
   }
 
-  #queue(task: Task): void {
-    task.timer = null;
-    if (task.tier instanceof PartitionTier && task.tier.isEndUnknown) {
-      return void this.#endLookups.run(() => this.#run(task));
-    }
-    this.#waiting.push(task);
-    this.#startWaiting();
-  }
-
-  #startWaiting(): void {
-    const limit = this.#parts.config.get("remote.log.manager.copier.thread.pool.size");
-    while (this.#running < limit && this.#waiting.length > 0) void this.#run(this.#waiting.shift()!);
-  }
-
   async #run(task: Task): Promise<void> {
-    this.#running++;
+    task.timer = null;
     try {
       if (task.tier instanceof PartitionTier) await this.#removals.get(task.partition)?.whenIdle;
       if (this.#isCurrent(task)) {
@@ -269,18 +267,20 @@ export class Tiering {
     }
     if (task.tier instanceof PartitionTier) task.tier.onWorked(task.reason);
     if (task.failures === 0 && !this.#context.isFollowing) this.#changes.onWorked();
-    this.#running--;
-    if (this.#isCurrent(task)) this.#queueLater(task);
-    this.#startWaiting();
+    if (this.#isCurrent(task)) this.#runLater(task);
   }
 
-  #work({ partition, tier }: Task): Promise<void> {
-    const { permissions, cachedStore } = this.#context;
+  #work(task: Task): Promise<void> {
+    const { partition, tier } = task;
+    const { permissions, cachedStore, scheduler } = this.#context;
     const isFollowing = tier instanceof PartitionTier && permissions instanceof StoreFollower;
-    return isFollowing ? permissions.follow(partition, tier, cachedStore) : tier.work();
+    if (!isFollowing) return tier.work();
+    return scheduler.run("upkeep", tier, async () => {
+      if (this.#isCurrent(task)) await permissions.follow(partition, tier, cachedStore);
+    });
   }
 
-  #queueLater(task: Task): void {
+  #runLater(task: Task): void {
     const { config, platform: { timers, random } } = this.#parts;
     const waitMs = task.failures === 0
       ? config.get("remote.log.manager.task.interval.ms")
@@ -288,7 +288,7 @@ export class Tiering {
         firstMs: config.get("remote.log.manager.task.retry.backoff.ms"),
         maxMs: config.get("remote.log.manager.task.retry.backoff.max.ms"),
       }, random);
-    task.timer = timers.after(waitMs, () => this.#queue(task));
+    task.timer = timers.after(waitMs, () => void this.#run(task));
   }
 
   #isCurrent(task: Task): boolean {

@@ -17,26 +17,36 @@ export interface RemovalParts {
   readonly logger: Logger;
 }
 
-/** Removes an object and logs the reason. Throws StoreError. */
-export async function removeObject(
+/** The most objects in one removal. It is the limit of S3's DeleteObjects. */
+export const OBJECTS_PER_REMOVAL = 1_000;
+/** A segment has two objects besides its manifest. */
+export const SEGMENTS_PER_REMOVAL = OBJECTS_PER_REMOVAL / 2;
+
+/** Removes objects, and logs the reason for each. `reasons` maps their keys to the reasons. Throws StoreError. */
+export async function removeObjects(
   { store, logger }: Pick<RemovalParts, "store" | "logger">,
-  key: string,
-  reason: string,
+  reasons: readonly (readonly [key: string, reason: string])[],
 ): Promise<void> {
-  await store.remove(key);
-  logger.info("removed an object from remote storage", { key, reason });
+  for (let at = 0; at < reasons.length; at += OBJECTS_PER_REMOVAL) {
+    const batch = reasons.slice(at, at + OBJECTS_PER_REMOVAL);
+    await store.remove(...batch.map(([key]) => key));
+    for (const [key, reason] of batch) logger.info("removed an object from remote storage", { key, reason });
+  }
 }
 
 /**
- * Removes all objects of a segment and logs the reason. `key` is the segment's key without a suffix. Throws StoreError.
+ * Removes all objects of some segments and logs the reason. `keys` have no suffix. The manifests go first, so that no
+ * manifest describes missing objects. Throws StoreError.
  */
-export async function removeSegment(
+export async function removeSegments(
   { store, logger }: Pick<RemovalParts, "store" | "logger">,
-  key: string,
+  keys: readonly string[],
   reason: string,
 ): Promise<void> {
-  for (const suffix of SEGMENT_PARTS) await store.remove(key + suffix);
-  logger.info("removed a segment from remote storage", { key, reason });
+  const [manifest, ...others] = SEGMENT_PARTS;
+  await store.remove(...keys.map((key) => key + manifest));
+  await store.remove(...keys.flatMap((key) => others.map((suffix) => key + suffix)));
+  for (const key of keys) logger.info("removed a segment from remote storage", { key, reason });
 }
 
 /**
@@ -70,12 +80,14 @@ export class Orphans {
     }
   }
 
+  get hasDue(): boolean {
+    return this.#due.size > 0;
+  }
+
   /** Removes the orphans that are old enough, except those for which `isNeeded` returns true. Throws StoreError. */
   async remove(isNeeded: (key: string) => boolean): Promise<void> {
-    for (const [key, reason] of this.#due) {
-      if (isNeeded(key) || !this.#parts.permissions.mayRemove(key)) continue;
-      await removeObject(this.#parts, key, reason);
-      this.#due.delete(key);
-    }
+    const due = [...this.#due].filter(([key]) => !isNeeded(key) && this.#parts.permissions.mayRemove(key));
+    await removeObjects(this.#parts, due);
+    for (const [key] of due) this.#due.delete(key);
   }
 }

@@ -7,7 +7,6 @@
  * lost. Each new listing corrects the state.
  */
 
-import { assert } from "../../core/assert.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { Random } from "../../platform/platform.ts";
 import {
@@ -35,7 +34,7 @@ import {
 } from "./object_keys.ts";
 import { contentOf } from "../store/object_store.ts";
 import { classifyObjects, type PartitionObjects } from "./partition_objects.ts";
-import { Orphans, type RemovalParts, removeObject, removeSegment } from "./removal.ts";
+import { Orphans, type RemovalParts, removeObjects, removeSegments } from "./removal.ts";
 import type { SegmentEntry } from "./segment_manifest.ts";
 import { encodeSummary, isLedByKafka, readSummary } from "./segment_summary.ts";
 
@@ -309,16 +308,24 @@ export class StoredSegments {
     return reasons;
   }
 
+  /** Whether {@link removeNeedless} may have something to remove. */
+  get hasNeedless(): boolean {
+    return this.#orphans.hasDue || [...this.#starts].some((key) => this.#isObsolete(key));
+  }
+
   /**
    * Removes the outdated markers of the partition's start offset. Also removes the objects that no segment needs,
    * unless `keepsOrphans` is set. Throws StoreError.
    */
   async removeNeedless({ keepsOrphans }: { readonly keepsOrphans: boolean }): Promise<void> {
-    for (const key of this.#starts) {
-      if (!this.#isObsolete(key) || !this.#parts.permissions.mayRemove(key)) continue;
-      await removeObject(this.#parts, key, `the partition begins at offset ${this.start}`);
-      this.#starts.delete(key);
-    }
+    const markers = [...this.#starts].filter((key) =>
+      this.#isObsolete(key) && this.#parts.permissions.mayRemove(key)
+    );
+    await removeObjects(
+      this.#parts,
+      markers.map((key) => [key, `the partition begins at offset ${this.start}`]),
+    );
+    for (const key of markers) this.#starts.delete(key);
     if (!keepsOrphans) await this.#orphans.remove((key) => this.#byKey.has(this.#prefix + stemOf(key)));
   }
 
@@ -363,20 +370,26 @@ export class StoredSegments {
     this.#unsummarized++;
   }
 
-  /** Removes the segments before the start offset. Throws StoreError. */
-  async removeExpired(): Promise<void> {
-    for (const [key, { endOffset }] of this.#byKey) {
-      if (endOffset > this.start || !this.#parts.permissions.mayRemove(key)) continue;
-      await this.#remove(key);
-    }
+  /** The keys of the segments that {@link removeExpired} would remove. */
+  get expired(): string[] {
+    return [...this.#byKey.keys()].filter((key) => this.#isRemovable(key));
   }
 
-  async #remove(key: string): Promise<void> {
-    assert(this.#byKey.get(key)!.endOffset <= this.start, "a start marker covers a segment that is removed");
+  #isRemovable(key: string): boolean {
+    return (this.#byKey.get(key)?.endOffset ?? Infinity) <= this.start &&
+      this.#parts.permissions.mayRemove(key);
+  }
+
+  /** Removes those of the segments that are before the start offset. Throws StoreError. */
+  async removeExpired(candidates: readonly string[]): Promise<void> {
+    const keys = candidates.filter((key) => this.#isRemovable(key));
+    if (keys.length === 0) return;
     const reason = `the records before offset ${this.start} were deleted by retention or by a request`;
-    await removeSegment(this.#parts, key, reason);
-    this.#byKey.delete(key);
-    this.incomplete.delete(key);
-    this.#onChanged();
+    await removeSegments(this.#parts, keys, reason);
+    for (const key of keys) {
+      this.#byKey.delete(key);
+      this.incomplete.delete(key);
+      this.#onChanged();
+    }
   }
 }

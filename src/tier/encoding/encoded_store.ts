@@ -268,11 +268,10 @@ export class EncodedStore extends StoreLayer {
     return concatenate(sealed);
   }
 
-  override async remove(key: string): Promise<void> {
-    const segment = segmentOf(key);
-    this.#uploading.delete(segment);
-    await this.below.remove(key);
-    if (key.endsWith(MANIFEST)) this.#encoded.delete(segment);
+  override async remove(...keys: string[]): Promise<void> {
+    for (const key of keys) this.#uploading.delete(segmentOf(key));
+    await this.below.remove(...keys);
+    for (const key of keys) if (key.endsWith(MANIFEST)) this.#encoded.delete(segmentOf(key));
   }
 
   override async removeFolder(prefix: string): Promise<void> {

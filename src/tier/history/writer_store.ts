@@ -137,19 +137,20 @@ export class WriterStore extends StoreLayer implements StorePermissions {
     await super.put(key, content);
   }
 
-  override async remove(key: string): Promise<void> {
-    await this.#confirmRemoval(key);
-    await super.remove(key);
+  override async remove(...keys: string[]): Promise<void> {
+    await this.#confirmRemoval(keys);
+    await super.remove(...keys);
   }
 
   override async removeFolder(prefix: string): Promise<void> {
-    await this.#confirmRemoval(prefix);
+    await this.#confirmRemoval([prefix]);
     await super.removeFolder(prefix);
   }
 
-  async #confirmRemoval(key: string): Promise<void> {
+  async #confirmRemoval(keys: readonly string[]): Promise<void> {
     await this.confirm();
-    if (!this.mayRemove(key)) {
+    const key = keys.find((one) => !this.mayRemove(one));
+    if (key !== undefined) {
       throw new StoreError(
         `cannot remove ${key}: the cluster that previously used this remote storage may still need the ` +
           "object",

@@ -1,19 +1,26 @@
 /**
- * Manages the memory that all reads from remote storage share, and the queue of reads that wait for memory.
+ * Manages the memory that all reads from remote storage share, and decides whether a waiting read may start.
  *
  * A loaded batch is not evicted until a consumer has read it or a timeout has passed. Otherwise slow consumers would
- * evict each other's batches before reading them.
+ * evict each other's batches before reading them. The exception keeps one reader from stopping the others: if the memory
+ * or the queue is full, the reader who holds the most gives way to a reader who holds less.
  *
  * A "stretch" is a range of consecutive batches that one read has loaded.
  */
 
+import { sum } from "../../core/collections/lists.ts";
 import { ReadBuffers } from "../../log/read/read_buffers.ts";
 import type { Clock, Timer, Timers } from "../../platform/platform.ts";
-import { STRETCH_BYTES } from "./stretch_loader.ts";
+import type { StoreJob, StoreScheduler } from "../store_scheduler.ts";
+import { LONG_STRETCH_BYTES, STRETCH_BYTES } from "./stretch_loader.ts";
 import type { Stretch } from "./stretch.ts";
 
 /** The memory limit for all batches that were loaded from remote storage. */
 const MAX_BYTES = 96 * 1024 * 1024;
+/** Beyond this much unread memory, a reader gets no more than an equal share, so that the rest is free for the others. */
+const CONTENDED_BYTES = MAX_BYTES * 3 / 4;
+/** A reader who has this much memory unread is not about to read more, so nothing is loaded in advance for it. */
+const AHEAD_BYTES = 8 * LONG_STRETCH_BYTES;
 /**
  * Two timeouts for loaded batches:
  *
@@ -27,6 +34,8 @@ const CHECK_MS = 1_000;
 /** A cache entry for a range of batches that was loaded from remote storage. */
 export interface HeldStretch {
   readonly stretch: Stretch;
+  /** The connection id of the reader for whom the batches were loaded. */
+  readonly reader: number;
   /** Whether a consumer has read the cached batches to their end, so that they may be evicted. */
   isRead: boolean;
   usedMs: number;
@@ -34,15 +43,19 @@ export interface HeldStretch {
   readonly drop: (held: HeldStretch) => void;
 }
 
-/**
- * Loads about `byteLength` bytes of batches from remote storage. Resolves with null instead of rejecting if the store
- * fails.
- */
-export type StretchRead = (byteLength: number) => Promise<HeldStretch | null>;
+export interface StretchRead {
+  /** The connection id of the reader. */
+  readonly reader: number;
+  /** The read may get less memory if other reads are waiting too. */
+  readonly wantedBytes: number;
+  /** Loads about `byteLength` bytes of batches. Resolves with null instead of rejecting if the store fails. */
+  load(byteLength: number): Promise<HeldStretch | null>;
+  /** Called instead of `load` if the read has lost its place in the queue. */
+  onDropped(): void;
+}
 
 export interface ReadLimits {
-  /** How many reads run at the same time (`remote.log.reader.threads`). */
-  readonly running: () => number;
+  readonly scheduler: StoreScheduler;
   /** The maximum number of queued reads (`remote.log.reader.max.pending.tasks`). */
   readonly waiting: () => number;
   /** Whether new reads are throttled now, because of `remote.log.manager.fetch.max.bytes.per.second`. */
@@ -64,10 +77,9 @@ export class ReadMemory {
   /** The cached ranges of batches, least recently used first. */
   readonly #held = new Set<HeldStretch>();
   #heldBytes = 0;
-  #running = 0;
-  /** The number of bytes reserved for the reads in progress. */
-  #runningBytes = 0;
-  #waiting: { readonly read: StretchRead; readonly wantedBytes: number }[] = [];
+  /** The reads in progress, each with the bytes that are reserved for it. */
+  readonly #running = new Map<StretchRead, number>();
+  readonly #waiting = new Map<StretchRead, StoreJob>();
   #timer: Timer | null = null;
 
   constructor(platform: { readonly clock: Clock; readonly timers: Timers }, limits: ReadLimits) {
@@ -75,15 +87,19 @@ export class ReadMemory {
     this.#limits = limits;
   }
 
-  /**
-   * Queues `read`, or returns false if the queue is full. The read may get less than `wantedBytes` of memory if other
-   * reads are waiting too.
-   */
-  add(read: StretchRead, wantedBytes: number): boolean {
-    if (this.#waiting.length >= this.#limits.waiting()) return false;
-    this.#waiting.push({ read, wantedBytes });
-    this.#startWaiting();
+  /** Queues `read`, or returns false if the queue is full. */
+  add(read: StretchRead): boolean {
+    if (this.#waiting.size >= this.#limits.waiting() && !this.#makeRoomInQueue(read.reader)) return false;
+    const job = { party: read.reader, tryAdmit: () => this.#tryAdmit(read), run: () => this.#run(read) };
+    this.#waiting.set(read, job);
+    this.#limits.scheduler.add("read", job);
+    this.#checkLater();
     return true;
+  }
+
+  /** Whether batches may be loaded before the reader requests them. */
+  mayReadAhead(reader: number): boolean {
+    return (this.#unreadBytes().get(reader) ?? 0) < AHEAD_BYTES;
   }
 
   /**
@@ -94,7 +110,7 @@ export class ReadMemory {
     if (!this.#held.delete(held)) return;
     held.usedMs = this.#platform.clock.monotonicMs();
     this.#held.add(held);
-    if (held.isRead && this.#waiting.length > 0) this.#startWaiting();
+    if (held.isRead && this.#waiting.size > 0) this.#limits.scheduler.startWaiting("read");
   }
 
   /**
@@ -113,59 +129,97 @@ export class ReadMemory {
     this.buffers.release(held.stretch.bytes);
   }
 
-  #startWaiting(): void {
-    while (this.#waiting.length > 0 && this.#tryAdmit()) {
-      const { read } = this.#waiting[0]!;
-      const byteLength = this.#nextBytes;
-      this.#waiting.shift();
-      this.#running++;
-      this.#runningBytes += byteLength;
-      void read(byteLength).then((held) => {
-        this.#running--;
-        this.#runningBytes -= byteLength;
-        if (held !== null) this.#keep(held);
-        this.#startWaiting();
-      });
-    }
-    const isIdle = this.#held.size === 0 && this.#waiting.length === 0;
-    if (!isIdle) this.#timer ??= this.#platform.timers.after(CHECK_MS, () => this.#evictIdle());
+  /** Drops the newest read of the reader with the longest queue, unless `reader` has about as many. */
+  #makeRoomInQueue(reader: number): boolean {
+    const queues = Map.groupBy(this.#waiting.keys(), (read) => read.reader);
+    const longest = [...queues.values()].reduce((one, two) => two.length > one.length ? two : one);
+    if (longest.length <= (queues.get(reader)?.length ?? 0) + 1) return false;
+    this.#cancel(longest.at(-1)!);
+    return true;
   }
 
-  /** The number of bytes that the first read in the queue may load. */
-  get #nextBytes(): number {
-    return this.#waiting.length > 1 ? STRETCH_BYTES : this.#waiting[0]!.wantedBytes;
+  #cancel(read: StretchRead): void {
+    this.#limits.scheduler.cancel("read", this.#waiting.get(read)!);
+    this.#waiting.delete(read);
+    read.onDropped();
   }
 
-  #tryAdmit(): boolean {
-    return this.#running < this.#limits.running() && !this.#limits.isThrottled() && this.#makeRoom();
+  /** Reserves memory for a waiting read, and returns whether it may start. */
+  #tryAdmit(read: StretchRead): boolean {
+    const byteLength = this.#waiting.size > 1 ? STRETCH_BYTES : read.wantedBytes;
+    if (this.#limits.isThrottled() || !this.#makeRoom(read.reader, byteLength)) return false;
+    this.#waiting.delete(read);
+    this.#running.set(read, byteLength);
+    return true;
   }
 
-  #keep(held: HeldStretch): void {
+  async #run(read: StretchRead): Promise<void> {
+    const held = await read.load(this.#running.get(read)!);
+    this.#running.delete(read);
+    if (held === null) return;
     this.#held.add(held);
     this.#heldBytes += held.stretch.bytes.length;
+    this.#checkLater();
   }
 
-  /** Tries to make room for one more read, and returns whether there is room. */
-  #makeRoom(): boolean {
+  /** For each reader of the last seconds, the bytes that are loading or wait to be read. */
+  #unreadBytes(): Map<number, number> {
     const nowMs = this.#platform.clock.monotonicMs();
-    const isFull = () => this.#heldBytes + this.#runningBytes + this.#nextBytes > MAX_BYTES;
+    const byReader = new Map<number, number>();
+    const add = (reader: number, bytes: number) => byReader.set(reader, (byReader.get(reader) ?? 0) + bytes);
+    for (const [{ reader }, bytes] of this.#running) add(reader, bytes);
+    for (const { reader, stretch, isRead, usedMs } of this.#held) {
+      if (nowMs - usedMs <= UNREAD_MS) add(reader, isRead ? 0 : stretch.bytes.length);
+    }
+    return byReader;
+  }
+
+  /** Tries to make room for one more read of `reader`, and returns whether there is room. */
+  #makeRoom(reader: number, byteLength: number): boolean {
+    const unread = this.#unreadBytes();
+    const own = unread.get(reader) ?? 0;
+    const isOverShare = own > 0 && own + byteLength > MAX_BYTES / unread.size;
+    if (isOverShare && sum([...unread.values()]) > CONTENDED_BYTES) return false;
+    const nowMs = this.#platform.clock.monotonicMs();
+    const neededBytes = sum([...this.#running.values()]) + byteLength;
+    const isFull = () => this.#heldBytes + neededBytes > MAX_BYTES;
     for (const held of this.#held) {
       if (!isFull()) break;
       if (held.isRead || nowMs - held.usedMs > UNREAD_MS) this.drop(held);
     }
-    return !isFull() || (this.#running === 0 && this.#held.size === 0);
+    while (isFull() && this.#evictFromLargest(own + byteLength));
+    return !isFull() || (this.#running.size === 0 && this.#held.size === 0);
+  }
+
+  /**
+   * Evicts unread batches of the reader who holds the most, provided that it keeps at least `leastBytes`. So two readers
+   * never evict each other's batches in turns.
+   */
+  #evictFromLargest(leastBytes: number): boolean {
+    const unread = this.#unreadBytes();
+    const bytesOf = ({ reader }: HeldStretch) => unread.get(reader) ?? 0;
+    const [victim] = [...this.#held].filter((held) => bytesOf(held) - held.stretch.bytes.length >= leastBytes)
+      .sort((one, two) => bytesOf(two) - bytesOf(one));
+    if (victim !== undefined) this.drop(victim);
+    return victim !== undefined;
+  }
+
+  #checkLater(): void {
+    const isIdle = this.#held.size === 0 && this.#waiting.size === 0;
+    if (!isIdle) this.#timer ??= this.#platform.timers.after(CHECK_MS, () => this.#evictIdle());
   }
 
   #evictIdle(): void {
     this.#timer = null;
     const nowMs = this.#platform.clock.monotonicMs();
     for (const held of this.#held) if (nowMs - held.usedMs > UNUSED_MS) this.drop(held);
-    this.#startWaiting();
+    this.#limits.scheduler.startWaiting("read");
+    this.#checkLater();
   }
 
   close(): void {
     this.#timer?.cancel();
-    this.#waiting = [];
+    for (const read of this.#waiting.keys()) this.#cancel(read);
     for (const held of this.#held) this.drop(held);
   }
 }

@@ -71,7 +71,12 @@ export class StoredIndexes {
    */
   async offsetBefore(segment: SegmentEntry, timestampMs: Long): Promise<number> {
     const decode = (bytes: Uint8Array) => TimeIndex.decode(segment.baseOffset, bytes);
-    const index = await this.#read(segment, "timestamp", decode).catch(withoutIndex);
+    if (await this.rangesOf(segment).catch(withoutIndex) === null) return segment.baseOffset;
+    // The read that follows needs the offset index, so both indexes are requested at once.
+    const [index] = await Promise.all([
+      this.#read(segment, "timestamp", decode).catch(withoutIndex),
+      this.positionOf(segment, segment.endOffset),
+    ]);
     return index?.offsetBefore(timestampMs) ?? segment.baseOffset;
   }
 

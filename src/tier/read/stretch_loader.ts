@@ -209,7 +209,7 @@ export class StretchLoader {
  * result, readers that began at different positions soon request identical ranges, which the cache can serve.
  */
 function endOfRead(position: number, byteLength: number): number {
-  return (Math.floor((position + STRETCH_BYTES / 2) / byteLength) + 1) * byteLength;
+  return (Math.floor((position + Math.min(byteLength, STRETCH_BYTES) / 2) / byteLength) + 1) * byteLength;
 }
 
 /**

@@ -60,8 +60,10 @@ export interface ReadCounts {
 export class TieredReads {
   readonly #parts: TieredReadsParts;
   #held: readonly HeldStretch[] = [];
-  /** The offsets of reads that are in progress or about to start. */
+  /** The offsets of the reads in progress. */
   readonly #loading = new Set<number>();
+  /** The waiting reads, as "READER OFFSET". Each reader queues its own, so that it need not wait for a slower reader. */
+  readonly #queued = new Set<string>();
   #failedUntilMs = -Infinity;
   #isClosed = false;
   readonly #counts = { fetches: 0, fetchedBytes: 0, fetchErrors: 0 };
@@ -79,13 +81,18 @@ export class TieredReads {
     return this.#find(this.#nextRecords(offset)) !== undefined;
   }
 
-  read(wanted: number, options: { readonly maxBytes: number; readonly minOneBatch: boolean }): TieredRead {
+  /** `reader` is the id of the client's connection. */
+  read(
+    wanted: number,
+    options: { readonly maxBytes: number; readonly minOneBatch: boolean },
+    reader: number,
+  ): TieredRead {
     const offset = this.#nextRecords(wanted);
     if (offset >= this.#parts.endOffset()) return "on-disk";
     const held = this.#find(offset);
     if (held === undefined) {
       if (this.#parts.clock.monotonicMs() < this.#failedUntilMs) return "failed";
-      this.#requestLoad(offset);
+      this.#requestLoad(offset, reader);
       return "coming";
     }
     const { stretch } = held;
@@ -99,14 +106,15 @@ export class TieredReads {
     const release = memory.lend(held);
     memory.use(held);
     const next = this.#nextRecords(stretch.to);
-    if (next < endOffset && this.#find(next) === undefined) this.#requestLoad(next);
+    const isMissing = next < endOffset && this.#find(next) === undefined && !this.#loading.has(next);
+    if (isMissing && bytes.length > 0 && memory.mayReadAhead(reader)) this.#requestLoad(next, reader);
     return { bytes, release, abortedBetween: (from, to) => stretch.abortedBetween(from, to) };
   }
 
   /** Returns the range of batches that holds `offset`, from memory or from the store. Throws StoreError. */
-  async stretchAt(offset: number): Promise<Stretch> {
+  async stretchAt(offset: number, byteLength?: number): Promise<Stretch> {
     const held = this.#find(offset);
-    if (held === undefined) return await this.#load(offset);
+    if (held === undefined) return await this.#load(offset, byteLength);
     // Marks the buffer as in use forever, because the callers of this method never release it.
     this.#parts.memory.lend(held);
     return held.stretch;
@@ -135,17 +143,27 @@ export class TieredReads {
     return this.#held.find(({ stretch }) => stretch.holds(offset));
   }
 
-  #requestLoad(offset: number): void {
-    if (this.#isClosed || this.#loading.has(offset)) return;
-    const wantedBytes = this.#before(offset) === undefined ? STRETCH_BYTES : LONG_STRETCH_BYTES;
-    const read = (byteLength: number) => this.#fetch(offset, byteLength);
-    if (this.#parts.memory.add(read, wantedBytes)) this.#loading.add(offset);
+  #requestLoad(offset: number, reader: number): void {
+    const name = `${reader} ${offset}`;
+    if (this.#isClosed || this.#loading.has(offset) || this.#queued.has(name)) return;
+    const isQueued = this.#parts.memory.add({
+      reader,
+      wantedBytes: this.#before(offset) === undefined ? STRETCH_BYTES : LONG_STRETCH_BYTES,
+      load: (byteLength) => {
+        this.#queued.delete(name);
+        return this.#fetch(offset, byteLength, reader);
+      },
+      onDropped: () => this.#queued.delete(name),
+    });
+    if (isQueued) this.#queued.add(name);
   }
 
-  async #fetch(offset: number, byteLength: number): Promise<HeldStretch | null> {
+  async #fetch(offset: number, byteLength: number, reader: number): Promise<HeldStretch | null> {
+    if (this.#loading.has(offset) || this.#find(offset) !== undefined) return null;
+    this.#loading.add(offset);
     let held: HeldStretch | null = null;
     try {
-      if (!this.#isClosed) held = this.#hold(await this.#load(offset, byteLength));
+      if (!this.#isClosed) held = this.#hold(await this.#load(offset, byteLength), reader);
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       this.#failedUntilMs = this.#parts.clock.monotonicMs() + RETRY_MS;
@@ -173,10 +191,11 @@ export class TieredReads {
     return this.#held.find(({ stretch }) => stretch.to === offset)?.stretch;
   }
 
-  #hold(stretch: Stretch): HeldStretch | null {
+  #hold(stretch: Stretch, reader: number): HeldStretch | null {
     if (this.#isClosed) return null;
     const held: HeldStretch = {
       stretch,
+      reader,
       isRead: false,
       usedMs: this.#parts.clock.monotonicMs(),
       drop: (one) => this.#held = this.#held.filter((other) => other !== one),

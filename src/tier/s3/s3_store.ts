@@ -13,7 +13,7 @@ import {
 } from "../store/object_store.ts";
 import type { S3Client } from "./s3_client.ts";
 import { type HousekeepingParts, UnfinishedUploads } from "./unfinished_uploads.ts";
-import { elementsIn, isResponse, sectionsIn } from "./xml.ts";
+import { elementsIn, escaped, isResponse, sectionsIn } from "./xml.ts";
 
 /**
  * The size of a part in a multipart upload; objects up to this size are uploaded in one request. A segment of 2 GiB
@@ -30,7 +30,9 @@ const UPLOAD = "?uploadId=";
  * it knows the result, but other services and buffering proxies stay silent.
  */
 const COMPLETION = { confirmation: "CompleteMultipartUploadResult", timeoutMs: 600_000 };
-/** How many objects are removed at the same time. */
+/** The most keys in one DeleteObjects request. */
+const KEYS_PER_DELETE = 1_000;
+/** How many objects are removed at the same time where DeleteObjects does not work. */
 const PARALLEL_REMOVALS = 16;
 
 export class S3Store implements ObjectStore {
@@ -38,6 +40,8 @@ export class S3Store implements ObjectStore {
   /** The prefix of all keys; empty, or with a slash at its end. */
   readonly #prefix: string;
   readonly #uploads: UnfinishedUploads | null;
+  /** False once DeleteObjects has removed nothing where single requests have succeeded. */
+  #hasBatchDelete = true;
 
   /** If `housekeeping` is not given, the store neither lists nor aborts unfinished multipart uploads. */
   constructor(client: S3Client, prefix: string, housekeeping: HousekeepingParts | null) {
@@ -179,7 +183,41 @@ export class S3Store implements ObjectStore {
     } while (next !== undefined);
   }
 
-  async remove(key: string): Promise<void> {
+  remove(...keys: string[]): Promise<void> {
+    return this.#removeAll(keys);
+  }
+
+  async #removeAll(keys: readonly string[]): Promise<void> {
+    for (let at = 0; at < keys.length; at += KEYS_PER_DELETE) {
+      await this.#removeBatch(keys.slice(at, at + KEYS_PER_DELETE));
+    }
+  }
+
+  /** Every object whose removal DeleteObjects has not confirmed gets its own request, which tells the reason. */
+  async #removeBatch(keys: readonly string[]): Promise<void> {
+    const objects = keys.filter((key) => !key.includes(UPLOAD));
+    const deleted = this.#hasBatchDelete && objects.length > 1 ? await this.#deleteObjects(objects) : null;
+    const left = keys.filter((key) => deleted?.has(this.#prefix + key) !== true);
+    for (let at = 0; at < left.length; at += PARALLEL_REMOVALS) {
+      await Promise.all(left.slice(at, at + PARALLEL_REMOVALS).map((key) => this.#removeOne(key)));
+    }
+    if (deleted?.size === 0) this.#hasBatchDelete = false;
+  }
+
+  /** Returns the full keys of the removed objects; none if the service refuses the request. */
+  async #deleteObjects(keys: readonly string[]): Promise<ReadonlySet<string>> {
+    const objects = keys.map((key) => `<Object><Key>${escaped(this.#prefix + key)}</Key></Object>`);
+    const body = new TextEncoder().encode(`<Delete>${objects.join("")}</Delete>`);
+    try {
+      const xml = await this.#client.text({ method: "POST", key: "", query: { delete: "" }, body });
+      return new Set(sectionsIn(xml, "Deleted").flatMap((one) => elementsIn(one, "Key")));
+    } catch (error) {
+      if (!(error instanceof StoreError) || error.isTransient) throw error;
+      return new Set();
+    }
+  }
+
+  async #removeOne(key: string): Promise<void> {
     const [name, uploadId] = (this.#prefix + key).split(UPLOAD);
     if (uploadId !== undefined) return await this.#uploads?.abort({ key: name!, uploadId });
     try {
@@ -191,10 +229,7 @@ export class S3Store implements ObjectStore {
   }
 
   async removeFolder(prefix: string): Promise<void> {
-    const objects = await this.#listAll(prefix);
-    for (let at = 0; at < objects.length; at += PARALLEL_REMOVALS) {
-      await Promise.all(objects.slice(at, at + PARALLEL_REMOVALS).map(({ key }) => this.remove(key)));
-    }
+    await this.#removeAll((await this.#listAll(prefix)).map(({ key }) => key));
   }
 }
 

@@ -1,4 +1,4 @@
-/** Parses responses of S3, which have little markup and no attributes that matter. */
+/** Reads and writes the XML of S3, which has little markup and no attributes that matter. */
 
 /** Returns the unescaped text of all XML elements named `name`. */
 export function elementsIn(xml: string, name: string): string[] {
@@ -18,6 +18,11 @@ export function sectionsIn(xml: string, name: string): string[] {
  */
 export function isResponse(xml: string, root: string): boolean {
   return new RegExp(`<${root}[\\s>]`).test(xml) && xml.trimEnd().endsWith(`</${root}>`);
+}
+
+/** Escapes the text of an element in a request. */
+export function escaped(text: string): string {
+  return text.replace(/[<>&\r\n]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
 const ENTITIES: Readonly<Record<string, string>> = { lt: "<", gt: ">", amp: "&", quot: '"', apos: "'" };

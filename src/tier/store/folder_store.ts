@@ -117,8 +117,8 @@ export class FolderStore implements ObjectStore {
     return await this.#mount.exists(path) ? await this.#mount.list(path, isWanted) : [];
   }
 
-  remove(key: string): Promise<void> {
-    return this.#try(`remove ${key}`, () => this.#mount.remove(this.#pathOf(key)));
+  async remove(...keys: string[]): Promise<void> {
+    for (const key of keys) await this.#try(`remove ${key}`, () => this.#mount.remove(this.#pathOf(key)));
   }
 
   removeFolder(prefix: string): Promise<void> {

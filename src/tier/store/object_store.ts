@@ -91,8 +91,8 @@ export interface ObjectStore {
   list(prefix: string, options?: ListOptions): Promise<StoredObject[]>;
   /** Lists the top-level folders. A folder is the part of a key before the first slash; each folder is listed once. */
   folders(): Promise<string[]>;
-  /** Removes an object; nothing happens when it is absent. */
-  remove(key: string): Promise<void>;
+  /** Removes objects in any order, and skips those that are absent. After a failure, some may be removed. */
+  remove(...keys: string[]): Promise<void>;
   /** Removes all objects whose keys begin with `prefix`, which ends with a slash. */
   removeFolder(prefix: string): Promise<void>;
   /**

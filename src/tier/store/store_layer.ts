@@ -27,8 +27,8 @@ export class StoreLayer implements ObjectStore {
     return this.below.folders();
   }
 
-  remove(key: string): Promise<void> {
-    return this.below.remove(key);
+  remove(...keys: string[]): Promise<void> {
+    return this.below.remove(...keys);
   }
 
   async openWithoutManifest(key: string): Promise<number | null> {

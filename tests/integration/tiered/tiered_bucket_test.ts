@@ -67,7 +67,7 @@ Deno.test("tiered: uploads and reads continue when the bucket denies all deletio
   let denied = 0;
   await using bucket = mockBucket({
     difference(request, serve) {
-      if (request.method !== "DELETE") return serve(request);
+      if (request.method !== "DELETE" && !request.query.has("delete")) return serve(request);
       denied++;
       return refusal(403, "AccessDenied");
     },

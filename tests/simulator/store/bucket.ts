@@ -59,7 +59,10 @@ export class Bucket {
       },
       list: (prefix) => ask(`list ${prefix}`, () => this.#list(prefix)),
       folders: () => ask("list folders", () => [...new Set(this.#list("").map(({ key }) => folderOf(key)))]),
-      remove: (key) => ask(`remove ${key}`, () => this.remove(key), true),
+      // The objects of one request are removed independently, so a fault may hit any of them.
+      remove: async (...keys) => {
+        await Promise.all(keys.map((key) => ask(`remove ${key}`, () => this.remove(key), true)));
+      },
       removeFolder: (prefix) =>
         ask(
           `remove ${prefix}`,

@@ -37,8 +37,8 @@ Deno.test("tier: a consumer skips offsets that compaction has removed at the end
   log.raiseLogStartOffset(40);
   const read = async (offset: number) => {
     const wanted = { maxBytes: 100_000, minOneBatch: true };
-    await until(() => tier.reads.read(offset, wanted) !== "coming", "the records");
-    const found = tier.reads.read(offset, wanted);
+    await until(() => tier.reads.read(offset, wanted, 1) !== "coming", "the records");
+    const found = tier.reads.read(offset, wanted, 1);
     return typeof found === "string" ? found : [...batches(found.bytes)].map(({ baseOffset }) => baseOffset);
   };
   assert.deepEqual(await read(0), [0]);

@@ -14,7 +14,16 @@ import { CrashDisk } from "../../harness/crash_disk.ts";
 import { until } from "../../harness/eventually.ts";
 import { appended, batchOf } from "../../harness/log_world.ts";
 import { MemoryStore } from "../../harness/memory_store.ts";
-import { fillLog, logOf, readStored, sweep, tierOn, time, work } from "../../harness/tier_world.ts";
+import {
+  fillLog,
+  logOf,
+  readStored,
+  searchByTime,
+  sweep,
+  tierOn,
+  time,
+  work,
+} from "../../harness/tier_world.ts";
 import { recoverPartition } from "../../../src/tier/cluster/rebuild/recovered_partition.ts";
 import { History } from "../../../src/tier/history/history.ts";
 import { FolderStore } from "../../../src/tier/store/folder_store.ts";
@@ -52,7 +61,7 @@ for (const suffixes of [[INDEXES], [MANIFEST], [INDEXES, MANIFEST]]) {
       await work(next);
       assert.deepEqual([next.startOffset, next.sample.failure], [0, null]);
       assert.deepEqual(await readStored(next, at * 10 + 5, 40), range(at * 10 + 5, 40));
-      const found = await next.offsetForTimestamp(1_000 + at * 10);
+      const found = await searchByTime(next, 1_000 + at * 10);
       assert.equal(typeof found === "object" && found?.offset, at * 10);
     }
   });
@@ -73,7 +82,7 @@ Deno.test("tier: truncated or overwritten indexes and manifests are rebuilt", as
     const key = keys(suffix)[1]!;
     objects.set(key, corruption(objects.get(key)!));
     const tier = leader();
-    const found = await tier.offsetForTimestamp(1_010);
+    const found = await searchByTime(tier, 1_010);
     assert.equal(typeof found === "object" && found?.offset, 10);
     await work(tier);
     assert.equal(
@@ -81,7 +90,7 @@ Deno.test("tier: truncated or overwritten indexes and manifests are rebuilt", as
       1,
       `${suffix} ${corruption}`,
     );
-    await tier.offsetForTimestamp(1_010);
+    await searchByTime(tier, 1_010);
     assert.deepEqual([tier.isStale, tier.sample.failure], [false, null]);
   }
 });

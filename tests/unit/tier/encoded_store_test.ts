@@ -14,7 +14,7 @@ import { contentOf, StoreError } from "../../../src/tier/store/object_store.ts";
 import { decodeManifest, INDEX_PARTS } from "../../../src/tier/catalogue/segment_manifest.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { MemoryStore } from "../../harness/memory_store.ts";
-import { logOf, readStored, tierOn, work } from "../../harness/tier_world.ts";
+import { logOf, readStored, searchByTime, tierOn, work } from "../../harness/tier_world.ts";
 
 const golden = new URL("../../golden/", import.meta.url);
 const [keyPair, ...stored]: [KeyPairTexts, ...Record<"log" | "indexes" | "manifest", string>[]] = JSON.parse(
@@ -218,7 +218,7 @@ Deno.test("tier: the manifest or indexes of a compressed and encrypted segment c
       await work(leader());
       assert.deepEqual([...inner.objects.keys()].sort(), before);
       const next = leader();
-      const found = await next.offsetForTimestamp(1_010);
+      const found = await searchByTime(next, 1_010);
       assert.equal(typeof found === "object" && found?.offset, 10);
       assert.deepEqual([(await readStored(next, 0, 30)).length, next.isStale], [30, false]);
     }

@@ -96,8 +96,8 @@ Deno.test("tier: a read from remote storage returns only the records below the l
   log.raiseLogStartOffset(10);
   await tier.reads.stretchAt(5);
   const wanted = { maxBytes: 100_000, minOneBatch: true };
-  await until(() => typeof tier.reads.read(5, wanted) !== "string", "the records");
-  const read = tier.reads.read(5, wanted);
+  await until(() => typeof tier.reads.read(5, wanted, 1) !== "string", "the records");
+  const read = tier.reads.read(5, wanted, 1);
   assert.ok(typeof read !== "string");
   assert.deepEqual([...batches(read.bytes)].map(({ baseOffset }) => baseOffset), range(5, 10));
 });

@@ -42,8 +42,11 @@ async function storedPartition() {
 }
 
 async function read({ reads }: PartitionTier, offset: number): Promise<TieredBatches> {
-  await until(() => reads.has(offset) || typeof reads.read(offset, WHOLE) !== "string", `offset ${offset}`);
-  const found = reads.read(offset, WHOLE);
+  await until(
+    () => reads.has(offset) || typeof reads.read(offset, WHOLE, 1) !== "string",
+    `offset ${offset}`,
+  );
+  const found = reads.read(offset, WHOLE, 1);
   assert.ok(typeof found !== "string");
   return found;
 }
@@ -83,7 +86,7 @@ Deno.test("tier: the buffer of records evicted during a read is not reused until
   const small = memory.buffers.acquire(batch.length);
   small.set(batch);
   // With this one the memory is full.
-  const large = memory.buffers.acquire(94 * 1024 * 1024);
+  const large = memory.buffers.acquire(92 * 1024 * 1024);
   large.set(batch);
   setBaseOffset(large, 0, 1);
   const found = [stretchOf(0, small), stretchOf(1, large)];
@@ -96,14 +99,20 @@ Deno.test("tier: the buffer of records evicted during a read is not reused until
     onFailed: assert.fail,
   });
   for (const offset of [0, 1]) {
-    assert.equal(reads.read(offset, WHOLE), "coming");
+    assert.equal(reads.read(offset, WHOLE, 1), "coming");
     await until(() => reads.has(offset), `offset ${offset}`);
   }
   await until(
-    () => memory.add(() => Promise.resolve(null), LONG_STRETCH_BYTES),
+    () =>
+      memory.add({
+        reader: 1,
+        wantedBytes: LONG_STRETCH_BYTES,
+        load: () => Promise.resolve(null),
+        onDropped() {},
+      }),
     "a read that waits for room",
   );
-  const first = reads.read(0, WHOLE);
+  const first = reads.read(0, WHOLE, 1);
   assert.ok(typeof first !== "string");
   assert.equal(reads.has(0), false, "it has made room");
   const isUsedAgain = () => memory.buffers.acquire(1).buffer === small.buffer;
@@ -136,8 +145,8 @@ Deno.test("tier: a consumer that reads 100 large ranges in sequence reuses buffe
     onFailed: assert.fail,
   });
   for (let offset = 0; offset < 100; offset++) {
-    await until(() => reads.has(offset) || reads.read(offset, WHOLE) !== "coming", `offset ${offset}`);
-    const found = reads.read(offset, WHOLE);
+    await until(() => reads.has(offset) || reads.read(offset, WHOLE, 1) !== "coming", `offset ${offset}`);
+    const found = reads.read(offset, WHOLE, 1);
     assert.ok(typeof found !== "string");
     found.release();
   }

@@ -238,9 +238,9 @@ export const remoteStorageConfigs = {
     },
   ),
   "remote.log.manager.expiration.thread.pool.size": int(
-    "How many expired remote segments are removed at the same time.",
+    "How many partitions remove segments from tiered storage at the same time.",
     10,
-    { min: 1, update: "cluster-wide" },
+    { min: 1, update: "cluster-wide", acts: true },
   ),
   "remote.log.manager.fetch.max.bytes.per.second": long(
     "The maximum bytes per second read from tiered storage.",
@@ -310,11 +310,15 @@ export const remoteStorageConfigs = {
     min: 1,
     acts: true,
   }),
-  "remote.log.reader.threads": int("How many reads from tiered storage run at the same time.", 10, {
-    min: 1,
-    update: "cluster-wide",
-    acts: true,
-  }),
+  "remote.log.reader.threads": int(
+    "How many reads and searches in tiered storage run at the same time.",
+    10,
+    {
+      min: 1,
+      update: "cluster-wide",
+      acts: true,
+    },
+  ),
   "remote.log.storage.manager.class.name": text(
     "The Java class that stores remote segments; Sluice does not run Java.",
     null,

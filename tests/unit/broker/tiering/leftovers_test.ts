@@ -13,6 +13,7 @@ import { FolderStore } from "../../../../src/tier/store/folder_store.ts";
 import { MarkedStore } from "../../../../src/tier/store/marked_store.ts";
 import { contentOf, StoreError } from "../../../../src/tier/store/object_store.ts";
 import { StoreNote } from "../../../../src/tier/store/store_note.ts";
+import { StoreScheduler } from "../../../../src/tier/store_scheduler.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { manualPlatform, ManualTime } from "../../../harness/log_world.ts";
 import { soleWriter } from "../../../harness/store_permissions.ts";
@@ -53,7 +54,7 @@ async function world({ isShared }: { readonly isShared: boolean }) {
       topicById: (id: Uuid) => id === known ? {} : undefined,
     } as unknown as MetadataCache,
     hasLease: () => true,
-  });
+  }, new StoreScheduler(new BrokerConfig()));
   const pass = async (ms: number) => {
     time.advance(ms);
     await new Promise((resolve) => setTimeout(resolve, 5));
@@ -93,16 +94,16 @@ Deno.test("tier: directories of unknown topics are not deleted from remote stora
   leftovers.stop();
 });
 
-Deno.test("tier: a deleted topic's partitions are removed from remote storage eight at a time, and no removal starts after a stop", async () => {
+Deno.test("tier: a deleted topic's partitions are removed from remote storage ten at a time (remote.log.manager.expiration.thread.pool.size), and no removal starts after a stop", async () => {
   const { leftovers, pass, store } = await world({ isShared: true });
   const running: (() => void)[] = [];
   store.removeFolder = () => new Promise((resolve) => running.push(resolve));
   deleteTopic(leftovers, 100);
   await pass(0);
-  assert.equal(running.length, 8);
+  assert.equal(running.length, 10);
   running.shift()!();
   await pass(0);
-  assert.equal(running.length, 8);
+  assert.equal(running.length, 10);
   leftovers.stop();
   for (const finish of running.splice(0)) finish();
   await pass(0);

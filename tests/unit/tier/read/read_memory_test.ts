@@ -1,50 +1,117 @@
-/** How many reads of remote storage run and wait. */
+/** How many reads of remote storage run and wait, and how readers share the memory and the queue. */
 
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { ReadMemory } from "../../../../src/tier/read/read_memory.ts";
+import { type HeldStretch, ReadMemory } from "../../../../src/tier/read/read_memory.ts";
+import type { Stretch } from "../../../../src/tier/read/stretch.ts";
 import { LONG_STRETCH_BYTES, STRETCH_BYTES } from "../../../../src/tier/read/stretch_loader.ts";
+import { StoreScheduler } from "../../../../src/tier/store_scheduler.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
-Deno.test("tier: remote reads are limited by remote.log.reader.threads and max.pending.tasks, and a queued read starts later", async () => {
-  const config = BrokerConfig.of({
-    "remote.log.reader.threads": 2,
-    "remote.log.reader.max.pending.tasks": 1,
-  });
+const settle = () => new Promise((resolve) => setTimeout(resolve));
+
+/** Reads that end when the test says so. Time stands still, so no timeout makes room. */
+function readsWith(threads: number, pending: number) {
   const time = new ManualTime();
   const memory = new ReadMemory({ clock: time.clock, timers: time }, {
-    running: () => config.get("remote.log.reader.threads"),
-    waiting: () => config.get("remote.log.reader.max.pending.tasks"),
+    scheduler: new StoreScheduler(BrokerConfig.of({ "remote.log.reader.threads": threads })),
+    waiting: () => pending,
     isThrottled: () => false,
   });
-  const begun: (() => void)[] = [];
-  const read = () => new Promise<null>((resolve) => void begun.push(() => resolve(null)));
-  assert.deepEqual([1, 2, 3, 4].map(() => memory.add(read, 1)), [true, true, true, false]);
-  assert.equal(begun.length, 2);
-  begun[0]!();
-  await new Promise((resolve) => setTimeout(resolve));
-  assert.equal(begun.length, 3);
-  memory.close();
+  const begun: { readonly reader: number; readonly byteLength: number }[] = [];
+  const running: (() => void)[] = [];
+  const held = new Set<HeldStretch>();
+  const dropped: number[] = [];
+  const load = async (reader: number, byteLength: number) => {
+    begun.push({ reader, byteLength });
+    await new Promise<void>((resolve) => running.push(resolve));
+    const stretch = { bytes: new Uint8Array(byteLength) } as unknown as Stretch;
+    const one = {
+      stretch,
+      reader,
+      isRead: false,
+      usedMs: time.clock.monotonicMs(),
+      drop: () => void held.delete(one),
+    };
+    held.add(one);
+    return one;
+  };
+  return {
+    memory,
+    begun,
+    dropped,
+    heldBy: (reader: number) => [...held].filter((one) => one.reader === reader),
+    add: (reader: number, wantedBytes = STRETCH_BYTES) =>
+      memory.add({
+        reader,
+        wantedBytes,
+        load: (bytes) => load(reader, bytes),
+        onDropped: () => dropped.push(reader),
+      }),
+    /** Ends reads until none is running. */
+    async finish(most = Infinity) {
+      await settle();
+      for (let count = 0; count < most && running.length > 0; count++) {
+        running.shift()!();
+        await settle();
+      }
+    },
+    [Symbol.dispose]: () => memory.close(),
+  };
+}
+
+Deno.test("tier: remote reads are limited by remote.log.reader.threads and max.pending.tasks, and a queued read starts later", async () => {
+  using reads = readsWith(2, 1);
+  assert.deepEqual([1, 2, 3, 4].map(() => reads.add(1)), [true, true, true, false]);
+  await settle();
+  assert.equal(reads.begun.length, 2);
+  await reads.finish(1);
+  assert.equal(reads.begun.length, 3);
 });
 
 Deno.test("tier: a sequential consumer gets larger remote reads only while no other reads are queued", async () => {
-  const time = new ManualTime();
-  const memory = new ReadMemory({ clock: time.clock, timers: time }, {
-    running: () => 1,
-    waiting: () => 10,
-    isThrottled: () => false,
+  using reads = readsWith(1, 10);
+  for (let count = 0; count < 3; count++) reads.add(1, LONG_STRETCH_BYTES);
+  await reads.finish();
+  assert.deepEqual(reads.begun.map(({ byteLength }) => byteLength), [
+    LONG_STRETCH_BYTES,
+    STRETCH_BYTES,
+    LONG_STRETCH_BYTES,
+  ]);
+});
+
+Deno.test("tier: a reader takes a place in a full queue from the reader who has the most, and then goes second", async () => {
+  using reads = readsWith(1, 5);
+  while (reads.add(1));
+  assert.equal(reads.add(2), true);
+  assert.deepEqual(reads.dropped, [1]);
+  await reads.finish();
+  assert.deepEqual(reads.begun.map(({ reader }) => reader), [1, 1, 2, 1, 1, 1]);
+});
+
+for (const slowReaders of [1, 5]) {
+  Deno.test(`tier: ${slowReaders} readers who have filled the memory and read nothing do not stop another`, async () => {
+    using reads = readsWith(10, 100);
+    for (let count = 0; count < 60; count++) reads.add(count % slowReaders);
+    await reads.finish();
+    assert.ok(reads.begun.length >= 45 && reads.begun.length <= 48, "they use the whole memory, and no more");
+    const slowReads = reads.begun.length;
+    const fast = 100;
+    for (let count = 0; count < 30; count++) {
+      reads.add(fast);
+      await reads.finish();
+      const unread = reads.heldBy(fast).find(({ isRead }) => !isRead);
+      assert.ok(unread !== undefined, `read ${count} has run`);
+      unread.isRead = true;
+      reads.memory.use(unread);
+    }
+    assert.equal(reads.begun.length, slowReads + 30, "nothing is loaded only to be evicted again");
   });
-  const sizes: number[] = [];
-  let end = () => {};
-  const read = (byteLength: number) => {
-    sizes.push(byteLength);
-    return new Promise<null>((resolve) => end = () => resolve(null));
-  };
-  for (let count = 0; count < 3; count++) memory.add(read, LONG_STRETCH_BYTES);
-  for (let count = 0; count < 2; count++) {
-    end();
-    await new Promise((resolve) => setTimeout(resolve));
-  }
-  assert.deepEqual(sizes, [LONG_STRETCH_BYTES, STRETCH_BYTES, LONG_STRETCH_BYTES]);
-  memory.close();
+}
+
+Deno.test("tier: nothing is loaded in advance for a reader who has much left to read", async () => {
+  using reads = readsWith(10, 100);
+  for (let count = 0; count < 20; count++) reads.add(1);
+  await reads.finish();
+  assert.deepEqual([1, 2].map((reader) => reads.memory.mayReadAhead(reader)), [false, true]);
 });
