@@ -50,7 +50,7 @@ const elapsedMs = async ({ world: { scheduler } }: StagedCluster, work: () => Pr
   return (scheduler.nowUs - startUs) / 1000;
 };
 
-Deno.test("a leader that pauses again and again completes its uploads, and throws none away", async () => {
+Deno.test("a leader that loses contact with the quorum again and again completes its uploads, and throws none away", async () => {
   const staged = new StagedCluster([["broker"], ["controller"]], {
     ...STORE,
     "broker.session.timeout.ms": 9000,
@@ -63,7 +63,7 @@ Deno.test("a leader that pauses again and again completes its uploads, and throw
   await setConfigs(staged, "t", TIERED);
   const { log, leaderEpoch } = staged.replica(1, "t")!;
   for (let pauses = 0; pauses < 40; pauses++) {
-    staged.pause(1, 700);
+    staged.pause(2, 700);
     await staged.wait(900 + 7 * pauses);
   }
   await staged.reach(() => log.copiedTo === log.active.baseOffset);
