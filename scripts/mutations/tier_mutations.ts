@@ -11,9 +11,9 @@ const bugs: readonly Mutation[] = [
   },
   {
     name: "tiers: remove one stored segment too many",
-    in: "StoredSegments.removeExpired",
-    find: "endOffset > this.start ||",
-    replace: "baseOffsetOf(key) > this.start ||",
+    in: "StoredSegments.#isRemovable",
+    find: "endOffset <= this.start &&",
+    replace: "baseOffsetOf(key) <= this.start &&",
   },
   {
     name: "tiers: leave what a copy that failed has stored",
@@ -60,7 +60,7 @@ const bugs: readonly Mutation[] = [
   {
     name: "tiers: give up a segment without asking the store for its copy",
     in: "DiskRelease.#release",
-    find: "await this.#confirm(log, segment);",
+    find: 'await this.#parts.scheduler.run("verification", this, () => this.#confirm(log, segment));',
     replace: "",
     exactly: ["missing-objects"],
   },

@@ -7,6 +7,7 @@
  * lost. Each new listing corrects the state.
  */
 
+import { assert } from "../../core/assert.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { Random } from "../../platform/platform.ts";
 import {
@@ -376,14 +377,18 @@ export class StoredSegments {
   }
 
   #isRemovable(key: string): boolean {
-    return (this.#byKey.get(key)?.endOffset ?? Infinity) <= this.start &&
-      this.#parts.permissions.mayRemove(key);
+    const endOffset = this.#byKey.get(key)?.endOffset ?? Infinity;
+    return endOffset <= this.start && this.#parts.permissions.mayRemove(key);
   }
 
   /** Removes those of the segments that are before the start offset. Throws StoreError. */
   async removeExpired(candidates: readonly string[]): Promise<void> {
     const keys = candidates.filter((key) => this.#isRemovable(key));
     if (keys.length === 0) return;
+    assert(
+      keys.every((key) => this.#byKey.get(key)!.endOffset <= this.start),
+      "a start marker covers a segment that is removed",
+    );
     const reason = `the records before offset ${this.start} were deleted by retention or by a request`;
     await removeSegments(this.#parts, keys, reason);
     for (const key of keys) {

@@ -9,10 +9,8 @@ import type { SegmentInForce } from "../catalogue/segments_in_force.ts";
 import { StoreError } from "../store/object_store.ts";
 import type { StoreScheduler } from "../store_scheduler.ts";
 import type { StoredIndexes } from "./stored_indexes.ts";
+import { SHORT_STRETCH_BYTES } from "./stretch_loader.ts";
 import type { TieredReads } from "./tiered_reads.ts";
-
-/** The size of the first read in a segment. It is small, because the indexes lead close to the record. */
-const FIRST_READ_BYTES = 256 * 1024;
 
 /** The client for whom a search runs. */
 export interface Searcher {
@@ -94,7 +92,7 @@ export class StoredSearch {
     const { indexes, reads, loop } = this.#parts;
     const first = Math.max(from, await indexes.offsetBefore(segment, timestampMs));
     for (let offset = first; offset < to;) {
-      const stretch = await reads.stretchAt(offset, offset === first ? FIRST_READ_BYTES : undefined);
+      const stretch = await reads.stretchAt(offset, offset === first ? SHORT_STRETCH_BYTES : undefined);
       const found = await recordInBatches(stretch.bytes, { timestampMs, startOffset: offset }, loop);
       if (found !== null) return found;
       offset = stretch.to;

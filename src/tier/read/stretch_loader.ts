@@ -18,6 +18,8 @@ import { Stretch, type StretchPlace } from "./stretch.ts";
 
 /** The approximate size of one read. A larger batch is read whole. */
 export const STRETCH_BYTES = 2 * 1024 * 1024;
+/** The read size for a search, whose indexes lead close to the record. */
+export const SHORT_STRETCH_BYTES = 256 * 1024;
 /**
  * The read size for a sequential reader. It is larger than the default, because a bucket has the same latency for small
  * and large reads.
@@ -209,7 +211,8 @@ export class StretchLoader {
  * result, readers that began at different positions soon request identical ranges, which the cache can serve.
  */
 function endOfRead(position: number, byteLength: number): number {
-  return (Math.floor((position + Math.min(byteLength, STRETCH_BYTES) / 2) / byteLength) + 1) * byteLength;
+  const leastBytes = Math.min(Math.max(byteLength, SHORT_STRETCH_BYTES), STRETCH_BYTES) / 2;
+  return (Math.floor((position + leastBytes) / byteLength) + 1) * byteLength;
 }
 
 /**
