@@ -15,6 +15,8 @@ import { type Content, type RegistryState, sizeOf } from "../state.ts";
 import { contextOf, DEFAULT_CONTEXT } from "../subjects.ts";
 import { withTags } from "./tagging.ts";
 
+/** A record has 32 bits for its schema id. */
+const MAX_ID = 2 ** 31 - 1;
 const IMPORTING: readonly string[] = ["IMPORT", "FORWARD"];
 
 /** Throws if the subject is in read-only mode. */
@@ -124,7 +126,7 @@ function checkMode({ subject, id }: SentSchema, mode: string): void {
  */
 function idFor(schema: SentSchema, { state }: Basis): number {
   const context = contextOf(schema.subject);
-  if (schema.id === null) return state.idOf(schema, context) ?? state.maxId(context) + 1;
+  if (schema.id === null) return state.idOf(schema, context) ?? nextId(state, context);
   const [other] = state.byId(schema.id, context);
   const meaningOf = ({ schemaType, schema, references }: Content) =>
     JSON.stringify([
@@ -138,6 +140,14 @@ function idFor(schema: SentSchema, { state }: Basis): number {
     );
   }
   return schema.id;
+}
+
+function nextId(state: RegistryState, context: string): number {
+  const id = state.maxId(context) + 1;
+  if (id <= MAX_ID) return id;
+  throw refusals.notPermitted(
+    `Context ${context} has used the highest schema id, ${MAX_ID}; import the schema with a free id, or use another context`,
+  );
 }
 
 function recordsForNewVersion(

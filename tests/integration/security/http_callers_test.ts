@@ -167,3 +167,18 @@ Deno.test("sluice produce warns that it cannot detect the topic's partitioner wi
   await allow("describe-configs");
   assert.match(await produce(), /partitioned by librdkafka's hash/);
 });
+
+Deno.test("the owner of a subject can import a schema id, but cannot use up the ids of the cluster", async () => {
+  await using nodes = await startSecuredNodes();
+  await nodes.setAcls([[TopicPermission.WRITE]]);
+  const { user, admin } = nodes;
+  const versions = `/subjects/${SECRET}-key/versions`;
+  const highest = { schema: '"long"', id: 2 ** 31 - 1, version: 2 };
+  await user.done("PUT", `/mode/${SECRET}-key`, { mode: "IMPORT" });
+  await user.done("POST", versions, { schema: '"int"', id: 100_000, version: 1 });
+  assert.equal((await user.ask("POST", versions, { body: highest })).status, 403);
+  assert.equal((await admin.done("POST", "/subjects/a-value/versions", { schema: '"double"' })).id, 100_001);
+  await admin.done("POST", versions, highest);
+  const exhausted = await admin.ask("POST", "/subjects/b-value/versions", { body: { schema: '"float"' } });
+  assert.equal(exhausted.status, 422, "no id beyond 32 bits is given out");
+});

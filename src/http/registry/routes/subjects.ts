@@ -24,6 +24,12 @@ import { numberIn, textsIn } from "../fields.ts";
 import { demandChange, demandDescribe, maySee } from "../permissions.ts";
 import { registeredJson, textOf, versionInFormat, versionJson } from "../schema_json.ts";
 
+/**
+ * New ids continue after the highest one, for all users. So the upper half of the ids can only be imported with a
+ * permission on the cluster, and no owner of a subject can use them up.
+ */
+const MAX_ID_OF_SUBJECT_OWNER = 2 ** 30;
+
 /** The subject prefix that matches all contexts. */
 export const ANY_CONTEXT = ":*:";
 
@@ -117,6 +123,7 @@ export async function registerSchema(request: RegistryRequest): Promise<object> 
   const subject = newSubjectIn(request);
   demandChange(request.sender, subject);
   const sent = schemaIn(request, subject);
+  if (sent.id !== null && sent.id > MAX_ID_OF_SUBJECT_OWNER) demandChange(request.sender, null);
   const { version, isCompleted } = await request.change((basis) => register(sent, basis));
   if (isCompleted) return registeredJson(version, request);
   // The response omits the schema text. A serializer would replace its own copy of the schema with the text in the
