@@ -8,12 +8,13 @@
 
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
+import { FairSlots } from "../core/work/fair_slots.ts";
 import type { App } from "./app.ts";
 import { pathOf } from "./origin/url.ts";
 import type { HttpLoad } from "./load.ts";
 import { Problem, problemOf } from "../admin/problem.ts";
 import { problemResponse } from "./problem_response.ts";
-import { anybody, type SentHandler } from "./sender.ts";
+import { anybody, identityOf, type SentHandler } from "./sender.ts";
 import {
   asGetRequest,
   type HttpHeaders,
@@ -65,6 +66,7 @@ export interface GateParts {
 
 /** Creates a handler that loads its routes on first use. */
 export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts): SentHandler {
+  const slots = new FairSlots(limits.maxRequests);
   let probes: Promise<App> | undefined;
   let all: Promise<App> | undefined;
   let loaded: App | undefined;
@@ -79,12 +81,14 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
   };
   return async (request, info) => {
     let response: HttpResponse;
-    const isFull = counters.active - load.awaitedBodies >= limits.maxRequests;
+    const user = identityOf(info.sender ?? anybody).principal.name;
+    const isFull = !slots.admits(user, load.awaitedBodies);
     // Health and metrics requests bypass the concurrency limit. An overloaded node is still healthy, and an
     // orchestrator must not restart it.
     if (isFull && !isProbe(request)) response = refuse(tooBusy(limits), request);
     else {
       counters.active++;
+      slots.take(user);
       try {
         checkSize(request, limits);
         response = await (loaded?.quick?.(request, info.sender ?? anybody) ?? handle(request, info));
@@ -100,6 +104,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
         response = refuse(problemOf(error), request);
       } finally {
         counters.active--;
+        slots.release(user);
       }
     }
     counters.responses[Math.floor(response.status / 100)]!++;

@@ -72,6 +72,10 @@ export class RestContext {
     );
   }
 
+  get user(): string {
+    return this.#client.principal.name;
+  }
+
   /** The Kafka client for requests that brokers respond to immediately. */
   get reading(): Cluster {
     return this.#reading ??= this.#open();
@@ -101,7 +105,7 @@ export class RestContext {
    * Brokers respond in order, so on a shared client a slow request would block all later requests.
    */
   async alone<T>(use: (cluster: Cluster) => Promise<T>, limiter = this.controlling): Promise<T> {
-    const release = limiter.enter();
+    const release = limiter.enter(this.user);
     const cluster = this.#idle.pop() ?? this.#open();
     try {
       return await use(cluster);

@@ -1,29 +1,30 @@
 /** Limits the number of concurrent REST requests of one kind. A request over the limit is rejected, not queued. */
 
 import { Problem } from "../../admin/problem.ts";
+import { FairSlots } from "../../core/work/fair_slots.ts";
 
 export class Limiter {
-  readonly #most: number;
+  readonly #slots: FairSlots;
   readonly #what: string;
-  #count = 0;
 
   constructor(most: number, what: string) {
-    this.#most = most;
+    this.#slots = new FairSlots(most);
     this.#what = what;
   }
 
   /** Takes a slot, or throws a {@link Problem} with status 429. Call the returned function once to release it. */
-  enter(): () => void {
-    if (this.#count >= this.#most) {
+  enter(user: string): () => void {
+    const slots = this.#slots;
+    if (!slots.admits(user)) {
       throw new Problem(
         429,
-        `too many concurrent ${this.#what}: the limit is ${this.#most}; try again later`,
+        `too many concurrent ${this.#what}: the limit is ${slots.limit}; try again later`,
       );
     }
-    this.#count++;
+    slots.take(user);
     let entered = true;
     return () => {
-      if (entered) this.#count--;
+      if (entered) slots.release(user);
       entered = false;
     };
   }

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../src/core/logger.ts";
 import type { App } from "../../../src/http/app.ts";
+import { anybody } from "../../../src/http/sender.ts";
 import type { HttpContext } from "../../../src/http/context.ts";
 import { createProbes } from "../../../src/http/probes.ts";
 import { Problem } from "../../../src/admin/problem.ts";
@@ -145,4 +146,21 @@ Deno.test("an internal failure returns 500 without details", async () => {
   const response = fetchResponseOf(await gate(at("/"), info));
   assert.equal(response.status, 500);
   assert.doesNotMatch(await response.text(), /secret/);
+});
+
+Deno.test("a user whose requests fill all slots is refused, and another user is still served", async () => {
+  const release = Promise.withResolvers<Response>();
+  const gate = gateOf(
+    appsOf(({ url }) => url.endsWith("/slow") ? release.promise : new Response("")),
+    parts(),
+  );
+  const statusOf = async (name: string, path: string) => {
+    const client = { principal: { type: "User", name }, remote: info.remote };
+    return (await gate(at(path), { ...info, sender: { ...anybody, client } })).status;
+  };
+  const slow = [statusOf("loud", "/slow"), statusOf("loud", "/slow")];
+  assert.deepEqual([await statusOf("loud", "/"), await statusOf("calm", "/")], [503, 200]);
+  release.resolve(new Response(""));
+  await Promise.all(slow);
+  assert.equal(await statusOf("loud", "/"), 200);
 });

@@ -63,7 +63,7 @@ export const streamRoute = route({
   success: { status: 200, description: "The stream.", schema: string(), contentType: "text/event-stream" },
   problems: [404, 422],
   async handle({ params: { topic }, query, request, sender }, rest) {
-    const release = rest.streams.enter();
+    const release = rest.streams.enter(rest.user);
     const cluster = rest.openCluster();
     try {
       // The first fetch comes after the status has been sent, which is too late for a 403.
