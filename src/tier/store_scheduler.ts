@@ -4,7 +4,6 @@
  * a partition, or the connection of a client that reads.
  */
 
-import type { BrokerConfig } from "../config/broker_config.ts";
 import { addTo } from "../core/collections/lists.ts";
 
 const COPIERS = "remote.log.manager.copier.thread.pool.size";
@@ -22,6 +21,11 @@ const SLOTS = {
 } as const;
 
 export type StoreWork = keyof typeof SLOTS;
+
+/** The part of a broker's config that the scheduler reads. */
+interface SlotConfig {
+  get(name: (typeof SLOTS)[StoreWork]): number;
+}
 
 export interface StoreJob {
   /** Jobs of the same party, compared by identity, start in the order in which they were added. */
@@ -41,10 +45,10 @@ interface Pool {
 }
 
 export class StoreScheduler {
-  readonly #config: BrokerConfig;
+  readonly #config: SlotConfig;
   readonly #pools = new Map<StoreWork, Pool>();
 
-  constructor(config: BrokerConfig) {
+  constructor(config: SlotConfig) {
     this.#config = config;
   }
 

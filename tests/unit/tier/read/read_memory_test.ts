@@ -12,10 +12,14 @@ const settle = () => new Promise((resolve) => setTimeout(resolve));
 
 /** Reads that end when the test says so. Time stands still, so no timeout makes room. */
 function readsWith(threads: number, pending: number) {
+  const config = BrokerConfig.of({
+    "remote.log.reader.threads": threads,
+    "remote.log.reader.max.pending.tasks": pending,
+  });
   const time = new ManualTime();
   const memory = new ReadMemory({ clock: time.clock, timers: time }, {
-    scheduler: new StoreScheduler(BrokerConfig.of({ "remote.log.reader.threads": threads })),
-    waiting: () => pending,
+    scheduler: new StoreScheduler(config),
+    waiting: () => config.get("remote.log.reader.max.pending.tasks"),
     isThrottled: () => false,
   });
   const begun: { readonly reader: number; readonly byteLength: number }[] = [];
