@@ -11,6 +11,7 @@ import {
 } from "../../../src/security/acl/permissions.ts";
 import { batch } from "../batches.ts";
 import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
+import { alterClientQuotas } from "../../../src/protocol/messages/49_alter_client_quotas.ts";
 import { becomes } from "../eventually.ts";
 import { createTopic } from "../requests.ts";
 import { openTransaction } from "../open_transaction.ts";
@@ -37,6 +38,19 @@ async function ask(nodes: SecuredNodes, api: string, version: number, body: obje
   return printExact(await client.send(apiNamed(api), version, body as never));
 }
 
+/** Sends a follower's Fetch as the user, who has a quota that any request exceeds. */
+async function fetchAsFollowerUnderQuota(nodes: SecuredNodes): Promise<string> {
+  const setQuota = (remove: boolean) => {
+    const entity = [{ entityType: "user", entityName: USER }];
+    const entries = [{ entity, ops: [{ key: "request_percentage", value: 1e-9, remove }] }];
+    return nodes.wire.send(alterClientQuotas, 1, { entries, validateOnly: false });
+  };
+  await setQuota(false);
+  const response = await ask(nodes, "Fetch", 12, { replicaId: 99, maxWaitMs: 0, minBytes: 0, topics: [] });
+  await setQuota(true);
+  return response;
+}
+
 let names = 0;
 /** A request that creates something needs a new name each time. */
 const newName = () => `new-${names++}`;
@@ -60,6 +74,11 @@ const THREAD = {
 
 export async function kafkaCases(nodes: SecuredNodes): Promise<Cases> {
   return {
+    "only a broker's Fetch is exempt from quotas": {
+      denied: [[ClusterPermission.CLUSTER_ACTION]],
+      send: () => fetchAsFollowerUnderQuota(nodes),
+      shows: '"throttleTimeMs":0,',
+    },
     ...await groupCases(nodes),
     ...await shareOffsetCases(nodes),
     ...await topicCases(nodes),
