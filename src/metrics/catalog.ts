@@ -175,6 +175,15 @@ export const topicTraffic = trafficMetrics<Readonly<Traffic>>("topic", {
   labels: ["topic"],
   read: (one) => one,
 });
+/** The value of the label `topic` for the sum of the topics without a series. No topic can have this name. */
+export const OTHER_TOPICS = "(others)";
+export const topicSizeMetrics = labelled<number>(["topic"], [
+  gauge("sluice_topic_size_bytes", {
+    help:
+      `The size of a topic's replicas on this broker's disks. The smallest topics beyond metrics.max.partitions are summed as "${OTHER_TOPICS}".`,
+    read: (sizeBytes) => sizeBytes,
+  }),
+]);
 export const partitionTraffic = trafficMetrics<PartitionSample>("partition", {
   of: "by partition",
   labels: ["topic", "partition"],

@@ -6,6 +6,7 @@
  */
 
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { sum } from "../../core/collections/lists.ts";
 import { mapSteps, type PlainSteps } from "../../core/work/steps.ts";
 import { collect } from "../live/collect.ts";
 import type { HttpContext } from "../context.ts";
@@ -64,7 +65,7 @@ class Page {
       leftOutTopics: topics.length - shownTopics.length,
       leftOutGroups: groups.length - shownGroups.length,
       leftOutGroupPartitions: groupPartitions.length - lagging.length,
-      leftOutClientSeries: clients.reduce((sum, { leftOut }) => sum + leftOut, 0),
+      leftOutClientSeries: clients.reduce((total, { leftOut }) => total + leftOut, 0),
     });
     yield* this.#writeSample(catalog.brokerTraffic, metrics.counters().traffic);
     yield* this.#writeSamples(
@@ -110,6 +111,7 @@ class Page {
     yield* this.#writeSample(catalog.httpMetrics, metrics.http());
     yield* this.#writeSample(catalog.processMetrics, { ...metrics.process(), startedMs: node.startedMs });
     yield* this.#writeSamples(catalog.topicTraffic, ["topic"], shownTopics);
+    yield* this.#writeSamples(catalog.topicSizeMetrics, ["topic"], yield* sizeByTopic(partitions, limit));
     yield* this.#writeSamples(
       [...catalog.partitionTraffic, ...metrics.rows.partition],
       ["topic", "partition"],
@@ -161,6 +163,21 @@ function* trafficByTopic(partitions: readonly PartitionSample[]): PlainSteps<[st
     yield;
   }
   return [...topics];
+}
+
+/** Returns the sizes of the `limit` largest topics, and the sum of the others. */
+function* sizeByTopic(
+  partitions: readonly PartitionSample[],
+  limit: number,
+): PlainSteps<readonly [string, number][]> {
+  const sizes = new Map<string, number>();
+  for (const { topic, sizeBytes } of partitions) {
+    sizes.set(topic, (sizes.get(topic) ?? 0) + sizeBytes);
+    yield;
+  }
+  const largest = heaviest([...sizes], { limit, weightOf: ([, sizeBytes]) => sizeBytes });
+  for (const [topic] of largest) sizes.delete(topic);
+  return sizes.size === 0 ? largest : [...largest, [catalog.OTHER_TOPICS, sum([...sizes.values()])]];
 }
 
 /** Builds the metrics page. Groups that the requesting user may not see are left out. */

@@ -19,6 +19,7 @@ export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Node", [...catalog.nodeMetrics, ...catalog.machineMetrics]],
   ["Broker traffic", catalog.brokerTraffic],
   ["Traffic by topic", catalog.topicTraffic],
+  ["Size by topic", catalog.topicSizeMetrics],
   ["Traffic by partition", catalog.partitionTraffic],
   ["Requests", [...catalog.requestMetrics, ...catalog.throttleMetrics]],
   ["Connections", catalog.connectionMetrics],

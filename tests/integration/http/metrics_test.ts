@@ -94,6 +94,7 @@ const onOneNode: readonly Cause<Single>[] = [
       ["sluice_partition_last_stable_offset", T0],
       ["sluice_partition_log_end_offset", T0],
       ["sluice_partition_log_size_bytes", T0],
+      ["sluice_topic_size_bytes", T],
       ["sluice_log_directory_size_bytes"],
     ],
     happen: ({ wire }) => produceTo(wire, { topic: "t" }, batch(["a", "b", "c"])),

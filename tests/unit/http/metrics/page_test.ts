@@ -147,3 +147,20 @@ Deno.test("at the limit, the partition behind a lag alert keeps its series, alth
   });
   assert.deepEqual(valuesOf(samples, "sluice_group_partition_lag_records", "partition"), ["1 1"]);
 });
+
+Deno.test("the largest topics have their size in the metrics even if they are idle, and the others are summed", async () => {
+  const partitions = () => [
+    { ...partitionOf("archive", 0), sizeBytes: 500 },
+    { ...partitionOf("archive", 1), sizeBytes: 500 },
+    { ...partitionOf("busy", 0, { bytesIn: 9 }), sizeBytes: 9 },
+    { ...partitionOf("small", 0, { bytesIn: 1 }), sizeBytes: 1 },
+  ];
+  const sizesWith = async (limit: number) =>
+    valuesOf(
+      (await pageOf({ partitions }, { "metrics.max.partitions": limit })).samples,
+      "sluice_topic_size_bytes",
+      "topic",
+    );
+  assert.deepEqual(await sizesWith(1), ["archive 1000", "(others) 10"]);
+  assert.deepEqual(await sizesWith(3), ["archive 1000", "busy 9", "small 1"]);
+});
