@@ -1,0 +1,91 @@
+// Many small services as franz-go clients. Each service has a topic "service-N", which must exist. One producer writes
+// single records to it at random moments, and two groups of two members wait for them at the end of the log.
+//
+//	load BOOTSTRAP SERVICES RECORDS_PER_SECOND
+//
+// For each line on standard input, the program prints its totals as JSON. It exits when standard input ends.
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"log"
+	"math/rand"
+	"os"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	valueBytes       = 300
+	groupsPerService = 2
+	membersPerGroup  = 2
+)
+
+var acknowledged, received atomic.Int64
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func numberArgument(position int) int {
+	value, err := strconv.Atoi(os.Args[position])
+	check(err)
+	return value
+}
+
+func newClient(options ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(os.Args[1]), kgo.DisableClientMetrics())...)
+	check(err)
+	return client
+}
+
+// The gaps between records are exponentially distributed, as those between independent events are.
+func runProducer(topic string, meanGap time.Duration) {
+	client := newClient(
+		kgo.DefaultProduceTopic(topic),
+		kgo.ProducerLinger(5*time.Millisecond),
+		kgo.ProducerBatchCompression(kgo.NoCompression()),
+	)
+	value := make([]byte, valueBytes)
+	onAcknowledged := func(_ *kgo.Record, err error) {
+		check(err)
+		acknowledged.Add(1)
+	}
+	next := time.Now()
+	for {
+		next = next.Add(time.Duration(rand.ExpFloat64() * float64(meanGap)))
+		time.Sleep(time.Until(next))
+		key := strconv.AppendInt(nil, rand.Int63n(1000), 10)
+		client.Produce(context.Background(), kgo.KeySliceRecord(key, value), onAcknowledged)
+	}
+}
+
+func runMember(topic, group string) {
+	client := newClient(kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group), kgo.FetchMaxWait(500*time.Millisecond))
+	for {
+		fetches := client.PollFetches(context.Background())
+		check(fetches.Err())
+		received.Add(int64(fetches.NumRecords()))
+	}
+}
+
+func main() {
+	services, rate := numberArgument(2), numberArgument(3)
+	for service := 0; service < services; service++ {
+		topic := fmt.Sprintf("service-%d", service)
+		go runProducer(topic, time.Second*time.Duration(services)/time.Duration(rate))
+		for member := 0; member < groupsPerService*membersPerGroup; member++ {
+			go runMember(topic, fmt.Sprintf("%s-group-%d", topic, member/membersPerGroup))
+		}
+	}
+	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
+		fmt.Printf("{\"acknowledged\":%d,\"received\":%d}\n", acknowledged.Load(), received.Load())
+	}
+}
