@@ -60,7 +60,7 @@ const bugs: readonly Mutation[] = [
   {
     name: "tiers: give up a segment without asking the store for its copy",
     in: "DiskRelease.#release",
-    find: 'await this.#parts.scheduler.run("verification", this, () => this.#confirm(log, segment));',
+    find: "await this.#confirm(log, segment);",
     replace: "",
     exactly: ["missing-objects"],
   },

@@ -69,7 +69,13 @@ export class DiskRelease {
       if (to <= confirmedTo) continue;
       if (from > confirmedTo || confirmedTo >= offset) return;
       this.#checkedFrom = log.logStartOffset;
-      await this.#parts.scheduler.run("verification", this, () => this.#confirm(log, segment));
+      const isConfirmed = await this.#parts.scheduler.run("verification", this, async () => {
+        // The broker may have stopped leading the partition while it waited for this turn.
+        if (log.copiedTo <= log.logStartOffset) return false;
+        await this.#confirm(log, segment);
+        return true;
+      });
+      if (!isConfirmed) return;
       confirmedTo = to;
       const end = Math.min(to, offset, log.copiedTo);
       if (log.isBusy || log.truncations !== truncations || end <= log.logStartOffset) return;

@@ -583,7 +583,7 @@ export class PartitionTier {
   /** Applies the topic's retention to the start offset. Throws StoreError. */
   async #expire(): Promise<void> {
     this.#updateSegments();
-    if (!this.#isReconciled) return;
+    if (!this.#isReconciled || this.#isClosed || !this.#owner.isLeader()) return;
     const { offset, limit } = await retainedFrom(
       this.#owner.log,
       this.#inForce,
