@@ -53,6 +53,8 @@ export class BrokerConfig {
    * metadata.
    */
   #isAlone: boolean;
+  /** The defaults that follow from the cluster metadata. */
+  #derivedDefaults: Partial<BrokerValues> = {};
   #clusterDefaults = none;
   #overrides = none;
   #values: BrokerValues;
@@ -124,6 +126,7 @@ export class BrokerConfig {
   withOverrides(settings: Overrides): BrokerConfig {
     const other = new BrokerConfig(this.statics);
     other.setAlone(this.#isAlone);
+    other.setDerivedDefaults(this.#derivedDefaults);
     other.setClusterDefaults(this.#clusterDefaults);
     other.setOverrides(settings);
     return other;
@@ -136,6 +139,13 @@ export class BrokerConfig {
   setAlone(isAlone: boolean): void {
     if (this.#isAlone === isAlone) return;
     this.#isAlone = isAlone;
+    this.#refresh();
+  }
+
+  /** Replaces the defaults that follow from the cluster metadata, such as the number of replicas of a new topic. */
+  setDerivedDefaults(defaults: Partial<BrokerValues>): void {
+    if (JSON.stringify(this.#derivedDefaults) === JSON.stringify(defaults)) return;
+    this.#derivedDefaults = defaults;
     this.#refresh();
   }
 
@@ -161,6 +171,8 @@ export class BrokerConfig {
   /** The default of a config in this cluster. */
   defaultOf(name: BrokerConfigName): ConfigValue {
     const definition: Definition = brokerTable[name];
+    const derived = this.#derivedDefaults[name];
+    if (derived !== undefined) return derived;
     return this.#isAlone && definition.singleNode !== undefined ? definition.singleNode : definition.fallback;
   }
 

@@ -1,28 +1,32 @@
 /** The first records of a new cluster: its initial feature levels, as Kafka's format step writes them. */
 
 import { BOOTSTRAP_FEATURES, ELIGIBLE_LEADER_REPLICAS_VERSION } from "../metadata/features.ts";
-import { ConfigResourceType } from "../metadata/image.ts";
+import { ConfigResourceType, emptyImage } from "../metadata/image.ts";
 import { decodeMetadataRecord, type MetadataRecordDraft } from "../metadata/record_codec.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Disk } from "../platform/disk.ts";
 import { decodeSnapshot } from "../quorum/snapshots/snapshot_files.ts";
+import { markRecords } from "../metadata/replication_marks.ts";
 
 /** The name of the file that `kafka-storage format` writes into the directory of the metadata log. */
 const BOOTSTRAP_CHECKPOINT = "bootstrap.checkpoint";
 
 /**
  * Returns the first metadata records of a new cluster. They come from `bootstrap.checkpoint` if it exists; otherwise
- * they set the latest production feature levels. If they enable eligible leader replicas, a cluster-wide
- * `min.insync.replicas` is added. Throws `DecodeError` if that file is corrupt.
+ * they set the latest production feature levels and turn automatic replication on. If they enable eligible leader
+ * replicas, a cluster-wide `min.insync.replicas` is added. Throws `DecodeError` if that file is corrupt.
  */
 export function bootstrapRecords(disk: Disk, directory: string, config: BrokerConfig): MetadataRecordDraft[] {
   const path = `${directory}/${BOOTSTRAP_CHECKPOINT}`;
   const records: MetadataRecordDraft[] = disk.exists(path)
     ? decodeSnapshot(disk.readFile(path)).values.map(decodeMetadataRecord)
-    : BOOTSTRAP_FEATURES.map(([name, featureLevel]) => ({
-      type: "FeatureLevelRecord",
-      data: { name, featureLevel },
-    }));
+    : [
+      ...BOOTSTRAP_FEATURES.map(([name, featureLevel]): MetadataRecordDraft => ({
+        type: "FeatureLevelRecord",
+        data: { name, featureLevel },
+      })),
+      ...markRecords(emptyImage(""), ["formedAutomatic"], true),
+    ];
   const hasElr = records.some((record) =>
     record.type === "FeatureLevelRecord" && record.data.name === ELIGIBLE_LEADER_REPLICAS_VERSION &&
     record.data.featureLevel > 0

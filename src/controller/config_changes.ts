@@ -26,6 +26,8 @@ import {
   configsOf,
   type MetadataImage,
   parseConfigResourceKey,
+  topicConfigs,
+  type TopicImage,
 } from "../metadata/image.ts";
 import type { MetadataRecordDraft } from "../metadata/record_codec.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
@@ -36,9 +38,15 @@ import type { RequestContext } from "../server/handlers.ts";
 import type { ClusterView } from "./partitions/cluster_view.ts";
 import type { ControllerContext, PlanPoint } from "./context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "./outcome.ts";
+import { hasMark, markRecords, MIN_ISR, namedTopicConfigs } from "../metadata/replication_marks.ts";
+import {
+  type ClusterSettings,
+  settledReplicas,
+  withAutomaticMinIsr,
+} from "./partitions/replication_defaults.ts";
 
 interface AlteredConfigs extends RequestedResource {
-  readonly configs: readonly { readonly name: string }[];
+  readonly configs: readonly { readonly name: string; readonly configOperation?: number }[];
 }
 
 /** Computes the new settings of a resource, or returns a `Refusal` (an error code and a message). */
@@ -156,7 +164,9 @@ function changesOf<R extends AlteredConfigs>(
 ): MetadataRecordDraft[] | Refusal {
   const kind = resourceKind(image, resource);
   if (typeof kind !== "string") return kind;
-  const before = configsOf(image, resource.resourceType, resource.resourceName);
+  const before = kind === "topic"
+    ? namedTopicConfigs(image, resource.resourceName)
+    : configsOf(image, resource.resourceType, resource.resourceName);
   if (hasRepeatedKeys(resource.configs)) return REPEATED_KEYS;
   const after = alter(resource, kind, before);
   if (isRefusal(after)) return after;
@@ -168,15 +178,52 @@ function changesOf<R extends AlteredConfigs>(
   if (problem !== null) return problem;
   const named = { type: resource.resourceType, name: resource.resourceName };
   // The cast is safe, because validation has rejected null values.
-  return settingRecords(named, before, after as ReadonlyMap<string, string>, view);
+  const configs = after as ReadonlyMap<string, string>;
+  if (kind === "topic") return topicSettingRecords(view, image.topics.byName.get(named.name)!, { configs });
+  const records = settingRecords(named, before, configs, view);
+  if (kind !== "broker" || named.name !== "") return records;
+  // AlterConfigs must repeat the value to keep it, so only IncrementalAlterConfigs can name an unchanged one.
+  const namesMinIsr = configs.has(MIN_ISR) &&
+    (hasMark(image, ["namedMinIsr"]) || before.get(MIN_ISR) !== configs.get(MIN_ISR) ||
+      resource.configs.some(({ name, configOperation }) =>
+        name === MIN_ISR && configOperation !== undefined
+      ));
+  return [...records, ...changedDefaultsRecords(view, { configs, namesMinIsr })];
+}
+
+/** Returns the records that add or remove the automatic `min.insync.replicas` of topics under new cluster settings. */
+function changedDefaultsRecords(view: ClusterView, settings: ClusterSettings): MetadataRecordDraft[] {
+  const defaults = view.replicationDefaults(settings);
+  const isChanged = defaults.choosesMinIsr !== view.replicationDefaults().choosesMinIsr;
+  const topics = isChanged ? [...view.image.topics.byId.values()] : [];
+  return [
+    ...markRecords(view.image, ["namedMinIsr"], settings.namesMinIsr),
+    ...topics.flatMap((topic) => topicSettingRecords(view, topic, { defaults })),
+  ];
+}
+
+/**
+ * Returns the records that give a topic the `configs` that its users have named, plus the automatic
+ * `min.insync.replicas` if that applies. By default the named configs stay as they are.
+ */
+export function topicSettingRecords(
+  view: ClusterView,
+  { id, name, partitions }: Pick<TopicImage, "id" | "name"> & {
+    readonly partitions: Parameters<typeof settledReplicas>[0];
+  },
+  { configs = namedTopicConfigs(view.image, name), defaults = view.replicationDefaults() } = {},
+): MetadataRecordDraft[] {
+  const stored = withAutomaticMinIsr(configs, settledReplicas(partitions), defaults);
+  return [
+    ...settingRecords({ type: ConfigResourceType.TOPIC, name }, topicConfigs(view.image, name), stored, view),
+    ...markRecords(view.image, ["automaticMinIsr", id], stored !== configs),
+  ];
 }
 
 interface RequestedResource {
   readonly resourceType: number;
   readonly resourceName: string;
 }
-
-const MIN_ISR = "min.insync.replicas";
 
 const kinds: Readonly<Record<number, ResourceKind>> = {
   [ConfigResourceType.TOPIC]: "topic",
@@ -302,7 +349,7 @@ function minIsrProblem(
  * Returns one ConfigRecord for each setting that differs between `before` and `after`. If ELR is enabled and
  * `min.insync.replicas` changes, the result also has the records that clear the ELR of the affected partitions.
  */
-export function settingRecords(
+function settingRecords(
   resource: ConfigResource,
   before: ReadonlyMap<string, string>,
   after: ReadonlyMap<string, string>,

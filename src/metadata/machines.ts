@@ -1,4 +1,4 @@
-/** Determines which brokers share a machine, and how many replicas an internal topic can have. */
+/** Determines which brokers share a machine, and how many replicas a topic gets automatically. */
 
 import type { BrokerImage, EndpointImage } from "./image.ts";
 
@@ -22,7 +22,7 @@ export interface Neighbourhood {
 }
 
 /**
- * Returns the highest replication factor that an internal topic can have on `brokers`. Normally this is the number of
+ * Returns the highest replication factor that a topic gets automatically on `brokers`. Normally this is the number of
  * brokers. When a machine runs one broker per core, machines are counted instead of brokers, because all brokers on a
  * machine fail together.
  */

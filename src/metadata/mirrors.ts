@@ -7,10 +7,15 @@
  */
 
 import { matchesWildcard } from "../core/text/wildcards.ts";
-import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
+import { brokerConfigs, type ConfigResource, ConfigResourceType, type MetadataImage } from "./image.ts";
 import type { MetadataRecordDraft } from "./record_codec.ts";
 
 const RESOURCE = -2;
+
+/** Whether a config resource is the one that stores the mirrors. */
+export function isMirrorResource({ type, name }: ConfigResource): boolean {
+  return type === ConfigResourceType.BROKER && name === String(RESOURCE);
+}
 /** The topics that Kafka Streams purges after reading them. Foreign-key joins use the subscription topics. */
 const REPARTITION_TOPIC = /-(repartition|subscription-(registration|response)(-\d+)?-topic)$/i;
 

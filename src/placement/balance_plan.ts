@@ -1,6 +1,6 @@
 /**
  * Plans replica reassignments, for admin operations and the controller: to balance replicas, bytes, traffic and
- * preferred leaders, to empty one broker, or to raise the replication factor. It only computes; callers start the
+ * preferred leaders, to empty one broker, or to change the replication factor. It only computes; callers start the
  * reassignments.
  *
  * The plan is deterministic and does not depend on the order of the input lists. Replica counts are balanced by moves
@@ -8,7 +8,7 @@
  * brokers receives 1/(n+1) of the replicas.
  *
  * A plan worsens a partition's spread over racks only to empty a broker. Racks take precedence over hosts. Only
- * `planGrowth` changes the number of replicas.
+ * `planReplicaCounts` changes the number of replicas.
  */
 
 import { finish } from "../core/work/steps.ts";
@@ -116,17 +116,19 @@ export function planDrain(cluster: BalanceInput, brokerId: number): readonly Par
 }
 
 /**
- * Plans the moves that raise each partition of the given topics to the requested number of replicas. Existing replicas
- * do not move. A partition gets fewer replicas if there are not enough live brokers.
+ * Plans the moves that give each partition of the given topics the requested number of replicas. The replicas that
+ * remain do not move. A partition gets fewer replicas if there are not enough live brokers.
  */
-export function planGrowth(
+export function planReplicaCounts(
   cluster: BalanceInput,
   factors: ReadonlyMap<string, number>,
 ): readonly PartitionMove[] {
   const state = finish(BalanceState.of(cluster));
   for (const partition of state.partitions) {
-    const factor = factors.get(partition.source.topic) ?? 0;
-    while (partition.source.isFixed !== true && partition.replicas.length < factor) {
+    const factor = factors.get(partition.source.topic);
+    if (factor === undefined || partition.source.isFixed === true) continue;
+    while (partition.replicas.length > factor) state.dropOne(partition);
+    while (partition.replicas.length < factor) {
       const best = bestOf(candidates(state, partition, NO_REPLICA));
       if (best === null) break;
       state.add(partition, best.to);

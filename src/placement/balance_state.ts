@@ -135,6 +135,28 @@ export class BalanceState {
   }
 
   /**
+   * Removes the replica of `partition` that is missed least. The criteria, in order, are a broker that takes no
+   * replicas, the best remaining spread over racks and hosts, not the preferred leader, and the highest load.
+   */
+  dropOne(partition: PlannedPartition): void {
+    const { replicas } = partition;
+    assert(replicas.length > 1, "a partition keeps a replica");
+    const [dropped] = replicas.map((id, at) => {
+      const rest = replicas.toSpliced(at, 1);
+      const broker = this.#planned.get(id);
+      return { id, at, broker, racks: this.#racks.count(rest), hosts: this.#hosts.count(rest) };
+    }).sort((one, other) =>
+      Number(one.broker !== undefined) - Number(other.broker !== undefined) || other.racks - one.racks ||
+      other.hosts - one.hosts || Number(one.at === 0) - Number(other.at === 0) ||
+      (other.broker?.replicas ?? 0) - (one.broker?.replicas ?? 0)
+    );
+    this.#countLeader(replicas[0], -1);
+    replicas.splice(dropped!.at, 1);
+    this.#countLeader(replicas[0], 1);
+    this.#count(partition, dropped!.id, -1);
+  }
+
+  /**
    * Returns the best replica to move from the broker `from` to the broker `to`, or null if there is none. The move must
    * not worsen the partition's spread over racks and hosts.
    */

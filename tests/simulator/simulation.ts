@@ -36,6 +36,7 @@ import type { Host } from "./scheduler.ts";
 import { Transcript } from "./transcript.ts";
 import { type ClientChoice, Workload } from "./workload.ts";
 import { World } from "./world.ts";
+import { topicConfigs } from "../../src/metadata/image.ts";
 
 /** What is run. */
 export interface RunOptions {
@@ -210,7 +211,10 @@ class Run {
     this.#watch.begin();
     this.#bounds.begin();
     this.#health.begin();
-    for (const node of this.cluster.nodes) if (!node.plan.joinsLate) node.start();
+    const early = this.cluster.nodes.filter(({ plan }) => !plan.joinsLate);
+    // A cluster that is formed by joining gets its topics while it has one node, so they must gain their replicas.
+    const founders = this.cluster.plan.quorum === "joined" ? early.slice(0, 1) : early;
+    for (const node of founders) node.start();
     await this.#awaitStart();
     let done = false;
     this.#world.spawn("setting up", async () => {
@@ -218,7 +222,23 @@ class Run {
       done = true;
     });
     await this.#await("topics are created", () => done);
+    for (const node of early.slice(founders.length)) node.start();
+    await this.#awaitStart();
+    await this.#awaitNone("topics get the default replication", () => this.#underReplicatedTopics());
     if (this.#world.findings.first === null) this.#workload.begin();
+  }
+
+  /** The topics of the workload that lack the replicas or the minimum ISR that its checks rely on. */
+  #underReplicatedTopics(): string[] {
+    const { newestImage: image, plan } = this.cluster;
+    return this.#workload.context.topics.present().map(({ name }) => name).filter((name) => {
+      const partitions = image?.topics.byName.get(name)?.partitions;
+      if (image === null || partitions === undefined) return true;
+      return Number(topicConfigs(image, name).get("min.insync.replicas") ?? 1) !== plan.minInSync ||
+        partitions.some(({ replicas, removingReplicas }) =>
+          replicas.length - removingReplicas.length !== plan.replicationFactor
+        );
+    });
   }
 
   async #faults(): Promise<void> {

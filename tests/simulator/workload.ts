@@ -135,7 +135,7 @@ export class Workload {
     }
   }
 
-  /** Creates a topic with the same replication as the cluster's own topics. */
+  /** Creates a topic with the default replication. It may begin with fewer replicas than the plan has. */
   async #createTopic(
     name: string,
     options: TopicKind & { readonly flushes: boolean },
@@ -143,11 +143,11 @@ export class Workload {
   ): Promise<KnownTopic[]> {
     const { replicationFactor, minInSync } = this.context.cluster.plan;
     const kind = { ...options, replicationFactor, minInSync };
-    const configs = drawTopicConfigs(this.#prng, kind);
+    const { "min.insync.replicas": _, ...configs } = drawTopicConfigs(this.#prng, kind);
     const partitions = drawPartitions();
     // Some of the nodes may not be there yet.
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const topic = await this.#admin.create({ name, ...kind, partitions, configs });
+      const topic = await this.#admin.create({ name, ...kind, partitions, configs, usesDefaults: true });
       if (topic !== null) return [topic];
     }
     this.#world.findings.report("topics are created", name);

@@ -1,6 +1,6 @@
 /**
- * The section `topics` of a cluster file. Applying it creates topics, changes their configs and adds partitions. It
- * cannot remove partitions or change the replication factor. With `--prune`, it deletes the topics that the file omits,
+ * The section `topics` of a cluster file. Applying it creates topics, changes their configs and replication factors,
+ * and adds partitions. It cannot remove partitions. With `--prune`, it deletes the topics that the file omits,
  * except internal topics, those that begin with `__`, and those of stream applications and mirrors.
  */
 
@@ -24,6 +24,7 @@ import { keptPartitioner } from "../topics/kept_partitioner.ts";
 import { holdsOwnState } from "../topics/own_state.ts";
 import { usesOf } from "../topics/readers.ts";
 import { mapConcurrently } from "../../core/work/concurrently.ts";
+import { planReplicationFactors } from "../topics/replication_factor.ts";
 
 type WantedTopic = ReturnType<typeof readTopic>;
 
@@ -64,23 +65,39 @@ async function planNew(wanted: WantedTopic, options: PlanOptions): Promise<Step[
   return steps.map((one) => ({ ...one, isIndependent: false }));
 }
 
-function refuseImpossible(
-  { partitions, replicationFactor, fields }: WantedTopic,
-  now: TopicMetadata,
-  factors: readonly number[],
-): void {
+function refuseImpossible({ partitions, fields }: WantedTopic, now: TopicMetadata): void {
   if (partitions !== undefined && partitions < now.partitions.length) {
     throw fields.partitions!.impossible(
       `cannot reduce the partitions from ${now.partitions.length} to ${partitions}`,
     );
   }
-  const possible = [...factors, ...now.partitions.map(({ replicas }) => replicas.length)];
-  if (replicationFactor !== undefined && !possible.includes(replicationFactor)) {
-    throw fields.replicationFactor!.impossible(
-      `cannot change the replication factor from ${factors.join(" or ")} to ${replicationFactor}; ` +
-        'move the replicas with "sluice cluster reassign" first',
-    );
-  }
+}
+
+/** Plans the reassignments for the topics whose replication factor differs from the file's. */
+async function planReplicas(
+  topics: readonly WantedTopic[],
+  existing: ReadonlyMap<string, TopicMetadata>,
+  options: PlanOptions,
+): Promise<Step[]> {
+  const compared = topics.filter((one) => one.replicationFactor !== undefined && existing.has(one.name));
+  const factorsOf = await notedFactors(compared.map(({ name }) => existing.get(name)!), options);
+  const changed = compared.filter(({ name, replicationFactor }) => {
+    const factors = factorsOf.get(name)!;
+    if (factors[0] !== replicationFactor) return true;
+    // Somebody has given some partitions more replicas, which a file that matches the others does not take away.
+    if (factors.length > 1) {
+      options.note(
+        `topic "${name}" has the replication factor ${factors.join(" or ")}, but the file has ` +
+          `${replicationFactor}; run "sluice topic alter ${name} --replication-factor ${replicationFactor}"`,
+      );
+    }
+    return false;
+  });
+  if (changed.length === 0) return [];
+  const factors = new Map(changed.map(({ name, replicationFactor }) => [name, replicationFactor!]));
+  const { steps } = await changed[0]!.field.requested(planReplicationFactors(options.cluster, factors));
+  await mustBeAccepted(options.cluster, steps);
+  return steps.map((one) => ({ ...one, isIndependent: false }));
 }
 
 async function planChange(wanted: WantedTopic, now: TopicMetadata, options: PlanOptions): Promise<Step[]> {
@@ -112,21 +129,12 @@ export const topicsSection: Section = {
     return async (options) => {
       const { cluster } = options;
       const existing = new Map((await listTopics(cluster)).map((one) => [one.name, one]));
-      const compared = topics.flatMap((one) =>
-        one.replicationFactor === undefined ? [] : existing.get(one.name) ?? []
-      );
-      const factorsOf = await notedFactors(compared, options);
+      // New partitions get as many replicas as the first partition is going to have, so the moves come first.
+      const moves = await planReplicas(topics, existing, options);
       const steps = await mapConcurrently(topics, async (wanted) => {
         const now = existing.get(wanted.name);
         if (now === undefined) return await wanted.field.requested(planNew(wanted, options));
-        const factors = factorsOf.get(wanted.name) ?? [];
-        refuseImpossible(wanted, now, factors);
-        if (factors.some((count) => count !== wanted.replicationFactor)) {
-          options.note(
-            `topic "${wanted.name}" has the replication factor ${factors.join(" or ")}, but the file has ` +
-              `${wanted.replicationFactor}; move the replicas with "sluice cluster reassign"`,
-          );
-        }
+        refuseImpossible(wanted, now);
         return await wanted.field.requested(planChange(wanted, now, options));
       });
       const mirrored = await mirroredTopics(cluster, [...existing.keys()]);
@@ -134,7 +142,7 @@ export const topicsSection: Section = {
         .filter((name) => !entries.has(name) && !isReserved(name) && !mirrored?.has(name));
       tellBeyond(options, "topic", unnamed);
       const others = unnamed.filter((name) => isPruned(options, name));
-      if (others.length === 0) return concurrent(steps.flat());
+      if (others.length === 0) return [...moves, ...concurrent(steps.flat())];
       if (mirrored === null) {
         throw section.impossible(
           `cannot prune topic "${
@@ -147,7 +155,7 @@ export const topicsSection: Section = {
         others,
         async (topic) => await planDeletion(cluster, [topic], { force: false, uses: await uses(topic) }),
       );
-      return [...concurrent(steps.flat()), ...concurrent(deletions.flatMap((one) => one.steps))];
+      return [...moves, ...concurrent(steps.flat()), ...concurrent(deletions.flatMap((one) => one.steps))];
     };
   },
   async export(target, variables) {

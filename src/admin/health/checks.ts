@@ -5,7 +5,11 @@
 
 import { describeLogDirs, type LogDirDescription } from "../../client/admin/cluster.ts";
 import type { ClusterOverview } from "../../client/admin/overview.ts";
-import { MORE_REPLICAS, singleReplicaTopics } from "../../client/admin/single_replicas.ts";
+import {
+  MORE_REPLICAS,
+  singleReplicaDefaultAdvice,
+  singleReplicaTopics,
+} from "../../client/admin/single_replicas.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { brokerFindings } from "./broker_checks.ts";
@@ -45,6 +49,7 @@ export async function findingsOf(
     partitions(overview),
     ...leaderless(topics),
     ...await singleReplicas(cluster, overview, topics),
+    ...await singleReplicaDefault(cluster, overview),
     ...storageFindings(dirs, { ...overview, brokers: reachable }),
     ...unreachable.flatMap((id) => ["health", "disk"].map((part) => notRun(`${part} of broker ${id}`, [id]))),
     ...busyTopicFindings(dirs, topics),
@@ -151,6 +156,12 @@ async function singleReplicas(
   const detail =
     `one disk failure would destroy the topics with one replica: ${named}${more}; ${MORE_REPLICAS}`;
   return [{ status: "note", check: "replicas", detail }];
+}
+
+async function singleReplicaDefault(cluster: Cluster, { brokers }: ClusterOverview): Promise<Finding[]> {
+  const advice = brokers.length < 2 ? null : await singleReplicaDefaultAdvice(cluster);
+  if (advice === null) return [];
+  return [{ status: "note", check: "new topics", detail: `a new topic gets only one replica; ${advice}` }];
 }
 
 /** Checks the stream applications that are deployed to the cluster. */

@@ -31,6 +31,8 @@ import { expiryWarning, force, guardOwnState } from "./own_state.ts";
 import { topicTable } from "../../config/table.ts";
 import { type Cluster } from "../../client/cluster.ts";
 import { replicationFactors } from "../../client/admin/moves/reassignments.ts";
+import { throttle } from "../cluster/moves.ts";
+import { planReplicationFactors } from "./replication_factor.ts";
 
 /** The maximum partition count that an operation accepts, so that a typing error cannot harm the cluster. */
 const MAX_PARTITIONS = 10_000;
@@ -215,25 +217,48 @@ export const alterTopic = changeOperation({
   name: "alterTopic",
   route: "PATCH /topics/{topic}",
   tag: "Topics",
-  summary: "Changes the configs of a topic, or adds partitions",
+  summary: "Changes the configs or the replication factor of a topic, or adds partitions",
   description:
-    "Before it adds partitions, it stores the partitioner of the topic's keys in `key.partitioner`.",
+    "Before it adds partitions, it stores the partitioner of the topic's keys in `key.partitioner`. " +
+    "A new replication factor starts reassignments, which need `ALTER` and `DESCRIBE` on the cluster; " +
+    "`/cluster/status` shows their progress.",
   needs: [TopicPermission.ALTER, TopicPermission.ALTER_CONFIGS],
-  input: { topic: topicName, partitions: partitionCount, configs: optional(configChanges), force },
+  input: {
+    topic: topicName,
+    partitions: partitionCount,
+    replicationFactor: topicSettings.replicationFactor,
+    throttle,
+    configs: optional(configChanges),
+    force,
+  },
   aliases,
-  async plan(cluster, { topic, partitions: count, configs: given = {}, force }) {
+  async plan(cluster, { topic, partitions: count, replicationFactor, throttle, configs: given = {}, force }) {
     const changes = changesOf(given);
-    if (changes.length === 0 && count === undefined) {
-      throw new OperationError("invalid", 'nothing to change; specify "partitions" or "configs"');
+    if (changes.length === 0 && count === undefined && replicationFactor === undefined) {
+      throw new OperationError(
+        "invalid",
+        'nothing to change; specify "partitions", "replicationFactor" or "configs"',
+      );
+    }
+    if (throttle !== undefined && replicationFactor === undefined) {
+      throw new OperationError("invalid", "a throttle applies only to a change of the replication factor");
     }
     const kept = count === undefined ? [] : await keptPartitioner(cluster, topic, changes);
-    const growth = count === undefined ? null : await growStep(cluster, { topic, count, force });
+    const growth = count === undefined ? [] : [await growStep(cluster, { topic, count, force })];
     const configs = [...changes, ...kept];
     const resource = { type: ResourceType.TOPIC, name: topic };
-    const steps = configs.length === 0
-      ? []
-      : [await configStep(cluster, { resource, configs }, { force, action: "change" })];
-    if (growth === null) return planOf(...steps);
-    return planOf(...steps, { ...growth, isCheckedFirst: steps.length > 0 });
+    const { steps: moving, moves } = replicationFactor === undefined
+      ? { steps: [], moves: [] }
+      : await planReplicationFactors(cluster, new Map([[topic, replicationFactor]]), { throttle });
+    const steps = [
+      ...configs.length === 0
+        ? []
+        : [await configStep(cluster, { resource, configs }, { force, action: "change" })],
+      // New partitions get as many replicas as the first partition is going to have, so the moves come first.
+      ...moving.map((one) => ({ ...one, isIndependent: false })),
+      ...growth,
+    ];
+    const checked = steps.map((one, at) => at > 0 && one.check ? { ...one, isCheckedFirst: true } : one);
+    return { ...planOf(...checked), facts: moves };
   },
 });

@@ -7,12 +7,13 @@
  * The file also has {@link applyBrokerConfigs}, which the metadata publisher calls when configs change.
  */
 
-import { brokerConfigs, configsOf } from "../../metadata/image.ts";
+import { brokerConfigs } from "../../metadata/image.ts";
 import { describeConfigs } from "../../protocol/messages/32_describe_configs.ts";
 import { describeConfigsOf } from "../../server/shared_apis/describe_configs.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { isValidTopicName } from "../../core/topic_names.ts";
+import { describedConfigs } from "../../metadata/described_configs.ts";
 
 export function describeConfigsHandler(broker: BrokerContext): Handler {
   const { access, nodeId, config, logger, metadata } = broker;
@@ -23,7 +24,7 @@ export function describeConfigsHandler(broker: BrokerContext): Handler {
     logger,
     isTopicName: isValidTopicName,
     hasTopic: (name: string) => metadata.topic(name) !== undefined,
-    configsOf: (type: number, name: string) => configsOf(metadata.image, type, name),
+    ...describedConfigs(() => metadata.image),
   };
   return handler(describeConfigs, (request, context) => describeConfigsOf(source, request, context));
 }

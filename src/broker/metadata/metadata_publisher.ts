@@ -14,6 +14,7 @@ import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { MetadataCache } from "./metadata_cache.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import { applyBrokerConfigs } from "../handlers/32_describe_configs.ts";
+import { applyReplicationDefaults } from "../../metadata/described_configs.ts";
 
 interface PublisherContext {
   readonly nodeId: NodeId;
@@ -95,6 +96,7 @@ export class MetadataPublisher {
     if (change.configs.length > 0) applyBrokerConfigs(context, image);
     const places = replicaPlaces([...image.brokers.values()], context.config.values);
     context.config.setAlone(places <= 1 && image.controllers.size <= 1);
+    applyReplicationDefaults(context.config, image);
     return context.replicas.apply(image, change);
   }
 }

@@ -28,7 +28,7 @@ import {
   type TopicImage,
 } from "../../metadata/image.ts";
 import { directoryOf, isDirectoryOnline } from "../../metadata/directories.ts";
-import { type MirroredTopicImage, readOnlyTopic } from "../../metadata/mirrors.ts";
+import { isMirrorResource, type MirroredTopicImage, readOnlyTopic } from "../../metadata/mirrors.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Logger } from "../../core/logger.ts";
@@ -321,7 +321,7 @@ export class ReplicaManager {
     // One change may delete a topic and create it again under the same name, so old logs are removed first.
     for (const topic of change.topics.values()) if (topic.after === null) yield* this.#drop(topic);
     // A replica must know that its mirrored topic has become writable before a later change makes it the leader.
-    if (change.configs.some(({ type }) => type === ConfigResourceType.BROKER)) this.#refreshMirrors(image);
+    if (change.configs.some(isMirrorResource)) this.#refreshMirrors(image);
     for (const topic of change.topics.values()) {
       if (topic.after !== null) yield* this.#update(image, topic.after, topic.partitions);
     }

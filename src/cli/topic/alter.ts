@@ -8,8 +8,12 @@ import { connectionFlagsOfTopics } from "../shared/connection/flags.ts";
 import { sayOnTerminal } from "../context.ts";
 import { argument, integer, message, multiple, option, optional, string } from "../shared/values/options.ts";
 import { configFlag, deletedConfig, splitConfigs } from "./config_flags.ts";
-import { dryRunFlag, forceFlag, runChange } from "../shared/change.ts";
+import { dryRunFlag, forceFlag, runPlan } from "../shared/change.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
+import { withCluster } from "../../access/connect.ts";
+import { moveFlags } from "../shared/moves/flags.ts";
+import { movePartitions } from "../shared/moves/move_partitions.ts";
+import { summaryOfMoves } from "../shared/moves/moves.ts";
 
 export const alterCommand = defineCommand({
   options: {
@@ -18,6 +22,11 @@ export const alterCommand = defineCommand({
       description:
         message`The new number of partitions; it can only increase. Keys may then map to different partitions. The partitioner of the existing keys is first stored in the config key.partitioner.`,
     })),
+    replicationFactor: optional(option("-r", "--replication-factor", integer({ metavar: "N", min: 1 }), {
+      description:
+        message`The new number of replicas per partition. Replicas are added or dropped so that they stay spread over racks.`,
+    })),
+    ...moveFlags,
     configs: configFlag(message`Set a config, such as retention.ms=7d. May be repeated.`),
     deleteConfigs: multiple(option("-d", "--delete-config", deletedConfig, {
       description: message`Reset a config to its default. May be repeated.`,
@@ -26,23 +35,46 @@ export const alterCommand = defineCommand({
     force: forceFlag,
   },
   sharedOptions: { ...connectionFlagsOfTopics, ...outputFlags },
-  description: message`Changes the configs of a topic or adds partitions.`,
+  description: message`Changes the configs or the replication factor of a topic, or adds partitions.`,
   examples: [
     ["sluice topic alter orders -c retention.ms=1h", "Keep records for an hour"],
     [
       "sluice topic alter orders -d retention.ms --partitions 12",
       "Reset a config and grow to twelve partitions",
     ],
+    [
+      "sluice topic alter orders --replication-factor 3 --wait",
+      "Keep three replicas, and wait until they are in sync",
+    ],
   ],
   async run(options, context) {
-    const { name, partitions, dryRun, force } = options;
+    const { name, partitions, replicationFactor, throttle, wait, dryRun, force } = options;
     const { configs, connection } = splitConfigs(options);
     const changes = [...configs, ...options.deleteConfigs.map((config) => [config, null] as const)];
-    if (partitions === undefined && changes.length === 0) {
-      throw new UsageError("missing option; pass --partitions, --config or --delete-config");
+    if (partitions === undefined && replicationFactor === undefined && changes.length === 0) {
+      throw new UsageError(
+        "missing option; pass --partitions, --replication-factor, --config or --delete-config",
+      );
     }
-    const input = { topic: name, partitions, configs: distinctConfigs(changes), force };
+    if (replicationFactor === undefined && (wait || throttle !== undefined)) {
+      throw new UsageError(`${wait ? "--wait" : "--throttle"} needs --replication-factor`);
+    }
+    const input = {
+      topic: name,
+      partitions,
+      replicationFactor,
+      throttle,
+      configs: distinctConfigs(changes),
+      force,
+    };
     const show = () => sayOnTerminal(context, `changed topic ${name}`);
-    return await runChange(alterTopic, input, { options: { ...connection, dryRun }, context, show });
+    return await withCluster(connection, context, async (cluster) => {
+      const { facts, ...plan } = await alterTopic.plan(cluster, input);
+      if (dryRun || facts.length === 0) {
+        return await runPlan(plan, { cluster, context, dryRun, show });
+      }
+      await sayOnTerminal(context, `changing the replicas of topic ${name}: ${summaryOfMoves(facts)}`);
+      return await movePartitions({ ...plan, facts }, { cluster, context, throttle, wait });
+    });
   },
 });

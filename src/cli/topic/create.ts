@@ -23,7 +23,7 @@ export const createCommand = defineCommand({
     replicationFactor: optional(
       option("-r", "--replication-factor", integer({ metavar: "N", min: 1 }), {
         description:
-          message`The number of replicas per partition (default: the broker's default.replication.factor).`,
+          message`The number of replicas per partition (default: one per machine, up to 3, or the brokers' default.replication.factor).`,
       }),
     ),
     configs: configFlag(message`A config of the topic, such as retention.ms=7d. May be repeated.`),

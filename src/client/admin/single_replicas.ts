@@ -4,8 +4,7 @@ import type { Cluster, TopicMetadata } from "../cluster.ts";
 import { describeCluster } from "./cluster.ts";
 import { anyBrokerConfigValue } from "./configs.ts";
 
-export const MORE_REPLICAS =
-  'add replicas with "sluice cluster reassign", and set default.replication.factor=3 on the brokers';
+export const MORE_REPLICAS = 'add replicas with "sluice topic alter TOPIC --replication-factor N"';
 
 /**
  * Returns the names of those `topics` that have a partition with one replica. Returns none for a cluster of one node.
@@ -19,6 +18,16 @@ export async function singleReplicaTopics(
     !isInternal && partitions.some(({ replicas }) => replicas.length === 1)
   );
   return single.length > 0 && await hasSeveralNodes(cluster) ? single.map(({ name }) => name) : [];
+}
+
+/** Returns how to give new topics more replicas, if they get only one on a cluster of several nodes; otherwise null. */
+export async function singleReplicaDefaultAdvice(cluster: Cluster): Promise<string | null> {
+  if (await anyBrokerConfigValue(cluster, "default.replication.factor") !== "1") return null;
+  if (!await hasSeveralNodes(cluster)) return null;
+  return await anyBrokerConfigValue(cluster, "default.replication.automatic") === "false"
+    ? 'run "sluice config set default.replication.automatic=true --all-brokers", and leave ' +
+      "default.replication.factor unset"
+    : "raise default.replication.factor on the controllers";
 }
 
 /**

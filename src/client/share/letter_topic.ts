@@ -78,6 +78,13 @@ export async function ensureLetterTopic(cluster: Cluster, name: string, topic: s
     "max.message.bytes": String(letterBytes),
     ...segmentBytes < letterBytes && { "segment.bytes": String(letterBytes) },
   });
+  // A default below three is left unnamed, so that the topic gains replicas when the cluster grows, as the job topic does.
+  const isDefault = replicationFactor < 3 &&
+    await anyBrokerConfigValue(cluster, "default.replication.automatic") === "true" &&
+    await anyBrokerConfigValue(cluster, "default.replication.factor") === String(replicationFactor);
+  if (isDefault) {
+    return await createMissingTopics(cluster, [{ name, partitions: 1, replicationFactor: -1, configs }]);
+  }
   for (let replicas = replicationFactor;; replicas--) {
     try {
       return await createMissingTopics(cluster, [{

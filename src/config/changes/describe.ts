@@ -202,14 +202,24 @@ function describeResource(kind: ResourceKind, settings: ReadonlyMap<string, stri
   return rows;
 }
 
-/** Describes all configs of a topic. `overrides` are the topic's own settings. */
-export function describeTopic(config: BrokerConfig, overrides: ReadonlyMap<string, string>): ConfigRow[] {
-  return describeResource({
+/**
+ * Describes all configs of a topic. `overrides` are the topic's own settings. `minIsr` is a `min.insync.replicas` that
+ * the controller has chosen. It is shown as a default, so that tools neither copy nor prune it.
+ */
+export function describeTopic(
+  config: BrokerConfig,
+  overrides: ReadonlyMap<string, string>,
+  { minIsr }: { readonly minIsr?: string | undefined } = {},
+): ConfigRow[] {
+  const rows = describeResource({
     table: topicTable,
     own: ConfigSource.topic,
     synonymsOf: (_name, { broker }) => broker === undefined ? [] : brokerSynonyms(config, broker),
     defaultOf: (name) => brokerDefault(config.values, name as TopicConfigName),
   }, overrides);
+  if (minIsr === undefined) return rows;
+  const chosen = { name: "min.insync.replicas", value: minIsr, source: ConfigSource.default };
+  return rows.map((row) => row.name === chosen.name ? { ...row, ...chosen, synonyms: [chosen] } : row);
 }
 
 /** Describes all configs of a group. `overrides` are the group's own settings. */

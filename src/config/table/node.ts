@@ -28,7 +28,17 @@ export const nodeConfigs = {
   ),
   "delete.topic.enable": boolean("Whether topics may be deleted.", true, { acts: true }),
   "num.partitions": int("The default number of partitions of a topic.", 1, { min: 1, acts: true }),
-  "default.replication.factor": int("The default number of replicas of a topic.", 1, { acts: true }),
+  "default.replication.factor": int("The default number of replicas of a topic.", 1, {
+    acts: true,
+    differs: "With default.replication.automatic, the default is the number of machines, up to 3.",
+  }),
+  "default.replication.automatic": boolean(
+    "Whether a topic without a named replication factor gets one replica per machine, up to 3, also as the " +
+      "cluster grows, and whether min.insync.replicas defaults to 2 for a topic with 3 or more replicas. " +
+      "The default is true in a new cluster, and false in one that Kafka or an earlier release has formed.",
+    false,
+    { update: "cluster-wide", acts: true, own: true },
+  ),
   "min.insync.replicas": int(
     "The minimum number of in-sync replicas for a write with acks=all to succeed.",
     1,

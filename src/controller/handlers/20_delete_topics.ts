@@ -15,6 +15,7 @@ import type { Access } from "../../server/access/access.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
+import { unmarkRecords } from "../../metadata/replication_marks.ts";
 
 /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 const STRICT_QUOTA_SINCE = 5;
@@ -47,6 +48,7 @@ export function deleteTopicsHandler(controller: ControllerContext): Handler {
         const exceeded = quota.take(at.image.topics.byId.get(found.topicId)!.partitions.length);
         if (exceeded !== null) return responseFor(topic, exceeded);
         records.push({ type: "RemoveTopicRecord", data: { topicId: found.topicId } });
+        records.push(...unmarkRecords(at.image, found.topicId));
         return { ...found, errorCode: ErrorCode.NONE };
       });
       return { records, result: responses };

@@ -5,11 +5,12 @@
 
 import { topicNameProblem } from "../../core/topic_names.ts";
 import { BrokerConfig } from "../../config/broker_config.ts";
-import { brokerConfigs, configsOf } from "../../metadata/image.ts";
+import { brokerConfigs } from "../../metadata/image.ts";
 import { describeConfigs } from "../../protocol/messages/32_describe_configs.ts";
 import { describeConfigsOf } from "../../server/shared_apis/describe_configs.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
+import { applyReplicationDefaults, describedConfigs } from "../../metadata/described_configs.ts";
 
 export function describeConfigsHandler(
   { access, config, logger, meta, quorum }: ControllerContext,
@@ -20,6 +21,7 @@ export function describeConfigsHandler(
     const own = new BrokerConfig(config.statics);
     own.setClusterDefaults(brokerConfigs(image));
     own.setOverrides(brokerConfigs(image, meta.nodeId));
+    applyReplicationDefaults(own, image);
     return describeConfigsOf(
       {
         access,
@@ -28,7 +30,7 @@ export function describeConfigsHandler(
         logger,
         isTopicName: (name) => topicNameProblem(name) === null,
         hasTopic: (name) => image.topics.byName.has(name),
-        configsOf: (type, name) => configsOf(image, type, name),
+        ...describedConfigs(() => image),
       },
       request,
       context,

@@ -20,6 +20,7 @@ import { assignmentProblem } from "../partitions/new_partitions.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
 import { partitionChange, type PartitionTarget } from "../partitions/partition_change.ts";
 import { cancelReassignment, isReassigning, startReassignment } from "../partitions/reassignment.ts";
+import { markRecords } from "../../metadata/replication_marks.ts";
 
 type PartitionRequest = AlterPartitionReassignmentsRequest["topics"][number]["partitions"][number];
 
@@ -57,7 +58,20 @@ function reassign(
     : reassignment(view, partition, replicas as NodeId[], mayChangeFactor);
   if (isRefusal(target)) return target;
   const change = partitionChange(partition, target, view.partition(topic, partitionIndex));
-  return change === null ? [] : [change];
+  const isNamed = mayChangeFactor && replicas !== null && namesFactor(partition, replicas);
+  return [
+    ...change === null ? [] : [change],
+    ...isNamed ? markRecords(view.image, ["automaticFactor", topic.id], false) : [],
+  ];
+}
+
+/**
+ * Whether a reassignment states a replication factor, which then no longer grows with the cluster: it changes the
+ * number of replicas, or confirms the current ones. A move to other brokers does neither.
+ */
+function namesFactor(partition: PartitionImage, replicas: readonly number[]): boolean {
+  const before = cancelReassignment(partition).replicas!;
+  return replicas.length !== before.length || replicas.join() === before.join();
 }
 
 function cancellation(partition: PartitionImage, isUnclean: boolean): PartitionTarget | Refusal {

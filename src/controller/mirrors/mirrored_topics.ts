@@ -7,7 +7,7 @@
 import { validateTopicSettings } from "../../config/changes/alter.ts";
 import type { Uuid } from "../../core/ids.ts";
 import type { PlainSteps } from "../../core/work/steps.ts";
-import { ConfigResourceType, type MetadataImage, topicConfigs } from "../../metadata/image.ts";
+import { type MetadataImage } from "../../metadata/image.ts";
 import {
   mirroredPartition,
   mirroredTopic,
@@ -20,12 +20,13 @@ import {
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { UpdateMirrorRequest } from "../../protocol/own/mirrors.ts";
-import { settingRecords } from "../config_changes.ts";
+import { topicSettingRecords } from "../config_changes.ts";
 import { planPartitions } from "../handlers/37_create_partitions.ts";
 import { isRefusal, type Refusal, refuse } from "../outcome.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { TopicCreations } from "../partitions/topic_creation.ts";
 import { partitionRemovals } from "./mirror_changes.ts";
+import { namedTopicConfigs } from "../../metadata/replication_marks.ts";
 
 /**
  * The maximum number of stored offset ranges that the source deleted before they were mirrored. Beyond it, the last
@@ -106,7 +107,7 @@ function startRecords(
 /** Applies the configs that the source has changed since they were last copied. */
 function configRecords(view: ClusterView, topic: SourceTopic, entry: MirroredTopicImage): Decision {
   const configs = configsOf(topic);
-  const before = topicConfigs(view.image, topic.name);
+  const before = namedTopicConfigs(view.image, topic.name);
   const after = new Map(before);
   for (const name of Object.keys({ ...entry.configs, ...configs })) {
     const value = configs[name];
@@ -116,7 +117,7 @@ function configRecords(view: ClusterView, topic: SourceTopic, entry: MirroredTop
   const problem = validateTopicSettings(after) ?? view.tieringProblem(after, before);
   if (problem !== null) return refuse(ErrorCode.INVALID_CONFIG, problem);
   return [
-    ...settingRecords({ type: ConfigResourceType.TOPIC, name: topic.name }, before, after, view),
+    ...topicSettingRecords(view, view.image.topics.byName.get(topic.name)!, { configs: after }),
     mirrorRecord("topic", topic.name, { ...entry, configs }),
   ];
 }

@@ -10,6 +10,7 @@ import type { NodeId } from "../../core/ids.ts";
 import { ELIGIBLE_LEADER_REPLICAS_VERSION } from "../../metadata/features.ts";
 import {
   brokerConfigs,
+  type BrokerImage,
   type MetadataImage,
   metadataVersionOf,
   type PartitionImage,
@@ -20,7 +21,13 @@ import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { type Refusal, refuse } from "../outcome.ts";
 import type { ChangeContext } from "./partition_change.ts";
-import { directoryFor, directoryOf, isDirectoryOnline } from "../../metadata/directories.ts";
+import { directoryFor, directoryOf, isCordoned, isDirectoryOnline } from "../../metadata/directories.ts";
+import { replicaPlaces } from "../../metadata/machines.ts";
+import {
+  type ClusterSettings,
+  type ReplicationDefaults,
+  replicationDefaults,
+} from "./replication_defaults.ts";
 
 export class ClusterView {
   readonly image: MetadataImage;
@@ -110,6 +117,22 @@ export class ClusterView {
   /** The default `min.insync.replicas`, for topics without a value in the metadata log. */
   get defaultMinIsr(): number {
     return this.#config.get("min.insync.replicas");
+  }
+
+  /** Which replication values the controller chooses, now or once the cluster has `settings`. */
+  replicationDefaults(settings?: ClusterSettings): ReplicationDefaults {
+    return replicationDefaults(this.image, this.#config, settings);
+  }
+
+  /** Whether a broker may get replicas: it is active and has a directory that is not cordoned (KIP-1066). */
+  mayReceive(broker: BrokerImage): boolean {
+    return this.isActive(broker.id) && !isCordoned(broker);
+  }
+
+  /** The number of machines that can take a replica now. */
+  get replicaPlaces(): number {
+    const receivers = [...this.image.brokers.values()].filter((one) => this.mayReceive(one));
+    return replicaPlaces(receivers, this.#config.values);
   }
 
   /** `unclean.leader.election.enable` of a topic. */

@@ -15,14 +15,21 @@ import {
 } from "../../core/topic_names.ts";
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
-import { ConfigResourceType } from "../../metadata/image.ts";
+import {
+  AUTOMATIC_MIN_ISR,
+  AUTOMATIC_REPLICAS,
+  automaticFactor,
+  markRecords,
+} from "../../metadata/replication_marks.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { CreateTopicsRequest, CreateTopicsResponse } from "../../protocol/messages/19_create_topics.ts";
 import type { ClusterView } from "./cluster_view.ts";
-import { settingRecords } from "../config_changes.ts";
+import { topicSettingRecords } from "../config_changes.ts";
 import { assignmentProblem, newPartitions, place } from "./new_partitions.ts";
 import { isRefusal, type Refusal, refuse } from "../outcome.ts";
 import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
+import { settledReplicas, withAutomaticMinIsr } from "./replication_defaults.ts";
+import { isCordoned } from "../../metadata/directories.ts";
 
 type TopicRequest = CreateTopicsRequest["topics"][number];
 type TopicResult = CreateTopicsResponse["topics"][number];
@@ -59,8 +66,11 @@ export class TopicCreations {
    */
   #byCollisionKey: Map<string, string> | null = null;
   #partitionCount = 0;
-  /** The config list returned for topics that set no configs of their own. Built on first use. */
-  #defaultConfigs: TopicResult["configs"] | null = null;
+  /**
+   * The config lists returned for topics that set no configs of their own, without and with the automatic
+   * `min.insync.replicas`. Built on first use.
+   */
+  readonly #defaultConfigs: TopicResult["configs"][] = [];
 
   constructor(context: CreationContext) {
     this.#context = context;
@@ -85,10 +95,16 @@ export class TopicCreations {
     this.#partitionCount += partitions.length;
     this.#take(topic.name);
     const own = settings as ReadonlyMap<string, string>;
+    const created = { id: topicId, name: topic.name, partitions: partitions.map(({ data }) => data) };
+    const factor = settledReplicas(created.partitions);
+    const defaults = view.replicationDefaults();
+    const isNamed = topic.replicationFactor !== -1 || topic.assignments.length > 0;
+    const mayGrow = defaults.choosesFactor && !isNamed && factor < AUTOMATIC_REPLICAS;
     return {
       records: [
         { type: "TopicRecord", data: { name: topic.name, topicId } },
-        ...settingRecords({ type: ConfigResourceType.TOPIC, name: topic.name }, new Map(), own, view),
+        ...topicSettingRecords(view, created, { configs: own, defaults }),
+        ...markRecords(view.image, ["automaticFactor", topicId], mayGrow),
         ...partitions,
       ],
       partitionCount: partitions.length,
@@ -98,17 +114,18 @@ export class TopicCreations {
         errorCode: ErrorCode.NONE,
         errorMessage: null,
         numPartitions: partitions.length,
-        replicationFactor: partitions[0]?.data.replicas.length ?? 0,
-        configs: this.#describe(own),
+        replicationFactor: factor,
+        configs: this.#describe(own, withAutomaticMinIsr(own, factor, defaults) !== own),
       },
     };
   }
 
   /** Returns a new topic's configs for the response. The result for topics without their own settings is cached. */
-  #describe(settings: ReadonlyMap<string, string>): TopicResult["configs"] {
+  #describe(settings: ReadonlyMap<string, string>, hasAutomaticMinIsr: boolean): TopicResult["configs"] {
     const { config } = this.#context;
-    if (settings.size > 0) return describeConfigs(config, settings);
-    return this.#defaultConfigs ??= describeConfigs(config, settings);
+    const describe = () => describeConfigs(config, settings, hasAutomaticMinIsr);
+    if (settings.size > 0) return describe();
+    return this.#defaultConfigs[Number(hasAutomaticMinIsr)] ??= describe();
   }
 
   #nameProblem(name: string): Refusal | null {
@@ -177,8 +194,17 @@ export class TopicCreations {
     }
     const { config, view, random } = this.#context;
     const count = numPartitions === -1 ? config.get("num.partitions") : numPartitions;
-    const factor = replicationFactor === -1 ? config.get("default.replication.factor") : replicationFactor;
+    const factor = replicationFactor === -1 ? this.#defaultFactor() : replicationFactor;
     return this.#partitionLimitProblem(count) ?? place(view, { count, replicationFactor: factor }, random);
+  }
+
+  #defaultFactor(): number {
+    const { config, view } = this.#context;
+    if (!view.replicationDefaults().choosesFactor) return config.get("default.replication.factor");
+    // A broker that is down gets its replica too. With one broker per core, placement would prefer a second broker of a
+    // running machine to it, so the replica is added when the broker returns.
+    if (config.get("broker.cores") !== "1") return automaticFactor(view.replicaPlaces);
+    return automaticFactor([...view.image.brokers.values()].filter((one) => !isCordoned(one)).length);
   }
 
   /** Returns an error if `count` more partitions would exceed the limit per request, otherwise null. */
@@ -218,8 +244,11 @@ function assignedReplicas(view: ClusterView, topic: TopicRequest): readonly (rea
 function describeConfigs(
   config: BrokerConfig,
   settings: ReadonlyMap<string, string>,
+  hasAutomaticMinIsr: boolean,
 ): TopicResult["configs"] {
-  return describeTopic(config, settings).map((row) => ({
+  return describeTopic(config, settings, { minIsr: hasAutomaticMinIsr ? AUTOMATIC_MIN_ISR : undefined }).map((
+    row,
+  ) => ({
     name: row.name,
     value: row.value,
     readOnly: row.isReadOnly,

@@ -5,22 +5,17 @@
 
 import type { BalanceInput, BalancePartition, PartitionMove } from "../../placement/balance_plan.ts";
 import type { NodeId } from "../../core/ids.ts";
-import type { BrokerImage, PartitionImage } from "../../metadata/image.ts";
+import type { PartitionImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { machineOf } from "../../metadata/machines.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
-import { isCordoned } from "../../metadata/directories.ts";
 import type { PartitionLoads } from "../partitions/partition_loads.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
 import { isReassigning, startReassignment } from "../partitions/reassignment.ts";
-
-/** Whether a broker may get replicas: it is active and has a directory that is not cordoned (KIP-1066). */
-export function mayReceive(view: ClusterView, broker: BrokerImage): boolean {
-  return view.isActive(broker.id) && !isCordoned(broker);
-}
+import type { MetadataChange } from "../../metadata/change.ts";
 
 /** The replicas of a partition. During a reassignment, the replicas that it will have afterwards. */
-function targetReplicas({ replicas, removingReplicas }: PartitionImage): readonly NodeId[] {
+export function targetReplicas({ replicas, removingReplicas }: PartitionImage): readonly NodeId[] {
   return replicas.filter((id) => !removingReplicas.includes(id));
 }
 
@@ -33,7 +28,7 @@ export function* balanceInput(
     id: broker.id,
     rack: broker.rack,
     host: machineOf(broker, view.listener),
-    isAlive: mayReceive(view, broker),
+    isAlive: view.mayReceive(broker),
   }));
   const partitions: BalancePartition[] = [];
   for (const topic of view.image.topics.byName.values()) {
@@ -59,4 +54,17 @@ export function moveRecord(view: ClusterView, move: PartitionMove): MetadataReco
   if (partition.replicas.join() !== move.from.join()) return null;
   const target = startReassignment(partition, move.to as readonly NodeId[]);
   return partitionChange(partition, target, view.partition(topic, move.index));
+}
+
+/** Whether a change ends a reassignment. One that only drops replicas may begin and end in the same change. */
+export function hasFinishedMove({ topics }: MetadataChange): boolean {
+  return [...topics.values()].some(({ before, after, partitions }) =>
+    partitions.some((index) => {
+      const old = before?.partitions[index];
+      const now = after?.partitions[index];
+      if (old === undefined) return false;
+      if (now === undefined) return isReassigning(old);
+      return !isReassigning(now) && (isReassigning(old) || old.replicas.length !== now.replicas.length);
+    })
+  );
 }

@@ -18,7 +18,7 @@ import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ClusterView } from "../partitions/cluster_view.ts";
 import { type ControllerContext, NOTHING, type Plan, type PlanPoint } from "../context.ts";
 import { isReassigning } from "../partitions/reassignment.ts";
-import { balanceInput, mayReceive, moveRecord } from "./balance_view.ts";
+import { balanceInput, hasFinishedMove, moveRecord } from "./balance_view.ts";
 import { DiskLimits } from "./disk_limits.ts";
 import { lossesOfMove } from "./move_loss.ts";
 import type { UpkeepTask } from "./task.ts";
@@ -202,7 +202,7 @@ export class Rebalancer implements UpkeepTask {
     const view = new ClusterView(image, this.#controller.config);
     const used = new Set(partitionsOf(image).flatMap(({ replicas }) => replicas));
     if ([...used].some((id) => !image.brokers.has(id))) return true;
-    const receivers = [...image.brokers.values()].filter((broker) => mayReceive(view, broker));
+    const receivers = [...image.brokers.values()].filter((broker) => view.mayReceive(broker));
     return receivers.some(({ id }) => !used.has(id) && this.#newBrokers.awaitingShare.has(id));
   }
 
@@ -213,14 +213,4 @@ export class Rebalancer implements UpkeepTask {
 
 function partitionsOf({ topics }: MetadataImage): PartitionImage[] {
   return [...topics.byId.values()].flatMap(({ partitions }) => partitions);
-}
-
-function hasFinishedMove({ topics }: MetadataChange): boolean {
-  return [...topics.values()].some(({ before, after, partitions }) =>
-    partitions.some((index) => {
-      const old = before?.partitions[index];
-      const now = after?.partitions[index];
-      return old !== undefined && isReassigning(old) && (now === undefined || !isReassigning(now));
-    })
-  );
 }

@@ -8,7 +8,7 @@ import type { MetadataChange } from "../../metadata/change.ts";
 import type { ControllerContext } from "../context.ts";
 import { expiredTokens } from "./expired_tokens.ts";
 import { idleRecords } from "./idle_records.ts";
-import { internalTopics } from "./internal_topics.ts";
+import { ReplicaGrowth } from "./replica_growth.ts";
 import { kraftUpgrade } from "./kraft_upgrade.ts";
 import { leaderBalance } from "./leader_balance.ts";
 import { Rebalancer } from "./rebalancer.ts";
@@ -28,7 +28,7 @@ export class Upkeep {
     this.#runners = [
       leaderBalance(controller),
       uncleanElections(controller),
-      internalTopics(controller),
+      new ReplicaGrowth(controller),
       new Rebalancer(controller, this.#newBrokers),
       idleRecords(controller),
       expiredTokens(controller),

@@ -43,6 +43,8 @@ export interface ConfigSource {
   readonly hasTopic: (name: string) => boolean;
   /** The dynamic configs of a resource in the metadata. */
   readonly configsOf: (type: number, name: string) => ReadonlyMap<string, string>;
+  /** The `min.insync.replicas` that the controller has chosen for a topic. `configsOf` omits it. */
+  readonly automaticMinIsrOf: (topic: string) => string | undefined;
 }
 
 /** The client, and the version of its request. */
@@ -68,7 +70,9 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
     if (error !== null) return { resourceType, resourceName, configs: [], ...error };
     const isDefaultTopic = resourceType === ResourceType.TOPIC && source.hasTopic(resourceName) &&
       source.configsOf(resourceType, resourceName).size === 0;
-    const kind = isDefaultTopic ? JSON.stringify(configurationKeys) : "";
+    const kind = isDefaultTopic
+      ? JSON.stringify([configurationKeys, source.automaticMinIsrOf(resourceName)])
+      : "";
     let configs = isDefaultTopic ? shared.get(kind) : undefined;
     if (configs === undefined) {
       const rows = rowsOf(source, resource);
@@ -125,7 +129,9 @@ function rowsOf(
           errorMessage: `describe configs: unknown topic "${resourceName}"`,
         };
       }
-      return describeTopic(config, source.configsOf(resourceType, resourceName));
+      return describeTopic(config, source.configsOf(resourceType, resourceName), {
+        minIsr: source.automaticMinIsrOf(resourceName),
+      });
     case ResourceType.BROKER:
       if (resourceName === "") return describeClusterDefaults(config);
       if (resourceName === String(nodeId)) return describeBroker(config);

@@ -119,7 +119,7 @@ Deno.test("apply makes the changes that apply --plan listed for a cluster file, 
           "  orders: { partitions: 2 }",
           /:3: topics.orders.partitions: cannot reduce the partitions from 3 to 2/,
         ],
-        ["  orders: { replicationFactor: 2 }", /:3: .*cannot change the replication factor from 1 to 2/],
+        ["  orders: { replicationFactor: 2 }", /:3: .*cannot give topic "orders" 2 replicas/],
         ["  wide: { replicationFactor: 2 }", /:3: topics.wide: .*INVALID_REPLICATION_FACTOR/],
         [
           "  orders:\n    partitons: 4",

@@ -363,10 +363,10 @@ cluster("with a fenced broker, commands warn about incomplete results or refuse 
       const exported = await says("export --only topics", 0, /topic "mixed" have 1 or 2 replicas/);
       assert.match(exported, /mixed:\n.*\n +replicationFactor: 2\n +moving:\n.*\n +replicationFactor: 1\n/);
       const file = `${temporaryDirectory()}/cluster.yaml`;
-      for (const text of [exported, exported.replace("Factor: 2", "Factor: 1")]) {
-        Deno.writeTextFileSync(file, text);
-        await says(`apply ${file} --plan`, 0, /"mixed" has the replication factor 1 or 2, but the file has/);
-      }
+      Deno.writeTextFileSync(file, exported.replace("Factor: 2", "Factor: 1"));
+      await says(`apply ${file} --plan`, 0, /"mixed" has the replication factor 1 or 2, but the file has/);
+      Deno.writeTextFileSync(file, exported);
+      assert.doesNotMatch(await says(`apply ${file} --plan`, 0, /mixed-\d.*replicas: \d -> \d,\d/), /moving/);
     },
   );
 

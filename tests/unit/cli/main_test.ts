@@ -111,7 +111,7 @@ Deno.test("an invalid option value exits with 2, and the error states the option
     ],
     ["topic trim t", /--before/],
     ["topic create", /Expected the name of at least one topic/],
-    ["topic alter t", /missing option; pass --partitions, --config or --delete-config/],
+    ["topic alter t", /missing option; pass --partitions, --replication-factor, --config or --delete-config/],
     ["consume t --from yesterday", /--from.*invalid position "yesterday"; expected start, end/],
     ["consume t --format %x", /--format: unknown placeholder "%x" in "%x"/],
     ["consume t --count 0", /--count/],

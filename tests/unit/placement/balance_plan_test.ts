@@ -10,7 +10,7 @@ import {
   type PartitionMove,
   planBalance,
   planDrain,
-  planGrowth,
+  planReplicaCounts,
 } from "../../../src/placement/balance_plan.ts";
 
 const RUNS = { numRuns: 150 };
@@ -258,7 +258,7 @@ Deno.test("raising the replication factor appends replicas, moves none, and stop
   fc.assert(
     fc.property(anyCluster, fc.integer({ min: 1, max: 5 }), (cluster, factor) => {
       const live = cluster.brokers.filter((one) => one.isAlive && one.weight !== 0);
-      for (const { topic, from, to } of planGrowth(cluster, new Map([["t1", factor]]))) {
+      for (const { topic, from, to } of planReplicaCounts(cluster, new Map([["t1", factor]]))) {
         assert.equal(topic, "t1");
         assert.deepEqual(to.slice(0, from.length), from);
         assert.ok(to.length <= factor);
@@ -269,7 +269,10 @@ Deno.test("raising the replication factor appends replicas, moves none, and stop
   );
   const brokers = ["a", "a", "b", "c"].map((rack, id) => broker(id, { rack }));
   const partitions = turns("t", 6, 1, [0]);
-  const grown = afterMoves({ brokers, partitions }, planGrowth({ brokers, partitions }, new Map([["t", 3]])));
+  const grown = afterMoves(
+    { brokers, partitions },
+    planReplicaCounts({ brokers, partitions }, new Map([["t", 3]])),
+  );
   for (const { replicas } of grown.partitions) assert.deepEqual([...replicas].sort(), [0, 2, 3]);
 });
 

@@ -19,8 +19,8 @@ import type { KafkaRecord } from "../../../records/record.ts";
 const HIDDEN = "[hidden]";
 /** The first byte of every metadata record. */
 const FRAME_VERSION = 1;
-/** The state without secrets that Sluice stores as configs of brokers -1 (tiered storage) and -2 (mirrors). */
-const PUBLIC_STATE = /^(-1 remote\.storage\.|-2 (mirror|topic|partition|reserved)\/)/;
+/** The state without secrets that Sluice stores as configs of brokers -1 (tiered storage), -2 (mirrors) and -3. */
+const PUBLIC_STATE = /^(-1 remote\.storage\.|-2 (mirror|topic|partition|reserved)\/|-3\S* replication\.)/;
 
 /** Returns a record whose secrets are replaced with a placeholder, or else the record itself. */
 export function withoutSecrets(record: KafkaRecord): KafkaRecord {

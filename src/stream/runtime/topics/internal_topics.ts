@@ -126,8 +126,8 @@ export function fewerReplicasIn(cluster: Pick<Cluster, "known">, topology: Topol
   return `internal topic "${weak}" has a replication factor of ${
     replicasOf(weak)
   }, but the sources have ${wanted}, so ` +
-    "the application may stop or lose its state after a node failure that the sources survive. New internal topics get the brokers' " +
-    'default.replication.factor; add replicas to the others with "sluice cluster reassign"';
+    "the application may stop or lose its state after a node failure that the sources survive. Add replicas with " +
+    `"sluice topic alter ${weak} --replication-factor ${wanted}"`;
 }
 
 /**

@@ -28,6 +28,8 @@ export interface NewTopic extends Safeguards, TopicKind {
   readonly name: string;
   readonly partitions: number;
   readonly configs: Readonly<Record<string, string>>;
+  /** Whether the request leaves the replication factor to the cluster. */
+  readonly usesDefaults?: boolean;
 }
 
 export class Admin extends SessionClient {
@@ -79,7 +81,7 @@ export class Admin extends SessionClient {
   }
 
   /** Creates a topic; returns null unless the creation is known to have succeeded. */
-  async create({ name, partitions, configs, ...kind }: NewTopic): Promise<KnownTopic | null> {
+  async create({ name, partitions, configs, usesDefaults, ...kind }: NewTopic): Promise<KnownTopic | null> {
     const { context } = this.options;
     const topic = context.topics.onCreating(name, {
       ...kind,
@@ -90,7 +92,7 @@ export class Admin extends SessionClient {
       topics: [{
         name,
         numPartitions: partitions,
-        replicationFactor: kind.replicationFactor,
+        replicationFactor: usesDefaults ? -1 : kind.replicationFactor,
         assignments: [],
         configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
       }],

@@ -1,0 +1,33 @@
+/** Prepares the metadata for DescribeConfigs, which shows the values of automatic replication as defaults. */
+
+import type { BrokerConfig } from "../config/broker_config.ts";
+import { ConfigResourceType, configsOf, type MetadataImage } from "./image.ts";
+import { replicaPlaces } from "./machines.ts";
+import {
+  AUTOMATIC_MIN_ISR,
+  automaticFactor,
+  hasAutomaticMinIsr,
+  hasMark,
+  namedTopicConfigs,
+} from "./replication_marks.ts";
+
+/** The lookups of configs in the image that `current` returns. */
+export function describedConfigs(current: () => MetadataImage) {
+  return {
+    configsOf: (type: number, name: string) =>
+      type === ConfigResourceType.TOPIC
+        ? namedTopicConfigs(current(), name)
+        : configsOf(current(), type, name),
+    automaticMinIsrOf: (topic: string) =>
+      hasAutomaticMinIsr(current(), topic) ? AUTOMATIC_MIN_ISR : undefined,
+  };
+}
+
+/** Gives a node the defaults that the controller applies, so that it describes them correctly. */
+export function applyReplicationDefaults(config: BrokerConfig, image: MetadataImage): void {
+  const name = "default.replication.automatic";
+  const formed = hasMark(image, ["formedAutomatic"]);
+  const isOn = config.clusterDefaults.has(name) || config.statics.has(name) ? config.get(name) : formed;
+  const factor = isOn ? automaticFactor(replicaPlaces([...image.brokers.values()], config.values)) : 1;
+  config.setDerivedDefaults({ [name]: formed, "default.replication.factor": factor });
+}
