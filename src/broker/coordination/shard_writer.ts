@@ -1,6 +1,7 @@
 /**
- * Writes the records of a coordinator's shard to its partition, and reports the result to the shard. A record that
- * cannot be encoded fails only its own append. A batch that the log rejects fails all appends that share it.
+ * Writes the records of a coordinator's shard to its partition, and reports the result to the shard. Each append is
+ * atomic, because all its records are in one batch. A record that is too large or cannot be encoded fails only its own
+ * append. A batch that the log rejects fails all appends that share it.
  */
 
 import { messageOf } from "../../core/errors.ts";
@@ -17,6 +18,8 @@ import { BatchBuilder, type BatchOptions } from "../../records/batch_builder.ts"
 import { txnMarkerBatch } from "../../records/txn_marker.ts";
 import { appendErrorCode } from "../produce/append_errors.ts";
 import type { Partition } from "../replica/partition.ts";
+import { assert } from "../../core/assert.ts";
+import { BATCH_HEADER_BYTES } from "../../records/batch.ts";
 
 /** The services that every shard uses. */
 export interface RunnerParts {
@@ -43,7 +46,7 @@ export interface WrittenShard<Record> {
   notice(event: ShardNotice): void;
 }
 
-/** The maximum size of one batch. A lower `max.message.bytes` takes precedence. */
+/** The maximum size of a batch that several appends share. A lower `max.message.bytes` takes precedence. */
 const MAX_BATCH_BYTES = 512 * 1024;
 
 export class ShardWriter<Record> {
@@ -94,7 +97,7 @@ export class ShardWriter<Record> {
 
   /**
    * Writes the records of `appends` to the log, in order.
-   * - Small appends share a batch, and a large append may need several batches.
+   * - Small appends share a batch. A large append gets a batch of its own, which may exceed `max.message.bytes`.
    * - A transaction's records get their own batches, which carry its producer id.
    *
    * Each record is encoded just before it is written. Encoding all records first would be slow, because it would
@@ -117,33 +120,51 @@ export class ShardWriter<Record> {
         transaction = append.transaction;
         this.#builder.reset(optionsOf(transaction));
       }
-      let errorCode: number = ErrorCode.NONE;
-      let before = this.#builder.mark();
-      for (const [index, each] of append.records.entries()) {
-        const record = this.#encode(each);
-        if (record === null) {
-          this.#builder.rewind(before);
-          errorCode = ErrorCode.UNKNOWN_SERVER_ERROR;
-          break;
-        }
-        if (!this.#fits(record, timestamp)) {
-          const refusal = this.#flush(whole, transaction);
-          whole = [];
-          before = this.#builder.mark();
-          // An append can span several batches. If `index` > 0, its first records were in the batch just written, so an
-          // error of that batch fails the whole append.
-          if (index > 0) errorCode = refusal;
-          if (errorCode !== ErrorCode.NONE) break;
-        }
-        this.#builder.append({ timestamp, ...record });
-        yield;
-        if (this.#shard.isUnloaded()) return;
+      let errorCode = yield* this.#add(append, { timestamp, isShared: whole.length > 0 });
+      if (errorCode === null) {
+        this.#flush(whole, transaction);
+        whole = [];
+        errorCode = yield* this.#add(append, { timestamp, isShared: false });
       }
+      if (this.#shard.isUnloaded()) return;
       if (errorCode === ErrorCode.NONE) whole.push(append);
-      else this.#failAll([append], errorCode);
+      else this.#failAll([append], errorCode!);
     }
     if (whole.length > 0) this.#flush(whole, transaction);
     if (transaction !== undefined) this.#builder.reset({});
+  }
+
+  /**
+   * Adds all records of `append` to the current batch, or none. Returns the error code, or null if the batch `isShared`
+   * with earlier appends and lacks the space.
+   */
+  *#add(
+    append: ShardAppend<Record>,
+    { timestamp, isShared }: { readonly timestamp: number; readonly isShared: boolean },
+  ): PlainSteps<number | null> {
+    const builder = this.#builder;
+    const { maxMessageBytes } = this.#parts.partition.log.config;
+    const before = builder.mark();
+    const undo = (result: number | null) => (builder.rewind(before), result);
+    for (const each of append.records) {
+      const record = this.#encode(each);
+      if (record === null) return undo(ErrorCode.UNKNOWN_SERVER_ERROR);
+      const bytesBefore = builder.uncompressedBytes;
+      builder.append({ timestamp, ...record });
+      const aloneBytes = BATCH_HEADER_BYTES + builder.uncompressedBytes - bytesBefore;
+      if (aloneBytes > maxMessageBytes) {
+        this.#warnOfRefusal(
+          `a record needs ${aloneBytes} bytes, but max.message.bytes is ${maxMessageBytes}`,
+        );
+        return undo(appendErrorToResponse(ErrorCode.MESSAGE_TOO_LARGE));
+      }
+      if (isShared && builder.uncompressedBytes > Math.min(MAX_BATCH_BYTES, maxMessageBytes)) {
+        return undo(null);
+      }
+      yield;
+      if (this.#shard.isUnloaded()) return undo(ErrorCode.NOT_COORDINATOR);
+    }
+    return ErrorCode.NONE;
   }
 
   /**
@@ -165,25 +186,15 @@ export class ShardWriter<Record> {
     }
   }
 
-  /**
-   * Returns whether `record` fits into the current batch. An oversized batch would be rejected with all its records.
-   */
-  #fits(record: KeyValue, timestamp: number): boolean {
-    const maxBytes = Math.min(MAX_BATCH_BYTES, this.#parts.partition.log.config.maxMessageBytes);
-    return this.#builder.count === 0 ||
-      this.#builder.uncompressedBytesWith({ timestamp, ...record }) <= maxBytes;
-  }
-
-  /**
-   * Builds the current batch and writes it to the log. `appends` lists the appends whose last record is in this batch.
-   * Returns the log's error code, or NONE.
-   */
-  #flush(appends: readonly ShardAppend<Record>[], transaction: ShardTransaction | undefined): number {
+  /** Builds the current batch, which has the records of `appends`, and writes it to the log. */
+  #flush(appends: readonly ShardAppend<Record>[], transaction: ShardTransaction | undefined): void {
+    const count = appends.reduce((sum, { records }) => sum + records.length, 0);
+    assert(this.#builder.count === count, "a batch has all records of its appends, and no others");
     const batch = this.#builder.build();
     this.#builder.reset();
     // The cast is safe: the guard was created by the partition's log, and the shard only passed it through.
     const guard = transaction?.guard as VerificationGuard | null | undefined;
-    return this.#write(appends, (partition) => partition.append(batch, { origin: "coordinator", guard }));
+    this.#write(appends, (partition) => partition.append(batch, { origin: "coordinator", guard }));
   }
 
   #appendMarker(append: ShardAppend<Record>, marker: ShardMarker): void {
@@ -193,11 +204,10 @@ export class ShardWriter<Record> {
   }
 
   /**
-   * Calls `append` to write to the partition, and reports the result to the shard for each entry of `appends`. Returns
-   * NONE, or the error code if the write was rejected.
+   * Calls `append` to write to the partition, and reports the result to the shard for each entry of `appends`.
    */
-  #write(appends: readonly ShardAppend<Record>[], append: (partition: Partition) => AppendResult): number {
-    const { partition, logger } = this.#parts;
+  #write(appends: readonly ShardAppend<Record>[], append: (partition: Partition) => AppendResult): void {
+    const { partition } = this.#parts;
     let errorCode: number = ErrorCode.NOT_COORDINATOR;
     if (partition.isLeader && !partition.hasEnoughInSync) {
       // Rejects the write if too few replicas are in sync, as for a producer with acks=all. The client will retry.
@@ -208,17 +218,17 @@ export class ShardWriter<Record> {
         const last = appends.at(-1);
         this.#shard.onWritten(appends);
         if (last !== undefined) this.#awaitCommitted(last.appendId, result.lastOffset + 1);
-        return ErrorCode.NONE;
+        return;
       }
-      logger.warn("could not append to a coordinator's log", {
-        topic: partition.topic,
-        partition: partition.index,
-        reason: result.message,
-      });
+      this.#warnOfRefusal(result.message);
       errorCode = appendErrorToResponse(appendErrorCode[result.error]);
     }
     this.#failAll(appends, errorCode);
-    return errorCode;
+  }
+
+  #warnOfRefusal(reason: string): void {
+    const { partition: { topic, index }, logger } = this.#parts;
+    logger.warn("could not append to a coordinator's log", { topic, partition: index, reason });
   }
 
   #awaitCommitted(appendId: number, endOffset: number): void {

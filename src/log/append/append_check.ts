@@ -15,6 +15,9 @@ import type { ProducerEntry, WrittenBatch } from "../producers/producer_entry.ts
 import { checkBatch, type ProducerFault, type ProducerState } from "../producers/producer_state.ts";
 import { SentRecords } from "./sent_records.ts";
 
+/** A coordinator limits the size of each record itself, because it must write a whole operation as one batch. */
+const OF_COORDINATOR = { maxBytes: Infinity, fromProducer: true };
+
 const errorOfFault: Readonly<Partial<Record<BatchFault, AppendError>>> = {
   "too large": "message-too-large",
   "old magic": "invalid-record",
@@ -76,7 +79,7 @@ export class AppendCheck {
     const records = cursor.bytes;
     let several = false;
     while (cursor.next()) {
-      const fault = verifyBatch(records, cursor.at, this.#verify);
+      const fault = verifyBatch(records, cursor.at, origin === "coordinator" ? OF_COORDINATOR : this.#verify);
       if (fault !== null) return this.#refuseFault(fault, cursor);
       if (cursor.nextAt < records.length) several = true;
       const problem = this.#checkBatch(cursor, options, nowMs) ??
