@@ -55,6 +55,8 @@ export interface LogConfig {
    * null for no limit.
    */
   readonly retentionDiskPercent: number | null;
+  /** Whether the log has dead-letter records with unlimited retention. The broker's disk limit leaves it alone. */
+  readonly keepsDeadLetters: boolean;
   /**
    * The tiered storage settings; null unless `remote.storage.enable` is set. With tiered storage, closed segments are
    * copied to remote storage, and the other retention fields apply only to the local disk.
@@ -110,6 +112,7 @@ export const defaultLogConfig: LogConfig = {
   retentionMs: 7 * 24 * 3600 * 1000,
   retentionBytes: -1,
   retentionDiskPercent: null,
+  keepsDeadLetters: false,
   tier: null,
   deletesStored: false,
   fileDeleteDelayMs: 60 * 1000,

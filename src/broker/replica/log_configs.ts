@@ -3,6 +3,7 @@
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { TopicConfig } from "../../config/table.ts";
 import type { LogConfig } from "../../log/log_config.ts";
+import { keepsDeadLetters } from "../../config/changes/disk_losses.ts";
 
 export function logConfigOf(topic: TopicConfig): LogConfig {
   let config = known.get(topic);
@@ -36,6 +37,7 @@ function translate(topic: TopicConfig): LogConfig {
     deleteRetentionMs: topic["delete.retention.ms"],
     ...retentionOf(topic),
     retentionDiskPercent: percentOrNull(topic["retention.disk.percent"]),
+    keepsDeadLetters: keepsDeadLetters((name) => String(topic[name])),
     fileDeleteDelayMs: topic["file.delete.delay.ms"],
   };
 }

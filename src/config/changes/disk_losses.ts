@@ -11,7 +11,25 @@ import { humanBytes } from "../../core/text/amounts.ts";
 export const TOPIC_PERCENT = "retention.disk.percent";
 export const BROKER_PERCENT = "log.retention.disk.percent";
 /** The configs of a topic that {@link BrokerDisks.configOf} is asked for. */
-export const DISK_CONFIGS = [TOPIC_PERCENT, "cleanup.policy", "remote.storage.enable"] as const;
+export const DISK_CONFIGS = [
+  TOPIC_PERCENT,
+  "cleanup.policy",
+  "remote.storage.enable",
+  "errors.deadletterqueue.group.enable",
+  "retention.ms",
+  "retention.bytes",
+] as const;
+
+/**
+ * Whether a topic has dead-letter records with unlimited retention. They are the only copies of failed jobs, so the
+ * broker's limit neither counts nor deletes them.
+ */
+export function keepsDeadLetters(
+  configOf: (name: (typeof DISK_CONFIGS)[number]) => string | undefined,
+): boolean {
+  return configOf("errors.deadletterqueue.group.enable")?.trim().toLowerCase() === "true" &&
+    Number(configOf("retention.ms")) < 0 && Number(configOf("retention.bytes")) < 0;
+}
 
 export interface SizedLog {
   /** `TOPIC-PARTITION`. */
@@ -85,8 +103,12 @@ function disksFor({ disks }: BrokerDisks, log: SizedLog, diskId: string | undefi
 function limitsOf(broker: BrokerDisks, topic: string) {
   const deletes = (topic: string) => broker.configOf(topic, "cleanup.policy")?.includes("delete") ?? true;
   const ofTopic = Number(broker.configOf(topic, TOPIC_PERCENT) ?? -1);
+  const isExempt = (topic: string) => keepsDeadLetters((name) => broker.configOf(topic, name));
+  const isLimited = ({ topic }: SizedLog) => deletes(topic) && !isExempt(topic);
+  // A topic inherits the broker's percentage, so only another value is its own.
+  if (isExempt(topic) && ofTopic === broker.percent) return [];
   return [
-    { name: BROKER_PERCENT, percent: broker.percent, covers: (log: SizedLog) => deletes(log.topic) },
+    { name: BROKER_PERCENT, percent: isExempt(topic) ? -1 : broker.percent, covers: isLimited },
     { name: TOPIC_PERCENT, percent: ofTopic, covers: (log: SizedLog) => log.topic === topic },
   ].filter(({ percent }) => percent >= 0 && deletes(topic));
 }

@@ -25,6 +25,8 @@ export interface SharedLog {
   readonly topic: string;
   /** The `retention.disk.percent` of the log's topic; null if the topic has no such limit. */
   readonly topicPercent: number | null;
+  /** Whether the limit of the whole disk neither counts nor shrinks this log. */
+  readonly isExempt?: boolean;
 }
 
 /**
@@ -40,12 +42,14 @@ export function diskShares(
   const budgetOf = (percent: number) => disk.totalBytes * percent / 100;
   const nodeCap = disk.percent === null
     ? Infinity
-    : fairCap(logs.map((log) => log.sizeBytes), budgetOf(disk.percent));
+    : fairCap(logs.filter((log) => !log.isExempt).map((log) => log.sizeBytes), budgetOf(disk.percent));
   const topicCaps = new Map<string, number>();
   for (const { topic, topicPercent } of logs) {
     if (topicPercent === null || topicCaps.has(topic)) continue;
     const sizes = logs.filter((log) => log.topic === topic).map((log) => log.sizeBytes);
     topicCaps.set(topic, fairCap(sizes, budgetOf(topicPercent)));
   }
-  return logs.map(({ topic }) => Math.min(nodeCap, topicCaps.get(topic) ?? Infinity));
+  return logs.map(({ topic, isExempt }) =>
+    Math.min(isExempt ? Infinity : nodeCap, topicCaps.get(topic) ?? Infinity)
+  );
 }

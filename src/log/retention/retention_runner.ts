@@ -78,8 +78,13 @@ export class RetentionRunner {
     const logs = [...directory.logs.values()].filter((log) =>
       log.offline === null && log.config.cleanupDelete && !log.isFuture
     );
-    const percents = logs.map((log) => log.config.retentionDiskPercent);
     const nodePercent = this.diskPercent();
+    // A topic inherits the broker's percentage, so only another value is its own.
+    const percents = logs.map(({ config }) =>
+      config.keepsDeadLetters && config.retentionDiskPercent === nodePercent
+        ? null
+        : config.retentionDiskPercent
+    );
     if (nodePercent === null && percents.every((percent) => percent === null)) {
       for (const log of logs) log.segmentBytesLimit = Infinity;
       return;
@@ -91,12 +96,14 @@ export class RetentionRunner {
         sizeBytes: log.sizeBytes,
         topic: parsePartitionDirectoryName(log.name)?.topic ?? log.name,
         topicPercent: percents[index]!,
+        isExempt: log.config.keepsDeadLetters,
       })),
       { totalBytes, percent: nodePercent },
     );
     for (const [index, log] of logs.entries()) {
       const maxBytes = shares[index]!;
-      const percent = Math.min(nodePercent ?? 100, percents[index] ?? 100);
+      const ofNode = log.config.keepsDeadLetters ? null : nodePercent;
+      const percent = Math.min(ofNode ?? 100, percents[index] ?? 100);
       const shareBytes = Math.min(maxBytes, totalBytes * percent / 100);
       log.segmentBytesLimit = Math.max(MIN_SEGMENT_BYTES, Math.floor(shareBytes / SEGMENTS_PER_SHARE));
       if (log.sizeBytes <= maxBytes) continue;
@@ -104,7 +111,7 @@ export class RetentionRunner {
       await enforceRetention(log, this.clock, { maxBytes });
       if (log.logStartOffset <= from) continue;
       const limits = [
-        ...nodePercent === null ? [] : [`log.retention.disk.percent=${nodePercent}`],
+        ...ofNode === null ? [] : [`log.retention.disk.percent=${ofNode}`],
         ...percents[index] === null || percents[index] === nodePercent
           ? []
           : [`retention.disk.percent=${percents[index]}`],

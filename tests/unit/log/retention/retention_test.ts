@@ -257,3 +257,11 @@ Deno.test("retention does not delete expired segments of a log until a truncatio
   assert.equal(log.logStartOffset, 12);
   log.abandon();
 });
+
+Deno.test("the limit of a disk neither counts nor shrinks an exempt log, but its topic's own limit does", () => {
+  const ordinary = { sizeBytes: 700, topic: "clicks", topicPercent: null };
+  const exempt = { sizeBytes: 900, topic: "dlq", topicPercent: null, isExempt: true };
+  const disk = { totalBytes: 1000, percent: 50 };
+  assert.deepEqual(diskShares([ordinary, exempt], disk), [500, Infinity]);
+  assert.deepEqual(diskShares([ordinary, { ...exempt, topicPercent: 10 }], disk), [500, 100]);
+});
