@@ -1,29 +1,25 @@
 /**
  * Gives records a due time: the time from which the workers of a share group may receive them.
  *
- * The sender only adds a header; the broker enforces the delay. This file also warns of delays that exceed the topic's
+ * The sender only adds a header; the broker enforces the delay. This file also refuses delays that exceed the topic's
  * retention.
  */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { RecentMap } from "../../core/collections/recent_map.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { within } from "../../platform/time/within.ts";
 import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
 import { topicConfigValue } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ProducerRecord } from "../producer/options.ts";
 
-/** A topic's retention is read again after this time, and a warning about it is then repeated. */
+/** A topic's retention is read again after this time. */
 const RETENTION_AGE_MS = 60_000;
-
-/** A broker that does not respond delays the retention check for no longer than this. */
-const RETENTION_WAIT_MS = 2_000;
 
 export class Delays {
   readonly #cluster: Cluster;
-  /** By topic: its retention (`ms`), and when that was read. After a warning, `ms` is Infinity to suppress repeats. */
-  readonly #retentions: RecentMap<string, { readonly readMs: number; ms: Promise<number> }>;
+  /** By topic: its retention (`ms`), and when that was read. */
+  readonly #retentions: RecentMap<string, { readonly readMs: number; readonly ms: number }>;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -45,23 +41,26 @@ export class Delays {
     return { ...record, headers: [...others, { key: DELIVER_AT_HEADER, value }] };
   }
 
+  /** Whether a recent {@link checkRetention} has shown that the topic keeps a record for `delayMs`. */
+  isKnownToOutlast(topic: string, delayMs: number): boolean {
+    const known = this.#retentions.get(topic);
+    return known !== undefined && delayMs < known.ms &&
+      this.#cluster.options.clock.monotonicMs() - known.readMs <= RETENTION_AGE_MS;
+  }
+
   /**
-   * Warns if retention may delete a record of an existing topic before its delay has passed. There is no warning if the
-   * user may not read the topic's configs. Never rejects.
+   * Throws {@link UsageError} if retention may delete a record of an existing topic before its delay has passed. Any
+   * delay is accepted if the user may not read the topic's configs.
    */
   async checkRetention(topic: string, delayMs: number): Promise<void> {
-    const { clock, timers, logger } = this.#cluster.options;
-    let known = this.#retentions.get(topic);
-    if (known === undefined || clock.monotonicMs() - known.readMs > RETENTION_AGE_MS) {
-      this.#retentions.set(topic, known = { readMs: clock.monotonicMs(), ms: this.#retentionMs(topic) });
-    }
-    const reading = known.ms;
-    const retentionMs = await within(timers, RETENTION_WAIT_MS, reading) ?? Infinity;
-    if (delayMs < retentionMs || known.ms !== reading) return;
-    known.ms = Promise.resolve(Infinity);
-    logger.warn("retention may delete the delayed records before their delivery time", {
-      reason: `the delay is ${delayMs} ms, and topic "${topic}" has retention.ms=${retentionMs}`,
-    });
+    if (this.isKnownToOutlast(topic, delayMs)) return;
+    const ms = await this.#retentionMs(topic);
+    this.#retentions.set(topic, { readMs: this.#cluster.options.clock.monotonicMs(), ms });
+    if (delayMs < ms) return;
+    throw new UsageError(
+      `cannot delay a record by ${delayMs} ms: topic "${topic}" has retention.ms=${ms}, so the record may be ` +
+        `deleted before it is due; raise the retention with "sluice topic alter ${topic} -c retention.ms=DURATION"`,
+    );
   }
 
   async #retentionMs(topic: string): Promise<number> {

@@ -55,6 +55,8 @@ export interface SenderParts {
 
 /** A call that has not passed its records to the producer yet. */
 interface WaitingCall {
+  /** The longest delay among its records; 0 for none. */
+  readonly delayMs: number;
   readonly call: SendCall;
   readonly serdes: Serdes;
   /** The refresh of the partition count that the call has started, if any. */
@@ -95,11 +97,9 @@ export class RecordSender {
     const records: readonly RecordToSend[] = Array.isArray(given) ? given : [given];
     if (records.length === 0) return [];
     const { delays, tracing, progress } = this.#parts;
-    let longestDelayMs = 0;
     const delayed = (record: ProducerRecord, delay: Duration | Date) => {
       const nowMs = Math.ceil(delays.nowMs);
       const delayMs = delayMsOf(delay, "send: delay", nowMs);
-      longestDelayMs = Math.max(longestDelayMs, delayMs);
       return delays.delayed(record, delayMs, nowMs);
     };
     const encoding = { topic, serdes, formats: options, delayed };
@@ -114,7 +114,6 @@ export class RecordSender {
     } finally {
       progress.onEnd(sent !== undefined);
     }
-    if (longestDelayMs > 0) await delays.checkRetention(topic, longestDelayMs);
     return records === given ? sent : sent[0]!;
   }
 
@@ -130,7 +129,7 @@ export class RecordSender {
 
   #store(given: readonly RecordToSend[], encoding: Encoding, { signal }: SendOptions): Promise<Sent[]> {
     const { topic, serdes } = encoding;
-    const { buffer, partitions } = this.#parts;
+    const { buffer, partitions, delays } = this.#parts;
     const encode = (all: readonly RecordToSend[]) => Array.from(all, (one) => encodeRecord(one, encoding));
     if (serdes.keySerde.beforeWriting || serdes.valueSerde.beforeWriting) this.schemaTopics.add(topic);
     const loading = schemaFor(serdes, topic);
@@ -139,8 +138,14 @@ export class RecordSender {
     const records = loading === null ? encode(given) : null;
     const highest = (records ?? given).reduce((most, one) => Math.max(most, one?.partition ?? 0), 0);
     const lookup = partitions.refresh(topic, highest);
+    const delayMs = given.reduce(
+      (most, one) =>
+        one?.delay === undefined ? most : Math.max(most, delayMsOf(one.delay, "send: delay", delays.nowMs)),
+      0,
+    );
     if (
-      records !== null && lookup === undefined && !this.#waitingCalls.has(topic) &&
+      records !== null && (delayMs === 0 || delays.isKnownToOutlast(topic, delayMs)) &&
+      lookup === undefined && !this.#waitingCalls.has(topic) &&
       this.#producer.isReadyFor(topic)
     ) {
       const call = new SendCall(given.length, signal, buffer);
@@ -153,7 +158,7 @@ export class RecordSender {
     const copy = snapshotOf(records ?? given);
     const call = new SendCall(given.length, signal, buffer);
     const held = () => records === null ? encode(copy as RecordToSend[]) : copy as ProducerRecord[];
-    this.#enqueue(topic, { call, serdes, lookup, records: held }, bytes);
+    this.#enqueue(topic, { call, serdes, lookup, delayMs, records: held }, bytes);
     return call.result;
   }
 
@@ -196,6 +201,13 @@ export class RecordSender {
       try {
         if (!await this.#loadSchemas(topic, waiting.serdes, () => calls.has(waiting))) continue;
         await waiting.lookup;
+        if (waiting.delayMs > 0) {
+          isAffected = () => true;
+          // The retention of a topic is known only once the topic exists.
+          if (!this.#producer.isReadyFor(topic)) await this.#producer.open(topic);
+          isAffected = (other) => other === waiting;
+          await this.#parts.delays.checkRetention(topic, waiting.delayMs);
+        }
         isAffected = () => true;
         while (calls.has(waiting) && !this.#producer.isReadyFor(topic)) await this.#producer.open(topic);
         isAffected = (other) => other === waiting;

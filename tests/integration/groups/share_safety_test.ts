@@ -412,7 +412,7 @@ test("a worker is warned about jobs that were deleted before they finished", asy
   );
 });
 
-test("a delayed record's delivery time is based on the broker's clock, and a delay longer than retention.ms gets a warning", async (wire) => {
+test("a delayed record's delivery time is based on the broker's clock, and a delay longer than retention.ms is refused", async (wire) => {
   const topic = freshTopic();
   await createTopic(wire, topic, { configs: { "retention.ms": "60000" } });
   const warnings: string[] = [];
@@ -424,8 +424,13 @@ test("a delayed record's delivery time is based on the broker's clock, and a del
   const [record] = await readAll(wire, { topic });
   assert.ok(Math.abs(Number(text(record!.headers[0]!.value)) - Date.now()) < 600_000);
   assert.equal(warnings.length, 0);
-  await kafka.send(topic, { value: 2, delay: "2m" });
-  assert.match(warnings.join(), /retention may delete the delayed records.*retention.ms=60000/);
+  await assert.rejects(
+    kafka.send(topic, [{ value: 2 }, { value: 3, delay: "2m" }]),
+    /has retention.ms=60000/,
+  );
+  assert.equal((await readAll(wire, { topic })).length, 1);
+  await kafka.admin.alterTopic({ topic, configs: { "retention.ms": "1h" } });
+  await kafka.send(topic, { value: 4, delay: "2m" });
 });
 
 test("a ShareFetch limited to one record returns only that record's bytes, not the whole 2,000-record batch", async (wire) => {
