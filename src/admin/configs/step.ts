@@ -26,6 +26,7 @@ import { guardInheritors } from "./own_state.ts";
 import { retentionEffects } from "./retention.ts";
 import { sentValue, tableOf } from "./values.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { OperationError } from "../errors.ts";
 
 /** The configs of brokers that decide who can connect. */
 const ACCESS_CONFIGS = /^((advertised\.)?listeners$|(listener|ssl|sasl|principal)\.|max\.connections)/;
@@ -199,7 +200,10 @@ function asSent<T extends ConfigChange>(table: Table, configs: readonly T[]): T[
   return configs.map((one) => ({ ...one, value: one.value && sentValue(table, one.name, one.value) }));
 }
 
-/** Says why a change that the brokers accept has no effect; null if it may have one. */
+/**
+ * Says why a change that the brokers accept has no effect; null if it may have one. Throws if it would store a
+ * topic config on brokers, because its author expects topics to behave differently.
+ */
 function whyIneffective(
   { name, value }: ConfigChange,
   { resource, now, effective }: KnownConfigs & {
@@ -212,7 +216,13 @@ function whyIneffective(
   if (
     resource.type === ResourceType.BROKER && definitionIn(topicTable, name) && (listed?.isSensitive ?? true)
   ) {
-    return value === null ? null : `${name} is a config of topics, and has no effect on brokers`;
+    if (value === null) return null;
+    const ofBrokers = definitionIn(topicTable, name)!.broker;
+    throw new OperationError(
+      "invalid",
+      `${name} is a config of topics, and has no effect on brokers; ` +
+        (ofBrokers === undefined ? "set it on each topic" : `set ${ofBrokers}, the default of all topics`),
+    );
   }
   const isAbsent = now !== null && !now.some((one) => one.name === name) && listed === undefined;
   return value === null && isAbsent ? `unknown config ${name}; its reset has no effect` : null;

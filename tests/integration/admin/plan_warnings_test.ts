@@ -27,10 +27,10 @@ async function warns(line: string, warning: string | null, input = ""): Promise<
 const offsetLine = (group: string, offset: number) =>
   `${JSON.stringify({ group, topic: "read", partition: 0, offset })}\n`;
 
-Deno.test("setting a topic config on brokers, or resetting an unknown config, warns that the change has no effect", async () => {
-  const warning = "config all brokers: retention.ms is a config of topics, and has no effect on brokers";
-  await warns("config set retention.ms=5 --all-brokers", warning);
-  await warns("config set retention.ms=6 --all-brokers", warning);
+Deno.test("setting a topic config on brokers is refused, and resetting an unknown config warns that it has no effect", async () => {
+  const { code, stderr } = await commands(shared).run("config set flush.messages=1 --all-brokers");
+  assert.notEqual(code, 0);
+  assert.match(stderr, /flush.messages is a config of topics.*set log.flush.interval.messages/);
   await warns("config set retention.ms --all-brokers", null);
   await warns("topic create configured", null);
   await warns(
