@@ -389,6 +389,10 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   "AlterPartitionRequest.topics.partitions": logStart,
   PartitionRecord: logStart,
   PartitionChangeRecord: logStart,
+  OffsetCommitValue: [
+    "/** Sluice extension: a client of this cluster has committed the offset while a mirror was copying the topic. */",
+    'isLocal: bool("4+", { optional: true, tag: OWN_TAGS }),',
+  ],
   GroupMetadataValue: unusedTopics("4+"),
   ConsumerGroupMetadataValue: unusedTopics("0+"),
   StreamsGroupMetadataValue: unusedTopics("0+"),

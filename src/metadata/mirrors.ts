@@ -205,5 +205,25 @@ export function isStaleMirrorWrite(
   image: MetadataImage,
   { clientId, topic }: { readonly clientId: string | null; readonly topic: string },
 ): boolean {
-  return /^broker-\d+-mirror$/.test(clientId ?? "") && mirroredTopic(image, topic)?.state !== "mirroring";
+  return isMirrorClient(clientId) && mirroredTopic(image, topic)?.state !== "mirroring";
+}
+
+/** Who commits an offset of a topic that is being mirrored; null for any other topic. */
+export function mirroredCommitOrigin(
+  image: MetadataImage,
+  { clientId, topic }: { readonly clientId: string | null; readonly topic: string },
+): "mirror" | "local" | null {
+  if (mirroredTopic(image, topic)?.state !== "mirroring") return null;
+  return isMirrorClient(clientId) ? "mirror" : "local";
+}
+
+function isMirrorClient(clientId: string | null): boolean {
+  return /^broker-\d+-mirror$/.test(clientId ?? "");
+}
+
+/** The name of a mirror that still copies the schemas of its source; null if there is none. */
+export function schemaMirrorOf(image: MetadataImage): string | null {
+  const { mirror, client } = mirrorsOf(image);
+  const copiesSchemas = (name: string) => Boolean(client.get(name)?.["schema.registry.url"]);
+  return [...mirror].find(([name, { state }]) => state !== "promoted" && copiesSchemas(name))?.[0] ?? null;
 }

@@ -9,6 +9,7 @@ import type { SchemaHelperSample } from "../metrics/samples.ts";
 import type { Registry } from "../registry/registry.ts";
 import type { RegisteredSchemas } from "../schemas/registered.ts";
 import type { NodeContext } from "./node_context.ts";
+import { schemaMirrorOf } from "../metadata/mirrors.ts";
 
 const CLIENT_ID = "sluice-schema-registry";
 
@@ -38,7 +39,8 @@ export class NodeSchemaRegistry {
       return client;
     };
     const places = () => replicaPlaces([...this.#context.image().brokers.values()], config.values);
-    this.#registry = openRegistry({ newClient, platform, logger, config, replicaPlaces: places });
+    const mirror = () => schemaMirrorOf(this.#context.image());
+    this.#registry = openRegistry({ newClient, platform, logger, config, replicaPlaces: places, mirror });
     if (this.#isClosed) this.#registry.close();
     return this.#registry;
   }

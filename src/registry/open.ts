@@ -18,11 +18,13 @@ export interface RegistryPlace {
   readonly config: BrokerConfig;
   /** Returns the maximum possible replication factor of the schemas topic. */
   readonly replicaPlaces: () => number;
+  /** Returns the name of a mirror that copies schemas into this registry, or null. */
+  readonly mirror?: () => string | null;
 }
 
 /** Creates the registry. It connects to the cluster and reads its topic only on the first request. */
 export function openRegistry(
-  { newClient, platform, logger, config, replicaPlaces }: RegistryPlace,
+  { newClient, platform, logger, config, replicaPlaces, mirror }: RegistryPlace,
 ): Registry {
   // Uses separate clients for reads and writes. A write waits for replicas, and on a shared connection it would delay
   // the reads.
@@ -39,6 +41,7 @@ export function openRegistry(
   const limitLog = new WarningLimiter({ clock: platform.clock, logger }, perSecond(1));
   return new Registry({
     topic,
+    mirror,
     loop: platform,
     random: platform.random,
     logger,

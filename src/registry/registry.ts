@@ -39,6 +39,8 @@ export interface Basis {
   readonly isStrict: boolean;
   /** `schema.registry.max.bytes`: above this size, no new version is added. */
   readonly maxBytes: number;
+  /** The mirror whose source assigns the schema ids; null or absent if this registry does. */
+  readonly mirror?: string | null;
 }
 
 /**
@@ -66,6 +68,7 @@ export interface RegistryParts {
   readonly defaultLevel: string;
   readonly isStrict: boolean;
   readonly maxBytes: number;
+  readonly mirror?: (() => string | null) | undefined;
 }
 
 /** The time limit for a change, including all retries, in milliseconds. */
@@ -102,7 +105,8 @@ export class Registry {
    */
   get known(): Basis {
     const { topic, logger, defaultLevel, isStrict, maxBytes } = this.#parts;
-    return { state: topic.state, schemas: this.#schemas, logger, defaultLevel, isStrict, maxBytes };
+    const mirror = this.#parts.mirror?.() ?? null;
+    return { state: topic.state, schemas: this.#schemas, logger, defaultLevel, isStrict, maxBytes, mirror };
   }
 
   /**

@@ -159,7 +159,7 @@ mirrorTest(
 );
 
 mirrorTest(
-  "mirrored group offsets follow an offset reset at the source, unless the group has had members in the target cluster",
+  "mirrored group offsets follow an offset reset at the source, unless they were committed in the target cluster",
   async (lab) => {
     const untilCommitted = (offset: number) =>
       lab.eventually(async () => assert.deepEqual(await lab.target.committed("billing"), [offset]));
@@ -172,10 +172,6 @@ mirrorTest(
       lab.source.commit("billing", "orders", 0),
     ]);
     await untilCommitted(0);
-    await lab.target.commit("billing", "orders", 1);
-    await untilCommitted(0);
-    const leave = await lab.target.join("billing");
-    await leave();
     await lab.target.commit("billing", "orders", 1);
     await lab.restart(lab.target.cluster.nodes[0]!, "process");
     await untilProblem(lab, /"billing" on topic "orders": its offsets in this cluster are ahead/);

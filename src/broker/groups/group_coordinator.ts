@@ -19,7 +19,7 @@ import { groupConfigOf } from "./group_config.ts";
 import { GroupCounters, GroupRunner, type ShardRequest } from "./group_runner.ts";
 import { GroupHistory } from "./group_history.ts";
 import { ReaderIndex } from "./reader_index.ts";
-import { offsetsHeldUntilMs } from "../../metadata/mirrors.ts";
+import { mirroredCommitOrigin, offsetsHeldUntilMs } from "../../metadata/mirrors.ts";
 
 export interface GroupCoordinatorParts extends CoordinatorParts {
   readonly random: Random;
@@ -141,6 +141,7 @@ export class GroupCoordinator {
           metadata.image.topics.byName.has(applicationTopic(groupId))
             ? Infinity
             : offsetsHeldUntilMs(metadata.image, topic),
+        commitOriginOf: (clientId, topic) => mirroredCommitOrigin(metadata.image, { clientId, topic }),
       }),
       newUuid: () => javaUuidFromRandom((length) => random.bytes(length)),
       clock,

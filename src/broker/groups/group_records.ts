@@ -145,6 +145,7 @@ export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): Gr
 }
 
 const emptyCommit: Decoded<typeof offsetCommitValue> = {
+  isLocal: false,
   offset: -1,
   leaderEpoch: -1,
   metadata: "",

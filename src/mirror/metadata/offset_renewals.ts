@@ -88,6 +88,8 @@ export class OffsetRenewals {
     for (const result of await admin.commit(offsets)) {
       // The group is in use here, or the topic's promotion has begun.
       if (HAS_MEMBERS.includes(result.errorCode) || result.errorCode === ErrorCode.POLICY_VIOLATION) continue;
+      // A client of this cluster has just committed a later offset.
+      if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) continue;
       mustSucceed("cannot commit them in this cluster", result);
     }
   }

@@ -35,6 +35,7 @@ const GROUP_NOT_AUTHORIZED: number = ErrorCode.GROUP_AUTHORIZATION_FAILED;
 
 const NOT_AUTHORIZED =
   "the mirror's user may not read its offsets at the source; grant DESCRIBE on it, or leave it out of the mirror's groups";
+const AHEAD = "its offsets in this cluster are ahead of the source's, and are kept";
 const ACTIVE_MEMBERS =
   "it has members at the source that have not committed all records; stop them. A stopped " +
   "Kafka Streams application or static member stays in its group until its session expires, after 45 seconds by " +
@@ -238,8 +239,7 @@ export class OffsetSync {
       if (current?.offset === offset && current.metadata === metadata) {
         if (pass.renewed.has(name)) renewals.push({ topic, partition, offset, metadata });
       } else if (current !== undefined && current.offset > offset && await hasHadMembers()) {
-        const reason = "its offsets in this cluster are ahead of the source's, and are kept";
-        pass.notify("note", { name, topic, reason });
+        pass.notify("note", { name, topic, reason: AHEAD });
       } else if (this.#mirror.isMirroring(topic)) commits.push({ topic, partition, offset, metadata });
     }
     if (commits.length + renewals.length === 0 || !this.#mirror.isRunning) return;
@@ -252,7 +252,9 @@ export class OffsetSync {
     for (const result of results) {
       // The promotion of this topic has begun meanwhile.
       if (result.errorCode === ErrorCode.POLICY_VIOLATION) continue;
-      mustSucceed("cannot commit its offsets in this cluster", result);
+      if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+        pass.notify("note", { name, topic: result.topic, reason: AHEAD });
+      } else mustSucceed("cannot commit its offsets in this cluster", result);
     }
   }
 }

@@ -122,11 +122,19 @@ function checkMode({ subject, id }: SentSchema, mode: string): void {
 
 /**
  * Returns the id for a schema, in this order of preference: the id that the client sent, the id of an identical schema
- * in the same context, or the next free id. Throws if the client's id belongs to a different schema.
+ * in the same context, or the next free id. Throws if the client's id belongs to a different schema, or if a mirror
+ * may need the next free id.
  */
-function idFor(schema: SentSchema, { state }: Basis): number {
+function idFor(schema: SentSchema, { state, mirror }: Basis): number {
   const context = contextOf(schema.subject);
-  if (schema.id === null) return state.idOf(schema, context) ?? nextId(state, context);
+  if (schema.id === null) {
+    const known = state.idOf(schema, context) ?? null;
+    if (known !== null || !mirror) return known ?? nextId(state, context);
+    throw refusals.notPermitted(
+      `Mirror "${mirror}" copies the schema ids of its source, which may assign the next id to another schema; ` +
+        "register the schema at the source, or promote the mirror first",
+    );
+  }
   const [other] = state.byId(schema.id, context);
   const meaningOf = ({ schemaType, schema, references }: Content) =>
     JSON.stringify([

@@ -6,6 +6,7 @@
  *   group types check the member epoch.
  * - Admin clients and consumers with manual assignment send no member id. They may commit only if the group has no
  *   members. Their commit creates a missing group.
+ * - A mirror cannot move back an offset that a client of this cluster has committed. It gets OFFSET_OUT_OF_RANGE.
  *
  * TxnOffsetCommit:
  * - The offsets take effect when the transaction commits. {@link stepEndTransaction} appends that marker.
@@ -24,6 +25,8 @@ import { offsetCommitRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord, RequestOf } from "../types.ts";
 import { recordRefusedCommit } from "../activity/refusals.ts";
+import type { OffsetCommitValue } from "../../../protocol/records/groups/offsets.ts";
+import { recordsInFlight } from "./offset_delete.ts";
 
 /** The first version of each API that supports the error codes of consumer groups (KIP-848, KIP-1319). */
 const CONSUMER_ERRORS_FROM = { offsetCommit: 9, txnOffsetCommit: 6 };
@@ -43,7 +46,7 @@ export function stepOffsetCommit(shard: GroupShardState, commit: Commit): void {
   const group = shard.groupOf(groupId, "classic") ?? null;
   const member = group?.members.get(memberId);
   if (member !== undefined && commit.type === "offsetCommit") shard.armSession(member);
-  const { records, response } = readCommit(shard, request);
+  const { records, response } = readCommit(shard, commit);
   if (records.length === 0) {
     if (group !== null) shard.dropIfTrivial(group);
     return shard.reply(token, response);
@@ -91,12 +94,13 @@ export function validateCommit(shard: GroupShardState, commit: Commit): number {
  */
 function readCommit(
   shard: GroupShardState,
-  request: Commit["request"],
+  { request, context }: Commit,
 ): { records: GroupRecord[]; response: OffsetCommitResponse } {
   const commitTimestamp = shard.now.wallMs;
   const retentionTimeMs = "retentionTimeMs" in request ? request.retentionTimeMs : NO_RETENTION_TIME;
   const expireTimestamp = retentionTimeMs === NO_RETENTION_TIME ? -1 : commitTimestamp + retentionTimeMs;
   const records: GroupRecord[] = [];
+  let latest: ReturnType<typeof latestOffsets> | undefined;
   const topics = request.topics.map(({ name, topicId, partitions }) => ({
     name,
     topicId,
@@ -106,6 +110,16 @@ function readCommit(
       if (metadata.length > shard.config.offsetMetadataMaxBytes) {
         return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
       }
+      const origin = shard.config.commitOriginOf(context.clientId, name);
+      const current = origin === "mirror"
+        ? (latest ??= latestOffsets(shard, request.groupId))(name, partitionIndex)
+        : undefined;
+      if (current?.isLocal && partition.committedOffset < current.offset) {
+        return { partitionIndex, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE };
+      }
+      // A mirror also commits an unchanged offset again, so that it does not expire.
+      const isLocal = origin === "local" ||
+        (current?.isLocal === true && partition.committedOffset === current.offset);
       records.push(offsetCommitRecord({ group: request.groupId, topic: name, partition: partitionIndex }, {
         offset: partition.committedOffset,
         leaderEpoch: partition.committedLeaderEpoch,
@@ -113,11 +127,26 @@ function readCommit(
         commitTimestamp,
         expireTimestamp,
         topicId,
+        isLocal,
       }));
       return { partitionIndex, errorCode: ErrorCode.NONE };
     }),
   }));
   return { records, response: { topics } };
+}
+
+/** Returns a lookup of a group's offsets, including those that are written but not yet replicated. */
+function latestOffsets(shard: GroupShardState, groupId: string) {
+  const inFlight = new Map<string, OffsetCommitValue | null>();
+  for (const record of shard.mayHaveAppends(groupId) ? recordsInFlight(shard).get(groupId) ?? [] : []) {
+    if (record.type === "offsetCommit") {
+      inFlight.set(`${record.key.topic} ${record.key.partition}`, record.value);
+    }
+  }
+  return (topic: string, partition: number) => {
+    const written = inFlight.get(`${topic} ${partition}`);
+    return written === undefined ? shard.offsets.get(groupId, topic, partition) : written;
+  };
 }
 
 /** Appends a transaction's commit or abort marker, after all offsets that were committed in that transaction. */

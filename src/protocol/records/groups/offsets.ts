@@ -5,6 +5,7 @@
 import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
 import {
   array,
+  bool,
   bytes,
   type Decoded,
   int32,
@@ -70,6 +71,8 @@ export const offsetCommitValue = message("OffsetCommitValue", {
     commitTimestamp: int64("0+"),
     expireTimestamp: int64("1", { default: -1 }),
     topicId: uuid("4+", { default: ZERO_UUID, tag: 0 }),
+    /** Sluice extension: a client of this cluster has committed the offset while a mirror was copying the topic. */
+    isLocal: bool("4+", { optional: true, tag: OWN_TAGS }),
   },
 });
 export type OffsetCommitValue = Decoded<typeof offsetCommitValue>;
