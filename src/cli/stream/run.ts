@@ -64,11 +64,13 @@ async function runProgram(
     options,
     config,
     onTasks,
-    ...supervised === null ? {} : {
-      stateBytes: supervised.stateBytes,
-      deployment: supervised.deployment,
-      logger: warningLogger((warning) => supervised.tell({ warning: `warning: ${warning}` })),
-    },
+    ...supervised === null
+      ? { file: { path: context.process.absolutePath(options.file), namesApplication: chosen === undefined } }
+      : {
+        stateBytes: supervised.stateBytes,
+        deployment: supervised.deployment,
+        logger: warningLogger((warning) => supervised.tell({ warning: `warning: ${warning}` })),
+      },
   };
   return await withInstance(parts, context, async (instance) => {
     // A deployed application deletes the temporary files that its broker has written for it. If the broker deleted them

@@ -155,8 +155,10 @@ async function openStateDirectory(
   }
 }
 
-interface InstanceParts
-  extends Partial<Pick<StreamOptions, "onTasks" | "onState" | "stateBytes" | "instanceName" | "deployment">> {
+interface InstanceParts extends
+  Partial<
+    Pick<StreamOptions, "onTasks" | "onState" | "stateBytes" | "instanceName" | "deployment" | "file">
+  > {
   readonly topology: Topology;
   readonly options: InstanceOptions;
   readonly config: StreamConfig;

@@ -265,7 +265,7 @@ export class StreamInstance {
     const cluster = this.#clusters.writes;
     await checkSources(cluster, topology, this.#options.partitioner);
     const application = new Application(cluster, topology, { isAccepted: acceptsStateChanges, deployment });
-    await application.check({ startsAtEnd: this.#options.startAt === "end" });
+    await application.check({ startsAtEnd: this.#options.startAt === "end", file: this.#options.file });
     await endRetention(cluster, topology);
     return application;
   }

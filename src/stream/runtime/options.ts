@@ -33,6 +33,8 @@ export interface StreamOptions {
   readonly acceptsStateChanges: boolean;
   /** Identifies the deployment of an application that a broker runs; null for any other application. */
   readonly deployment: string | null;
+  /** The file that the command line runs; null for an embedded or deployed application. */
+  readonly file: ApplicationFile | null;
   /** `auto.offset.reset`: where a new application begins to read. */
   readonly startAt: "start" | "end";
   /** `transaction.timeout.ms`; lowered to the maximum that the brokers allow. */
@@ -80,6 +82,7 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   idleTimeoutMs: null,
   acceptsStateChanges: false,
   deployment: null,
+  file: null,
   startAt: "start",
   // Must be longer than a rebalance, because a transaction cannot commit during a rebalance. After a crash, a rebalance
   // can take a whole session timeout.
@@ -98,3 +101,10 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   instanceName: null,
   standbyReplicas: 0,
 };
+
+export interface ApplicationFile {
+  /** The absolute path. */
+  readonly path: string;
+  /** Whether the application id was taken from the file's name, because the user gave none. */
+  readonly namesApplication: boolean;
+}

@@ -27,6 +27,7 @@ import { TaskError } from "../task/task_error.ts";
 import { ReadKeys, type RoundTrip } from "./read_keys.ts";
 import { type AnySerde, jsonSerde, type SchemaChoice, type SchemaText, storedSerde } from "./serde.ts";
 import { exactValueOf, forSchema, isJson, jsonOf, type OnLoss } from "./values.ts";
+import type { ExactValue } from "./rounded_numbers.ts";
 
 /** Thrown when the schema registry does not respond. The instance retries from its last commit after a back-off. */
 export class RegistryOutage extends TaskError {
@@ -77,6 +78,8 @@ export interface ApplicationSchemas {
    */
   repartitions?: ReadonlyMap<string, { readonly isOwn: boolean }>;
   placing?: PlacingSchemas | undefined;
+  /** Set if a field of the value that was read last is missing from its JSON. `shape` is the text of its schema. */
+  dropped?: { readonly shape: string; readonly text: string } | undefined;
   /** For each repartition topic that is joined with a source: the Protobuf message of that source's keys. */
   joinedMessages?: ReadonlyMap<string, string>;
 }
@@ -234,6 +237,7 @@ class SchemaSerde {
   readonly #shapes = new Set<string>();
   readonly #warned = new Set<string>();
   readonly #keys: ReadKeys | undefined;
+  #exact: ExactValue | undefined;
 
   constructor(place: SerdeContext, choice: SchemaChoice) {
     this.#context = place;
@@ -251,12 +255,15 @@ class SchemaSerde {
       inner: jsonSerde,
       reading: this.#choice,
       readKeys: this.#keys,
+      exactOfLast: () => this.#exact,
       writerId: (to) => this.#writerId(to),
       beforeReading: (bytes, from, headers) => {
         const name = schemaDataOf(part, bytes, headers)?.schema;
         return name === undefined || this.#readers.has(name) ? null : this.#loadReader(name, from);
       },
       deserialize: (bytes, _, headers = []) => {
+        this.#exact = undefined;
+        if (part === "value") schemas.dropped = undefined;
         const found = schemaDataOf(part, bytes, headers);
         if (found !== null) return this.#readers.get(found.schema)!(found.data);
         if (!schemas.isTest) throw new UsageError(`the ${part} has no schema id`);
@@ -269,6 +276,14 @@ class SchemaSerde {
         const write = this.#writers.get(this.#writerName(to));
         if (write === null) return jsonSerde.serialize(value, to, onLoss);
         if (write && this.#shapes.size > Number(this.#shapes.has(write.shape))) this.#warnOfShape(to);
+        if (
+          part === "value" && write && schemas.dropped?.shape === write.shape &&
+          !schemas.repartitions?.has(to)
+        ) {
+          throw new UsageError(
+            `the copy would lack data of the record: ${schemas.dropped.text}; ${TYPED_HINT}`,
+          );
+        }
         try {
           return write!.ofValue(value, onLoss);
         } catch (error) {
@@ -387,7 +402,14 @@ class SchemaSerde {
       if (typed) return schema.readTyped(data);
       if (surprise) warn(surprise, surprise);
       surprise = null;
-      return decodeValue(schema, data, ({ kind, text }) => warn(kind, text));
+      return decodeValue(schema, data, ({ kind, text }) => {
+        warn(kind, text);
+        if (this.#context.schemas.isClient) return;
+        this.#exact = { value: schema.readTyped(data), isJson: schema.type === "JSON" };
+        if (kind === "field" && this.#context.part === "value") {
+          this.#context.schemas.dropped = { shape: schema.normalized, text };
+        }
+      });
     });
   }
 

@@ -19,6 +19,7 @@ import {
 } from "./small_bytes.ts";
 import { exactValueOf, forSchema, isJson, jsonOf, storedText, valueOfStored } from "./values.ts";
 import { typeOf } from "../../schemas/typed.ts";
+import type { ExactValue } from "./rounded_numbers.ts";
 
 /** Serializes and deserializes keys or values. It never receives null: missing keys and tombstones bypass the serde. */
 export interface Serde<T> {
@@ -49,6 +50,8 @@ export interface Serde<T> {
    * Set if the serde is bound to a registry. Resolves with the schema id, and any message, that it writes to `topic`.
    */
   readonly writerId?: ((topic: string) => Promise<number | string | undefined>) | undefined;
+  /** The exact form of the key or value that was deserialized last, if its plain JSON has lost anything. */
+  exactOfLast?(): ExactValue | undefined;
   /** Set if the serde reads keys with a schema. */
   readonly readKeys?: ReadKeys | undefined;
   /** For tests: returns the function that encodes the JSON that `sluice produce` takes. Call `beforeWriting` first. */

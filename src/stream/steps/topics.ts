@@ -11,6 +11,10 @@ import { type AnySerde, missingFor, type Serdes } from "../serdes/serde.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 import { typeOf } from "../../schemas/typed.ts";
 import { whenReady } from "./when_ready.ts";
+import { decodeUtf8 } from "../../core/bytes/bytes.ts";
+import { typedValueOf } from "../../schemas/json/values.ts";
+import { type ExactValue, RoundedNumbers } from "../serdes/rounded_numbers.ts";
+import { jsonSerde } from "../serdes/serde.ts";
 
 /**
  * Validates a topic name, and throws if it is invalid. The broker would reject the name too, but its error would arrive
@@ -37,6 +41,18 @@ function checkedTime(time: unknown): number {
   );
 }
 
+const roundedByTask = new WeakMap<TaskParts, RoundedNumbers>();
+
+/** The numbers that were rounded when the task read its current record. */
+function roundedIn(task: TaskParts): RoundedNumbers {
+  if (!roundedByTask.has(task)) roundedByTask.set(task, new RoundedNumbers());
+  return roundedByTask.get(task)!;
+}
+
+function exactJsonOf(bytes: Uint8Array): ExactValue {
+  return { value: typedValueOf(decodeUtf8(bytes, 0, bytes.length)), isJson: true };
+}
+
 /**
  * Returns a function that deserializes a key or value, and warns if the serde loses information, such as by rounding.
  */
@@ -46,6 +62,8 @@ function readerOf(task: TaskParts, serde: AnySerde) {
     const value = serde.deserialize(bytes, task.sourceTopic, headers);
     const loss = lossOf?.(bytes, value) ?? null;
     if (loss !== null) task.warn(loss);
+    const exact = loss !== null && serde === jsonSerde ? exactJsonOf(bytes) : serde.exactOfLast?.();
+    if (exact) roundedIn(task).add(exact);
     return value;
   };
 }
@@ -71,7 +89,9 @@ const deserializing = (serdes: ReadingOptions): MakeStep => (task, next) => {
   const { keySerde, valueSerde, timestampOf } = serdes;
   const readKey = readerOf(task, keySerde);
   const readValue = readerOf(task, valueSerde);
+  const rounded = roundedIn(task);
   return (keyBytes, valueBytes, ownTimestamp, headers) => {
+    rounded.clear();
     if (timestampOf === undefined) task.see(ownTimestamp);
     const key = keyBytes === null ? null : readKey(keyBytes as Uint8Array, headers);
     const value = valueBytes === null ? null : readValue(valueBytes as Uint8Array, headers);
@@ -138,7 +158,11 @@ export const writing = (
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const warn = (warning: string) => task.warn(warning);
   const isRead = isTest?.() ?? false;
+  // A later step may drop a rounded number that passes through an internal topic.
+  const rounded = isInternal ? null : roundedIn(task);
   const write: Step = (given, value, timestamp, headers) => {
+    if (!hasSourceKey) rounded?.mustBeAbsentFrom(given);
+    if (!hasSourceValue) rounded?.mustBeAbsentFrom(value);
     const key = inForm === null ? given : inForm(given);
     if (timestamp > sent.ms) sent.ms = timestamp;
     const topic = topicOf(value, key);

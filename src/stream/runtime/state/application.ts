@@ -13,7 +13,7 @@ import { UsageError } from "../../../core/errors.ts";
 import { applicationTopic } from "../../../core/topic_names.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { type KnownStore, knownStores, storeChanges } from "../../graph/store_changes.ts";
-import { changelogsOf, internalTopics, joinedIn, type Topology } from "../../graph/topology.ts";
+import { changelogsOf, internalTopics, joinedIn, topicsRead, type Topology } from "../../graph/topology.ts";
 import { APPLICATION_ENTRY, readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { KeyPlacements } from "./key_placements.ts";
 import { movedKeys, strandedRecords } from "./route_changes.ts";
@@ -25,6 +25,7 @@ import {
   trimmedStarts,
   warnOfRetention,
 } from "./state_checks.ts";
+import type { ApplicationFile } from "../options.ts";
 
 export interface Remembered {
   readonly stores: readonly KnownStore[];
@@ -45,6 +46,8 @@ export interface Remembered {
   readonly ids: Readonly<Record<string, string>>;
   /** The last deployment that has run with `--accept-state-changes`, and has thereby used it up. */
   readonly acceptedBy?: string | undefined;
+  /** The file that last ran under this application id, and the topics that it wrote. */
+  readonly owner?: { readonly file: string; readonly sinks: readonly string[] } | undefined;
 }
 
 /**
@@ -61,13 +64,22 @@ export async function readApplication(cluster: Cluster, applicationId: string): 
 
 function parsed(text: string, topic: string): Remembered {
   try {
-    const { stores, topics, joined, sortsKeys, trimmed = {}, ids = {}, acceptedBy } = JSON.parse(
+    const { stores, topics, joined, sortsKeys, trimmed = {}, ids = {}, acceptedBy, owner } = JSON.parse(
       text,
     ) as Remembered;
     const isValid = typeof sortsKeys === "boolean" && topics.every((one) => typeof one === "string") &&
       stores.every(({ name }) => typeof name === "string");
     if (isValid) {
-      return { stores, topics, joined, sortsKeys, trimmed: { ...trimmed }, ids: { ...ids }, acceptedBy };
+      return {
+        stores,
+        topics,
+        joined,
+        sortsKeys,
+        trimmed: { ...trimmed },
+        ids: { ...ids },
+        acceptedBy,
+        owner,
+      };
     }
   } catch {
     // The error for an invalid record is thrown below.
@@ -97,6 +109,7 @@ export class Application {
   /** The topic ids that the state belongs to, by name. */
   #ids = new Map<string, string>();
   #hasRun = false;
+  #owner: Remembered["owner"];
 
   /**
    * If `isAccepted` is true, the user accepts a loss of state, so the checks warn about it instead of throwing. A
@@ -121,10 +134,12 @@ export class Application {
    * the topology serializes and partitions keys, and saves the first description of a new application. If access to a
    * topic is denied, it warns and skips the remaining checks.
    *
-   * Sluice's brokers keep the offsets of an application that has a description. An application that `startsAtEnd` would
-   * skip records without its offsets, so it saves a description even if it has no internal topics.
+   * Sluice's brokers keep the offsets of an application that has a description. Without its offsets an application would repeat or skip
+   * records, so it saves a description even if it has no internal topics.
    */
-  async check({ startsAtEnd }: { readonly startsAtEnd: boolean }): Promise<void> {
+  async check(
+    { startsAtEnd, file }: { readonly startsAtEnd: boolean; readonly file: ApplicationFile | null },
+  ): Promise<void> {
     const { applicationId, keyForm } = this.#topology;
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
@@ -135,6 +150,10 @@ export class Application {
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     try {
       const former = await readApplication(this.#cluster, applicationId);
+      const sinks = [...new Set(this.#topology.subtopologies.flatMap((one) => one.sinks))];
+      if (former?.owner && file?.namesApplication) {
+        await this.#checkIdentity(former.owner, { file: file.path, sinks });
+      }
       if (former?.acceptedBy === this.#deployment) this.#acceptsStateLoss = false;
       this.#acceptedBy = this.#deployment ?? former?.acceptedBy;
       for (const topic of existing) if (!former?.topics.includes(topic)) await this.#checkOwner(topic);
@@ -147,6 +166,7 @@ export class Application {
         sortsKeys,
         trimmed,
       };
+      this.#owner = file === null ? former?.owner : { file: file.path, sinks };
       if (former !== null) {
         await this.#compare(former, stores, existing);
         const isNew = (topic: string) =>
@@ -165,7 +185,7 @@ export class Application {
         await this.#compare({ ...next, stores: [], topics: [], ids: {} }, added, []);
         await this.#write({ ...next, ids: {} });
         this.#next = next;
-      }
+      } else await this.#describeStateless(next);
       this.#topology.schemas.placing = new KeyPlacements(this.#cluster, this.#topology, former?.stores ?? []);
     } catch (error) {
       if (!isDenied(error)) throw error;
@@ -179,6 +199,41 @@ export class Application {
         },
       );
     }
+  }
+
+  /** Saves the first description of an application without internal topics, which can also run without one. */
+  async #describeStateless(next: Omit<Remembered, "ids">): Promise<void> {
+    try {
+      await this.#write({ ...next, ids: {} });
+      this.#next = next;
+    } catch (error) {
+      if (!isDenied(error)) throw error;
+      this.#cluster.options.logger.warn(
+        "the application is not authorized to create its own topic, so it repeats its output after a stop of " +
+          "more than offsets.retention.minutes",
+        { reason: (error as Error).message },
+      );
+    }
+  }
+
+  /**
+   * Throws if another file with the same name, which shares no sink with this one, has committed offsets. This
+   * application would take them over, and skip the records that the other has read.
+   */
+  async #checkIdentity(former: NonNullable<Remembered["owner"]>, own: typeof former): Promise<void> {
+    const { applicationId } = this.#topology;
+    const writesAlike = own.sinks.some((topic) => former.sinks.includes(topic)) ||
+      own.sinks.length + former.sinks.length === 0;
+    if (own.file === former.file || writesAlike) return;
+    const read = topicsRead(this.#topology);
+    const hasPatterns = this.#topology.subtopologies.some(({ patterns }) => patterns.length > 0);
+    const positions = await positionsOf(this.#cluster, applicationId);
+    if (!positions.some(({ topic, offset }) => offset > 0 && (hasPatterns || read.has(topic)))) return;
+    throw new UsageError(
+      `the application id "${applicationId}" belongs to another application, ${former.file}, so this one would ` +
+        "skip the records which that one has read; pass --application-id NAME. If this is a new version of " +
+        `that application, pass --application-id ${applicationId} once`,
+    );
   }
 
   /** Throws {@link UsageError} when a changelog was deleted. Call it before the `missing` topics are created. */
@@ -239,7 +294,12 @@ export class Application {
     this.#hasRun = true;
     if (this.#deployment !== null) this.#acceptsStateLoss = false;
     if (this.#next === null) return;
-    const next = { ...this.#next, ids: Object.fromEntries(this.#ids), acceptedBy: this.#acceptedBy };
+    const next = {
+      ...this.#next,
+      ids: Object.fromEntries(this.#ids),
+      acceptedBy: this.#acceptedBy,
+      owner: this.#owner,
+    };
     if (JSON.stringify(next) !== this.#saved) await this.#write(next);
   }
 
