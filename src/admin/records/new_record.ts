@@ -119,7 +119,10 @@ const ownRecord = named(
     keyProblem: lenient(string({ description: READ_ONLY })),
     valueProblem: lenient(string({ description: READ_ONLY })),
     transaction: lenient(
-      string({ description: "Part of records that were read. The copy is not aborted, and gets a warning." }),
+      string({
+        description:
+          "Part of records that were read. REST refuses an aborted record, and warns of a pending one.",
+      }),
     ),
     decodedKey: optional(anyJson({ description: decodedNote("key") })),
     decodedValue: optional(

@@ -34,6 +34,11 @@ export interface ProducerOptions {
   readonly isShared: boolean;
   /** Whether metadata requests allow brokers to create missing topics automatically. */
   readonly createsTopics: boolean;
+  /**
+   * Whether the first record that finds its topic deleted may create it again. Otherwise that record fails, which tells
+   * a long-running sender that its earlier records are gone.
+   */
+  readonly recreatesTopics?: boolean;
   /** Called when the producer drops its state for a topic that it has not used for a while. */
   readonly onTopicForgotten?: (topic: string) => void;
   /** The maximum number of requests in flight to one broker. */

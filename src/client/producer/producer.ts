@@ -239,9 +239,9 @@ export class Producer {
 
   async #lookUp(name: string): Promise<void> {
     const writer = this.#topics.get(name);
+    const { createsTopics, recreatesTopics = false } = this.#options;
     const options = {
-      // The records that find their topic deleted fail. Only later ones may create it again.
-      allowAutoCreate: this.#options.createsTopics && writer?.state !== "doubted",
+      allowAutoCreate: createsTopics && (recreatesTopics || writer?.state !== "doubted"),
       // One partition without a leader must not pause a topic that is in use.
       waitsForLeaders: writer === undefined,
     };

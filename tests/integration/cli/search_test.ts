@@ -206,15 +206,21 @@ Deno.test("a JSON export omits aborted records, and reports the omission", async
   ]);
 });
 
-Deno.test("REST produce warns about each re-imported record whose original transaction was aborted or is still open", async () => {
+Deno.test("REST produce refuses a re-imported record whose transaction was aborted, and warns if it is still open", async () => {
   await rest().done("POST", "/topics/unsettled", { partitions: 1 });
   using cluster = clientOf([shared.address]);
   await writeTransactions(cluster, "unsettled", "resender");
   const { records } = await search("unsettled", {});
-  const copies = await rest().done("POST", "/topics/unsettled-copy/produce", { records });
+  await assert.rejects(
+    rest().done("POST", "/topics/unsettled-copy/produce", { records }),
+    /transaction.*aborted/,
+  );
+  const others = records.filter(({ transaction }) => transaction !== "aborted");
+  const copies = await rest().done("POST", "/topics/unsettled-copy/produce", { records: others });
+  assert.equal(copies.records[0].offset, 0);
   assert.deepEqual(
     copies.records.map(({ warning }: { warning?: string }) => warning?.split(",")[0]),
-    [undefined, "the original is aborted", "the original is pending", undefined],
+    [undefined, "the original is pending", undefined],
   );
 });
 

@@ -21,6 +21,7 @@ import {
   anyJson,
   type Infer,
   integer,
+  InvalidValue,
   list,
   long,
   named,
@@ -43,13 +44,18 @@ const READING = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, e
 
 /**
  * Reads a record of a request, and gives it the timestamp `nowMs` if it has none. Adds a warning if the record was
- * exported from an aborted or pending transaction. Throws `InvalidValue` if its fields conflict.
+ * exported from a pending transaction. Throws `InvalidValue` if its transaction was aborted, or if its fields conflict.
  */
 export function recordOf(given: NewRecord, nowMs: number): Draft {
   const { transaction } = given;
+  if (transaction === "aborted") {
+    throw new InvalidValue(
+      'is "aborted", but readers of committed records would see a copy; leave the record out, or remove this field',
+    ).inside("transaction");
+  }
   const draft = { ...draftOf(given, READING), timestamp: given.timestamp ?? nowMs };
-  if (transaction !== "aborted" && transaction !== "pending") return draft;
-  return withWarning(draft, `the original is ${transaction}, but readers of committed records see this copy`);
+  if (transaction !== "pending") return draft;
+  return withWarning(draft, "the original is pending, but readers of committed records see this copy");
 }
 
 const usedSchema = named(

@@ -197,6 +197,8 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
         ? { value: null, valueBase64: undefined, decodedValue: undefined }
         : { ...wasTombstone && { value: "" }, ...value.changes() },
       headers: headers.value.filter((one) => one.key !== staleHeader),
+      // The user has confirmed that the copy is committed.
+      ...record.transaction === "aborted" && { transaction: undefined },
     });
     sentTo.value = target.topic;
     return "stay" as const;

@@ -40,6 +40,8 @@ const options: Partial<ProducerOptions> = {
   // While two requests are in flight, the producer collects new records into the next batch.
   maxInFlight: 2,
   isShared: true,
+  // Requests are independent, so none may fail only because an earlier one has used the topic.
+  recreatesTopics: true,
   batchBytes: 262_144,
   maxBatchBytes: GROWN_BATCH_BYTES,
   timesOutOnSilence: true,
