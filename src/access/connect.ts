@@ -56,9 +56,13 @@ async function accessFor(options: ConnectionOptions, context: Caller): Promise<A
 /**
  * Adds the path of the client config file to the options: that of --context or --config, or else SLUICE_CLIENT_CONFIG.
  * The current context applies only if none of these is set, and nothing else names brokers. `inUse` is the context
- * that selects the brokers, or null.
+ * that selects the brokers, or null. `isQuiet` leaves the warnings to a later call.
  */
-export async function withClientConfig<O extends ConnectionOptions>(options: O, context: Caller) {
+export async function withClientConfig<O extends ConnectionOptions>(
+  options: O,
+  context: Caller,
+  { isQuiet = false } = {},
+) {
   const { process } = context;
   if (options.context !== undefined) {
     const inUse = (await contextInUse(context, options.context))!;
@@ -74,7 +78,7 @@ export async function withClientConfig<O extends ConnectionOptions>(options: O, 
   }
   const clientConfig = options.clientConfig ?? (process.env("SLUICE_CLIENT_CONFIG") || undefined);
   const isNamed = (options.bootstrap ?? clientConfig) !== undefined || process.env("SLUICE_BOOTSTRAP");
-  if (isNamed && (options.bootstrap ?? options.clientConfig) === undefined) {
+  if (!isQuiet && isNamed && (options.bootstrap ?? options.clientConfig) === undefined) {
     await warnOfConflictingVariables(options, context);
   }
   const inUse = isNamed || setsBrokers(options) ? null : await contextInUse(context);

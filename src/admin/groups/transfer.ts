@@ -18,6 +18,7 @@ import { mayMissTopics } from "../access/hidden_topics.ts";
 import { commitSteps } from "./change.ts";
 import { uncopiedConfigs, uncopiedJobs } from "./uncopied.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
+import { anchor, withAnchors, withTranslatedOffsets } from "./anchors.ts";
 
 const offsets = list(struct({
   group: groupId,
@@ -25,7 +26,29 @@ const offsets = list(struct({
   offset: long({ minimum: 0 }),
   metadata: string({ maxLength: 32_767 }),
   type: optional(oneOf([SHARE_PROTOCOL], { description: "Set for the start offset of a share group." })),
+  anchor: optional(anchor),
 }));
+
+async function readOffsets(cluster: Cluster, group: string) {
+  const admin = new GroupAdmin(cluster, group);
+  const { state, protocolType } = await admin.describe();
+  const committed = await admin.committed(protocolType);
+  if (committed.length === 0 && state === DEAD) {
+    throw new OperationError("missing", `there is no group "${group}"`);
+  }
+  const type = protocolType === SHARE_PROTOCOL && { type: SHARE_PROTOCOL } as const;
+  return {
+    offsets: committed.map(({ topic, partition, offset, metadata }) => (
+      { group, topic, partition, offset, metadata, ...type }
+    )),
+    ...warningsOf([
+      await mayMissTopics(cluster)
+        ? `the copy of group "${group}" may be incomplete: it contains only the topics that this user is authorized to see`
+        : undefined,
+      ...type ? await uncopiedJobs(cluster, group, committed) : [],
+    ]),
+  };
+}
 
 export const exportOffsets = operation({
   name: "exportOffsets",
@@ -35,23 +58,11 @@ export const exportOffsets = operation({
   input: { group: groupId },
   output: struct({ offsets, warnings }),
   async run(cluster, { group }) {
-    const admin = new GroupAdmin(cluster, group);
-    const { state, protocolType } = await admin.describe();
-    const committed = await admin.committed(protocolType);
-    if (committed.length === 0 && state === DEAD) {
-      throw new OperationError("missing", `there is no group "${group}"`);
-    }
-    const type = protocolType === SHARE_PROTOCOL && { type: SHARE_PROTOCOL } as const;
+    const { offsets, warnings = [] } = await readOffsets(cluster, group);
+    const all = [...warnings];
     return {
-      offsets: committed.map(({ topic, partition, offset, metadata }) => (
-        { group, topic, partition, offset, metadata, ...type }
-      )),
-      ...warningsOf([
-        await mayMissTopics(cluster)
-          ? `the copy of group "${group}" may be incomplete: it contains only the topics that this user is authorized to see`
-          : undefined,
-        ...type ? await uncopiedJobs(cluster, group, committed) : [],
-      ]),
+      offsets: await withAnchors(cluster, offsets, (warning) => all.push(warning)),
+      ...warningsOf(all),
     };
   },
 });
@@ -116,9 +127,10 @@ export const importOffsets = changeOperation({
   needs: [GroupPermission.READ],
   input: { offsets },
   async plan(cluster, input) {
-    const ofRange = await rangeWarnings(cluster, input.offsets);
+    const translated = await withTranslatedOffsets(cluster, input.offsets);
+    const ofRange = await rangeWarnings(cluster, translated);
     const steps = await mapConcurrently(
-      Map.groupBy(input.offsets, (one) => one.group),
+      Map.groupBy(translated, (one) => one.group),
       async ([group, offsets]) => {
         const { type } = offsets[0]!;
         const kindOf = (type: string | undefined) => type === SHARE_PROTOCOL ? "share" : "consumer";
@@ -150,7 +162,7 @@ export const cloneGroup = changeOperation({
   needs: [GroupPermission.DESCRIBE],
   input: { group: groupId, to: groupId },
   async plan(cluster, { group, to }) {
-    const { offsets, warnings = [] } = await exportOffsets.run(cluster, { group });
+    const { offsets, warnings = [] } = await readOffsets(cluster, group);
     if (offsets.length === 0) {
       throw new OperationError(
         "conflict",

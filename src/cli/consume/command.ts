@@ -170,7 +170,8 @@ export const consumeCommand = defineCommand({
     ],
   ],
   run: async (parsed, context) => {
-    const options = optionsOf(parsed, context.platform.clock.wallMs());
+    const given = optionsOf(parsed, context.platform.clock.wallMs());
+    const options = await (await import("./start.ts")).withConsumerConfigs(given, context);
     if (options.group === undefined) return await (await import("./run.ts")).runConsume(options, context);
     return await (await import("./group.ts")).runGroupConsume(options, options.group, context);
   },

@@ -4,6 +4,9 @@ import { absolutePosition, type Position } from "../../client/consumer/positions
 import type { Isolation } from "../../client/offsets.ts";
 import type { Long } from "../../core/bytes/long.ts";
 import type { ConsumeOptions } from "./command.ts";
+import type { Caller } from "../../access/caller.ts";
+import { withClientConfig } from "../../access/connect.ts";
+import { UsageError } from "../../core/errors.ts";
 
 /** Whether reading stops at an end offset in every partition, because of --exit or --until. */
 export function hasStopOffsets({ exit, until }: ConsumeOptions): boolean {
@@ -39,4 +42,33 @@ export function resetPosition({ from }: ConsumeOptions, nowMs: number): Position
 
 export function isolationOf({ committed }: ConsumeOptions): Isolation {
   return committed ? "read_committed" : "read_uncommitted";
+}
+
+const ISOLATION_CONFIG = "isolation.level";
+const RESET_CONFIG = "auto.offset.reset";
+
+/**
+ * Applies the client configs without which the command would print aborted records, or a new group would skip existing
+ * ones. --committed and --from take precedence.
+ */
+export async function withConsumerConfigs(given: ConsumeOptions, context: Caller): Promise<ConsumeOptions> {
+  const { options } = await withClientConfig(given, context, { isQuiet: true });
+  if (options.clientConfig === undefined && options.set.length === 0) return given;
+  const settings = (await import("../../access/settings.ts")).clientSettings(options, context);
+  const [level = "read_uncommitted", reset] = [ISOLATION_CONFIG, RESET_CONFIG]
+    .map((name) => settings.get(name)?.trim().toLowerCase());
+  if (level !== "read_committed" && level !== "read_uncommitted") {
+    throw new UsageError(
+      `invalid ${ISOLATION_CONFIG} "${level}"; expected read_committed or read_uncommitted`,
+    );
+  }
+  const startsAtOldest = given.group !== undefined && reset === "earliest";
+  const isOwnConfig = (name: string) =>
+    name === ISOLATION_CONFIG || (name === RESET_CONFIG && startsAtOldest);
+  return {
+    ...given,
+    ...{ isOwnConfig },
+    committed: given.committed || level === "read_committed",
+    from: given.from ?? (startsAtOldest ? { at: "start" } : undefined),
+  };
 }

@@ -14,6 +14,8 @@ import { dryRunFlag, runChange } from "../shared/change.ts";
 import { cloneGroup, exportOffsets, importOffsets } from "../../admin/groups/transfer.ts";
 import { type OutputOf } from "../../admin/operation.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
+import { anchor } from "../../admin/groups/anchors.ts";
+import { InvalidValue } from "../../admin/schema.ts";
 
 export const exportCommand = defineCommand({
   options: { names: groupNames },
@@ -49,7 +51,7 @@ export const importCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Sets the committed offsets of groups from the output of export. The groups must have no members.`,
+    message`Sets the committed offsets of groups from the output of export. The groups must have no members. In a copy of a topic whose records have other offsets, each group continues with the same record.`,
   examples: [["sluice group import < billing.jsonl", "Restore the saved offsets of a group"]],
   async run(options, context) {
     const positions = await readImport(options.file, context, {
@@ -97,5 +99,12 @@ function parsePosition(
   if (typeof group !== "string" || typeof topic !== "string" || typeof metadata !== "string") return null;
   if (typeof partition !== "number" || partition < 0 || offset === null || offset < 0) return null;
   if (type !== undefined && type !== SHARE_PROTOCOL) return null;
-  return { group, topic, partition, offset, metadata, type };
+  const position = { group, topic, partition, offset, metadata, type } as const;
+  if (fields["anchor"] === undefined) return position;
+  try {
+    return { ...position, anchor: anchor.read(fields["anchor"]) };
+  } catch (error) {
+    if (error instanceof InvalidValue) return null;
+    throw error;
+  }
 }

@@ -17,6 +17,7 @@ import { type CellType, type CellTypes, TEXT_CELL } from "../../schemas/cell_typ
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import type { ProduceOptions } from "./command.ts";
 import { type Row, rowsOf } from "./csv_rows.ts";
+import { counted } from "../../core/text/amounts.ts";
 
 /** The parts of `sluice produce` that reading CSV needs beside its flags. */
 export interface CsvReading {
@@ -30,6 +31,9 @@ type CsvOptions = Pick<ProduceOptions, "topic" | "keyColumn" | "jsonColumns" | "
 
 /** A placeholder for the header row and for empty rows. They count for row numbers, but are not sent. */
 const NO_RECORD = new Uint8Array(0);
+
+/** The number of rows at the start of the input, without empty ones, in which a title is recognized. */
+const EXAMINED_ROWS = 12;
 
 /** The numbers that may be a date or time without separators, rather than a count of days or milliseconds. */
 const AMBIGUOUS_TIMES = { dateOrTime: /^[\d.]+$/, timestamp: /^(19|20)\d{6}(\d{4}|\d{6})?$/ };
@@ -48,10 +52,17 @@ export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: numb
 async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): AsyncGenerator<Line[]> {
   let recordOf: ((cells: readonly string[]) => Line) | null = null;
   const lines: Line[] = [];
+  const firstRows: string[][] = [];
   try {
     for await (const rows of batches) {
-      for (const { record: cells, raw } of rows) {
-        const isEmpty = cells.every((cell) => cell.trim() === "") && !raw.includes('"');
+      if (firstRows.length < EXAMINED_ROWS) {
+        const filled = rows.filter((row) => !isEmptyRow(row)).slice(0, EXAMINED_ROWS - firstRows.length);
+        firstRows.push(...filled.map(({ record }) => record));
+        refuseTitle(firstRows);
+      }
+      for (const row of rows) {
+        const cells = row.record;
+        const isEmpty = isEmptyRow(row);
         if (!isEmpty && recordOf !== null) lines.push(recordOf(cells));
         else {
           if (!isEmpty) recordOf = converterFor(headerOf(cells), options);
@@ -65,6 +76,38 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): A
     if (!(error instanceof UsageError)) throw error;
     yield [...lines, new UnreadableRest(`${error.message}; this row and all later ones were not sent`)];
   }
+}
+
+function isEmptyRow({ record, raw }: Row): boolean {
+  return record.every((cell) => cell.trim() === "") && !raw.includes('"');
+}
+
+/** Whether a row has the header's columns. Further cells must be empty, as spreadsheets write them. */
+function fitsColumns(cells: readonly string[], columns: number): boolean {
+  return cells.length >= columns && cells.slice(columns).every((cell) => cell.trim() === "");
+}
+
+/**
+ * Throws if the first rows end in a table that has other columns than the first line. The lines above such a table
+ * would be stored as records, and all its own rows would fail.
+ */
+function refuseTitle(rows: readonly (readonly string[])[]): void {
+  const widthOf = (cells: readonly string[]) => cells.findLastIndex((cell) => cell.trim() !== "") + 1;
+  const columns = widthOf(rows[0] ?? []);
+  const start = rows.findIndex((cells, at) => {
+    const width = widthOf(cells);
+    return width !== columns && rows.length - at >= 2 && !fitsColumns(cells, columns) &&
+      rows.slice(at).every((one) => fitsColumns(one, width) && one.length === cells.length);
+  });
+  if (start < 0) return;
+  throw new UsageError(
+    `the file seems to have a title above its header: the first line has ${
+      counted(columns, "column")
+    }, but the ` +
+      `lines from "${rows[start]!.join().slice(0, 60)}" on have ${
+        widthOf(rows[start]!)
+      }; remove the lines above the header`,
+  );
 }
 
 function headerOf(cells: readonly string[]): string[] {
@@ -96,7 +139,7 @@ function converterFor(names: readonly string[], options: CsvOptions) {
   const fieldTypes = new Map(types?.value?.fields);
   const keyIndex = keyColumn === undefined ? null : names.indexOf(columnNamed(keyColumn, names));
   return (cells: readonly string[]): Line => {
-    if (cells.length < names.length || cells.slice(names.length).some((cell) => cell.trim() !== "")) {
+    if (!fitsColumns(cells, names.length)) {
       return new UsageError(`the header line has ${names.length} columns, and this row has ${cells.length}`);
     }
     const valueAt = (index: number, type = TEXT_CELL) =>

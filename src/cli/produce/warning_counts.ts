@@ -79,7 +79,7 @@ export async function printWarnings(
     await sayLine(
       context,
       `warning: the offsets differ from the input in ${counted(moved, "record")}, ` +
-        'so committed group offsets do not match the imported records; see "sluice help backup"',
+        'so committed group offsets do not match the imported records; "sluice group import" translates them',
     );
   }
   if (expired.count > 0) {
