@@ -1,8 +1,10 @@
 /**
  * Finds the partitioner that a topic uses. Commands, REST and stream applications all use {@link partitioningOf}.
  *
- * A topic may state its partitioner in a config. Otherwise the partitioner is inferred, by comparing the partitions of
- * sampled keys with the hashes of the Java client, librdkafka and sarama.
+ * 1. A topic may state its partitioner in the config `key.partitioner`.
+ * 2. Otherwise one sample of its keys is read. The hash of librdkafka or sarama is used only if it puts every sampled
+ *    key where that key is, with the current partition count, and too many keys agree for that to be chance.
+ * 3. Otherwise keys are placed as the Java client does.
  */
 
 import { DecodeError } from "../core/errors.ts";
@@ -23,10 +25,10 @@ import { AclOperation } from "../security/acl/names.ts";
 const MAX_PARTITIONS = 16;
 const MAX_RECORDS = 200;
 const FETCH_BYTES = 65_536;
-/** The share of the keys that a hash must explain. A few may have been sent to a partition by hand. */
-const FITTING_SHARE = 0.9;
-/** A hash counts as known if the chance that it matches the keys by accident is at most one in this number. */
-export const MIN_ODDS = 1_000;
+/** A hash counts as known if the chance that it matches the keys by accident is below one in this number. */
+const MIN_ODDS = 1_000;
+/** The share of the keys that {@link prevailingPartitioningOf} lets be elsewhere. */
+const MAX_STRAY_SHARE = 0.1;
 
 export interface PlacedKey {
   readonly key: Uint8Array;
@@ -40,12 +42,11 @@ export interface PlacedKey {
  */
 export type KeyPlacement = PartitionerName | "other";
 
-function groupedByKey(keys: readonly PlacedKey[]): PlacedKey[][] {
-  return [...Map.groupBy(keys, ({ key }) => latin1Of(key)).values()];
-}
-
-/** The records to sample. The committed offsets of a group select the last records that it has read. */
-type Part = "newest" | "oldest" | readonly CommittedOffset[];
+/**
+ * The records to sample. "keyed" means the newest ones, or the oldest if those have no keys. The committed offsets of a
+ * group select the last records that it has read.
+ */
+type Part = "newest" | "keyed" | "oldest" | readonly CommittedOffset[];
 
 export interface Sampling {
   /** The topic config `key.partitioner`, if the caller knows it. */
@@ -63,7 +64,7 @@ export interface Partitioning {
   /** The sampled keys. */
   readonly keys: readonly PlacedKey[];
   /**
-   * The configured partitioner, or else those that find the keys with the current partition count, in order of
+   * The configured partitioner, or else those that find every key with the current partition count, in order of
    * preference: all if there are no keys, none for a custom one, and usually none after partitions were added.
    */
   readonly hashes: readonly PartitionerName[];
@@ -75,8 +76,6 @@ export interface Partitioning {
   readonly isConclusive: boolean;
   /** Set if the client sees no configured partitioner, and may not read the keys. */
   readonly isHidden?: true;
-  /** Set if the topic has records that the sample lacks. */
-  readonly isPartial?: true;
 }
 
 export const NO_KEYS: Partitioning = {
@@ -105,8 +104,11 @@ export async function partitioningOf(
   const mayRead = allows?.(AclOperation.READ) !== false;
   if (!mayRead && !isConfigured) return { ...NO_KEYS, isHidden: true };
   const samples = isSampled && mayRead ? await samplePartitions(cluster, topic, sampling) : [];
-  const partitioning = fitted(keysOf(samples), count, config);
-  return samples.every(({ isWhole }) => isWhole) ? partitioning : { ...partitioning, isPartial: true };
+  let keys = keysOf(samples);
+  if (sampling.part === "keyed" && keys.length === 0 && samples.length > 0 && count > 1 && !isConfigured) {
+    keys = keysOf(await samplePartitions(cluster, topic, { part: "oldest" }));
+  }
+  return fitted(keys, count, config);
 }
 
 function isStated(config: string | undefined): boolean {
@@ -116,23 +118,44 @@ function isStated(config: string | undefined): boolean {
 /** Compares keys with the partitions that each partitioner selects among `count`, unless `config` states one. */
 export function fitted(keys: readonly PlacedKey[], count: number, config?: string): Partitioning {
   const isConfigured = isStated(config);
-  // A repeated key counts once.
-  const distinct = groupedByKey(keys);
-  const hashes = PARTITIONER_NAMES.filter((name) => {
-    if (isConfigured) return name === config;
-    const fitting = distinct.filter((all) => {
-      const expected = PARTITIONERS[name](all[0]!.key, count);
-      return all.some(({ partition }) => partition === expected);
-    });
-    return fitting.length >= FITTING_SHARE * distinct.length;
-  });
+  const hashes = PARTITIONER_NAMES.filter((name) =>
+    isConfigured
+      ? name === config
+      : keys.every(({ key, partition }) => PARTITIONERS[name](key, count) === partition)
+  );
+  const distinctKeys = new Set(keys.map(({ key }) => latin1Of(key))).size;
   return {
     keys,
     hashes,
     config,
     isConfigured,
-    isConclusive: isConfigured || count ** distinct.length >= MIN_ODDS,
+    isConclusive: isConfigured || count ** distinctKeys > MIN_ODDS,
   };
+}
+
+/**
+ * Like {@link partitioningOf}, for callers that describe existing records and place no new ones. If no partitioner
+ * finds every key, a few keys may have been sent to a partition by hand.
+ */
+export async function prevailingPartitioningOf(
+  cluster: Cluster,
+  topic: string,
+  sampling: Sampling = {},
+): Promise<Partitioning> {
+  const exact = await partitioningOf(cluster, topic, sampling);
+  if (exact.isConfigured || exact.hashes.length > 0) return exact;
+  const count = cluster.known(topic)?.partitions.length ?? 0;
+  const byKey = [...Map.groupBy(exact.keys, ({ key }) => latin1Of(key)).values()];
+  const hashes = PARTITIONER_NAMES.filter((name) =>
+    byKey.filter((same) => same.some(({ key, partition }) => PARTITIONERS[name](key, count) !== partition))
+      .length <= MAX_STRAY_SHARE * byKey.length
+  );
+  return { ...exact, hashes };
+}
+
+/** The partitioner that the config or the sample proves; null if there is none, so that Java's applies. */
+export function provenPartitioner({ hashes, isConclusive }: Partitioning): PartitionerName | null {
+  return isConclusive ? hashes[0] ?? null : null;
 }
 
 /** Reads the topic config `key.partitioner`; undefined if the cluster lacks it, or the client may not see it. */
@@ -151,14 +174,9 @@ export function sharedHashes(topics: readonly Partitioning[]): PartitionerName[]
   return PARTITIONER_NAMES.filter((name) => topics.every(({ hashes }) => hashes.includes(name)));
 }
 
-/**
- * Returns the preferred matching partitioner. Returns "other" if none matches, or if over 10% of the sampled keys occur
- * in several partitions.
- */
-export function placementOf({ keys, hashes }: Partitioning): KeyPlacement {
-  const copies = groupedByKey(keys);
-  const together = copies.filter((all) => all.every(({ partition }) => partition === all[0]!.partition));
-  return together.length < FITTING_SHARE * copies.length ? "other" : hashes[0] ?? "other";
+/** Returns the preferred matching partitioner, or "other" if none matches. */
+export function placementOf({ hashes }: Partitioning): KeyPlacement {
+  return hashes[0] ?? "other";
 }
 
 /** The partitioner to show for a topic. Null if neither its config nor its keys show one. */
@@ -171,8 +189,6 @@ export async function keyPlacementOf(cluster: Cluster, topic: string): Promise<K
 interface Sample {
   readonly rows: readonly PlacedKey[];
   readonly tombstones: readonly PlacedKey[];
-  /** Whether neither records of this partition nor other partitions were left out. */
-  readonly isWhole: boolean;
 }
 
 function keysOf(samples: readonly Sample[]): PlacedKey[] {
@@ -203,7 +219,6 @@ async function samplePartitions(
       const end = ends.get(keyOf(place))!;
       const start = starts.get(keyOf(place))!;
       const offset = Math.max(start, part === "oldest" ? 0 : end - MAX_RECORDS);
-      let isWhole = false;
       try {
         const options = {
           from: offset,
@@ -214,8 +229,6 @@ async function samplePartitions(
         } as const;
         let count = 0;
         const piece = await new RangeReader(cluster, place, options).next();
-        isWhole = filled.length <= MAX_PARTITIONS && end - start <= MAX_RECORDS &&
-          (piece === null || piece.nextOffset >= end);
         for (const record of piece?.records() ?? []) {
           if (++count > MAX_RECORDS || (read && record.offset >= end)) break;
           onRecord?.(record, place.partition);
@@ -232,7 +245,7 @@ async function samplePartitions(
         const isExpected = [BrokerError, UnreachableError, DecodeError].some((kind) => error instanceof kind);
         if (!isExpected) throw error;
       }
-      return { rows, tombstones, isWhole };
+      return { rows, tombstones };
     }),
   );
 }

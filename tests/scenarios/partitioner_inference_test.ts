@@ -1,4 +1,4 @@
-/** However a topic has grown, Sluice places a key as the topic's producers would, or warns that it cannot tell. */
+/** However a topic has grown, Sluice places a key as the topic's producers would, or as Java does, with a warning if a sampled key disagrees. */
 
 import assert from "node:assert/strict";
 import { Target } from "../../src/admin/records/input/target.ts";
@@ -52,35 +52,32 @@ async function writeHistory(cluster: Cluster, topic: string, prng: Prng) {
     }
     await producer.close();
   }
-  return { name, count: counts.at(-1)!, keys, summary: steps.join("; ") };
+  return { name, count: counts.at(-1)!, summary: steps.join("; ") };
 }
 
 Deno.test("a key goes where the producers put it, or gets a warning, for random histories of a topic", async () => {
   const staged = new StagedCluster([BOTH]);
   await staged.start(1);
   const prng = new Prng(TEST_SEED);
-  let [grown, followed] = [0, 0];
+  let [followed, warned] = [0, 0];
   for (let index = 0; index < sized({ gate: 80, long: 400 }); index++) {
     await staged.withClient(async (cluster) => {
       const topic = `t${index}`;
-      const { name, count, keys, summary } = await writeHistory(cluster, topic, prng);
+      const { name, count, summary } = await writeHistory(cluster, topic, prng);
       const target = new Target(cluster, topic, OPTION_NAMES);
       await target.examine(new Map([["key.partitioner", "auto"]]));
       const placed = target.placed({ key: value, value } as InputRecord, undefined);
       const { hash = "java", warnings: [warning] = [] } = placed;
-      const sample = await partitioningOf(cluster, topic);
+      const sample = await partitioningOf(cluster, topic, { part: "keyed" });
       const finds = (one: typeof name, among: typeof sample.keys) =>
         among.every(({ key, partition }) => PARTITIONERS[one](key, count) === partition);
-      // Without a warning, the default applies to a topic with a few keys that it finds.
-      const isDefault = hash === "java" && !sample.isConclusive && finds("java", sample.keys) &&
-        (sample.keys.length > 0 || keys.length === 0);
-      assert.ok(count === 1 || hash === name || warning !== undefined || isDefault, `${summary}: ${hash}`);
-      if (sample.keys.length < 30 || finds(name, sample.keys) || sample.keys.every((one) => !one.partition)) {
-        return;
-      }
-      grown++;
-      if (hash === name && warning === undefined) followed++;
+      assert.ok(hash === name || hash === "java", `${summary}: ${hash} is a wrong guess`);
+      if (hash === "java") assert.equal(warning === undefined, finds("java", sample.keys), summary);
+      const isEvident = count > 1 && sample.isConclusive && finds(name, sample.keys);
+      if (isEvident) assert.deepEqual([hash, warning], [name, undefined], summary);
+      followed += Number(isEvident && name !== "java");
+      warned += Number(warning !== undefined);
     });
   }
-  assert.ok(followed > 0.8 * grown, `the partitioner of ${followed} of ${grown} grown topics was followed`);
+  assert.ok(followed > 0 && warned > 0, `${followed} topics were followed, and ${warned} had a warning`);
 });

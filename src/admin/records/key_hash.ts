@@ -4,7 +4,7 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { partitioningOf } from "../../client/key_placement.ts";
+import { prevailingPartitioningOf } from "../../client/key_placement.ts";
 import { type PartitionerName, PARTITIONERS } from "../../client/partitioner.ts";
 import { outlast } from "../../client/outlast.ts";
 
@@ -30,7 +30,7 @@ export function keyHasher(names: readonly PartitionerName[], count: number): Key
 /** The hasher follows the metadata of `cluster` if the topic gets more partitions. `client` sends the requests. */
 export async function keyHasherOf(cluster: Cluster, topic: string, client = cluster): Promise<KeyHasher> {
   await client.refresh([topic]);
-  const { hashes } = await partitioningOf(client, topic);
+  const { hashes } = await prevailingPartitioningOf(client, topic);
   return (key, partition) => {
     const count = (cluster.known(topic) ?? client.known(topic))?.partitions.length ?? 0;
     return keyHasher(hashes, count)(key, partition);

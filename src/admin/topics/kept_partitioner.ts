@@ -4,12 +4,12 @@ import { topicPermissions } from "../../client/admin/access/permissions.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { AclOperation } from "../../security/acl/names.ts";
 import type { WantedConfig } from "../configs/step.ts";
-import { producerPartitionerOf } from "../records/producer_partitioner.ts";
+import { partitioningOf, provenPartitioner } from "../../client/key_placement.ts";
 
 export const PARTITIONER_CONFIG = "key.partitioner";
 
 /**
- * Returns the config to store, if the topic's keys single out one partitioner, the config is neither set nor among
+ * Returns the config to store, if the topic's keys prove its partitioner, the config is neither set nor among
  * `changes`, and the user may set it. Apache Kafka has no such config.
  */
 export async function keptPartitioner(
@@ -19,11 +19,9 @@ export async function keptPartitioner(
 ): Promise<WantedConfig[]> {
   if (changes.some(({ name }) => name === PARTITIONER_CONFIG)) return [];
   await cluster.refresh([topic]);
-  const { newest, names, doubt, isAmbiguous } = await producerPartitionerOf(cluster, topic);
-  if (newest.config !== "auto" || names.length !== 1 || isAmbiguous) return [];
-  if (doubt !== null && !newest.hashes.includes(names[0]!)) return [];
+  const partitioning = await partitioningOf(cluster, topic, { part: "keyed" });
+  const proven = provenPartitioner(partitioning);
+  if (partitioning.config !== "auto" || proven === null) return [];
   const allows = (await topicPermissions(cluster, [topic])).get(topic);
-  return allows?.(AclOperation.ALTER_CONFIGS) === false
-    ? []
-    : [{ name: PARTITIONER_CONFIG, value: names[0]! }];
+  return allows?.(AclOperation.ALTER_CONFIGS) === false ? [] : [{ name: PARTITIONER_CONFIG, value: proven }];
 }

@@ -347,7 +347,7 @@ for (const [way, send] of Object.entries(senders)) {
   for (const [past, [hash, count]] of Object.entries(pasts)) {
     Deno.test(`${way}: tombstones delete keys whose older records are in other partitions of a compacted topic that ${past}`, async () => {
       const topic = `${way}-past-${hash}`;
-      await sluice(`topic create ${topic} -p 6 ${COMPACTED}`);
+      await sluice(`topic create ${topic} -p 6 ${COMPACTED} -c key.partitioner=librdkafka`);
       const seeds = strays.map((key) => ({ key, value: "old", partition: home(hash, key, count) }));
       await sluice(`produce ${topic} --format json --partitioner keep`, asLines(seeds));
       await sluice(`produce ${topic} -k : -n 300 --template user{{n}}:v --partitioner librdkafka`);
@@ -636,21 +636,27 @@ Deno.test("adding partitions stores no partitioner on a cluster without the key.
   assert.deepEqual(await keptPartitioner(cluster, "on-kafka", []), []);
 });
 
-Deno.test("produce and REST follow the partitioner after another tool added partitions, and old keys count as moved", async () => {
+Deno.test("after another tool added partitions, produce and REST use Java's partitioner and warn, and tombstones find old keys", async () => {
   await fill("grown-elsewhere", (key) => home("librdkafka", key, 3), `-p 3 ${COMPACTED}`);
   using cluster = clientOf([shared.address]);
   await growTopic(cluster, "grown-elsewhere", 7);
+  const warning = /partitioned by java, because .*set the topic config key.partitioner/;
   const records = KEYS.map((key) => ({ key: `rest-${key}`, value: "new" }));
-  await rest().done("POST", "/topics/grown-elsewhere/produce", { records });
+  const stored = await rest().done("POST", "/topics/grown-elsewhere/produce", { records });
+  assert.match(stored.records[0].warning, warning);
   const lines = KEYS.map((key) => `cli-${key}:new`).join("\n");
-  assert.doesNotMatch((await sluice("produce grown-elsewhere -k:", lines)).stderr, /warning/);
-  await assertPlaced("grown-elsewhere", (key) => home("librdkafka", key, KEYS.includes(key) ? 3 : 7), 90);
+  assert.match((await sluice("produce grown-elsewhere -k:", lines)).stderr, warning);
+  await assertPlaced(
+    "grown-elsewhere",
+    (key) => KEYS.includes(key) ? home("librdkafka", key, 3) : home("java", key, 7),
+    90,
+  );
   assert.equal((await rest().done("GET", "/topics/grown-elsewhere")).partitioner, "other");
   await sluice("produce grown-elsewhere --tombstone", KEYS.join("\n"));
   assert.equal((await rowsOf("grown-elsewhere")).length, 60);
-  assert.match(
+  assert.doesNotMatch(
     (await sluice("topic alter grown-elsewhere -p 8 --dry-run")).stdout,
-    /key\.partitioner.*librdkafka/,
+    /key\.partitioner/,
   );
 });
 

@@ -12,6 +12,7 @@ import {
   partitioningOf,
   type PlacedKey,
   placementOf,
+  provenPartitioner,
 } from "../../../client/key_placement.ts";
 import {
   PARTITIONER_CHOICES,
@@ -24,7 +25,6 @@ import { latin1Of } from "../../../core/text/text_file.ts";
 import { hasSchema, RECORD_PARTS, type RecordPart, schemaDataOf } from "../../../schemas/wire_format.ts";
 import { oneOf, optional } from "../../schema.ts";
 import { type InputRecord, withWarning } from "../originals.ts";
-import { type ProducerPartitioner, producerPartitionerOf } from "../producer_partitioner.ts";
 import type { OptionNames } from "./draft.ts";
 
 export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
@@ -50,15 +50,18 @@ function isPlainText(record: InputRecord, part: RecordPart): boolean {
   return bytes !== null && schemaDataOf(part, bytes, headers) === null && textOf(bytes) !== null;
 }
 
+/** Explains why Java's partitioner may be the wrong default for a topic; null if nothing speaks against it. */
 function whyUnknown(
-  doubt: NonNullable<ProducerPartitioner["doubt"]>,
+  partitioning: Partitioning,
   topic: string,
   names: OptionNames,
-): string {
+): string | null {
   const option = `pass ${names.partitioner}NAME`;
-  if (doubt === "hidden") {
+  if (partitioning.isHidden) {
     return `you may not read the keys of "${topic}"; ${option}, or ask for DESCRIBE_CONFIGS and the topic config key.partitioner`;
   }
+  const { isConfigured, hashes } = partitioning;
+  if (isConfigured || hashes.includes("java") || provenPartitioner(partitioning) !== null) return null;
   return `the sampled keys of "${topic}" do not show its partitioner; set the topic config key.partitioner, or ${option}`;
 }
 
@@ -68,7 +71,6 @@ export class Target {
   readonly #cluster: Cluster;
   readonly #names: OptionNames;
   #partitioning: Partitioning = NO_KEYS;
-  #partitioners = NO_KEYS.hashes;
   /** The parts that have a schema in a sampled record. */
   readonly #encodedParts = new Set<RecordPart>();
   #isCompacted = false;
@@ -95,20 +97,18 @@ export class Target {
     const onRecord = (record: FetchedRecord) => {
       for (const part of RECORD_PARTS) if (hasSchema(record, part)) this.#encodedParts.add(part);
     };
-    const sampling = { config, needsSample: true, onRecord };
-    const { newest, names, doubt } = await producerPartitionerOf(client, topic, sampling);
-    this.#partitioning = newest;
-    this.#partitioners = names;
+    const sampling = { config, part: "keyed", needsSample: true, onRecord } as const;
+    const newest = this.#partitioning = await partitioningOf(client, topic, sampling);
     this.#isCompacted = isCompacted(configs);
     if (this.count === 1) return;
-    this.#whyUnknown = doubt && whyUnknown(doubt, topic, this.#names);
+    this.#whyUnknown = whyUnknown(newest, topic, this.#names);
     if (!this.#isCompacted || !this.hasKeys) return;
     // The oldest keys do not select the partitioner. They may contradict the config, as after partitions were added.
     const oldest = await partitioningOf(client, topic, { config: "auto", part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
     const keys = [...newest.keys, ...oldest.keys];
     const isFound = ({ key, partition }: PlacedKey) =>
-      names.every((hash) => PARTITIONERS[hash](key, this.count) === partition);
+      newest.hashes.every((hash) => PARTITIONERS[hash](key, this.count) === partition);
     if (!this.#isMixed && keys.every(isFound)) return;
     for (const [name, all] of Map.groupBy(keys, ({ key }) => latin1Of(key))) {
       this.#keyPartitions.set(name, new Set(all.map(({ partition }) => partition)));
@@ -135,7 +135,7 @@ export class Target {
 
   /** The partitioners that the topic's producers may use. */
   get partitioners(): readonly PartitionerName[] {
-    return this.#partitioners;
+    return this.#partitioning.hashes;
   }
 
   /** The partition to which the producer sends a placed record that has a key. */
@@ -148,10 +148,11 @@ export class Target {
     return this.hasKeys && this.#partitioning.keys.every(({ key }) => key[0] === 0);
   }
 
-  /** The record's partitioner (by default Java's), unless only others fit the topic; then the first of those. */
+  /** The partitioner that an exported record names, unless the topic's keys follow another; else that of the topic. */
   partitionerOf({ keyHash }: Pick<InputRecord, "keyHash">): PartitionerName {
-    const own = keyHash?.name ?? "java";
-    return this.#partitioners.includes(own) ? own : this.#partitioners[0] ?? own;
+    const { hashes } = this.#partitioning;
+    if (keyHash !== undefined && (hashes.length === 0 || hashes.includes(keyHash.name))) return keyHash.name;
+    return provenPartitioner(this.#partitioning) ?? "java";
   }
 
   /**
@@ -173,9 +174,13 @@ export class Target {
     const byKey = partition === undefined && hash === "java"
       ? record
       : { ...record, partition: undefined, hash };
-    const warned = this.#whyUnknown === null
-      ? byKey
-      : withWarning(byKey, `the key was partitioned by ${hash}, because ${this.#whyUnknown}`);
+    const { hashes, isHidden } = this.#partitioning;
+    // `#inCompacted` sends a tombstone to wherever its key is, and has a warning of its own.
+    const isCovered = record.value === null && this.#keyPartitions.size > 0;
+    const warned =
+      this.#whyUnknown === null || isCovered || (hash !== "java" && !isHidden && hashes.includes(hash))
+        ? byKey
+        : withWarning(byKey, `the key was partitioned by ${hash}, because ${this.#whyUnknown}`);
     return this.#keyPartitions.size > 0 ? this.#inCompacted(warned, mayRead) : warned;
   }
 

@@ -7,7 +7,7 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
-import { partitioningOf, placementOf, sharedHashes } from "../../../client/key_placement.ts";
+import { placementOf, prevailingPartitioningOf, sharedHashes } from "../../../client/key_placement.ts";
 import { readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { counted } from "../../../core/text/amounts.ts";
 import { type Move, movesOf, type Placement, placementInWords } from "../../graph/placements.ts";
@@ -111,8 +111,8 @@ export async function movedKeys(
     const met = now.flatMap((one) => joinedWith(topology, one.topic)).filter((one) => !internal.has(one));
     await cluster.refresh([...read, ...met]);
     const shown = (await Promise.all([
-      ...read.map((one) => partitioningOf(cluster, one, { part: positions })),
-      ...met.map((one) => partitioningOf(cluster, one)),
+      ...read.map((one) => prevailingPartitioningOf(cluster, one, { part: positions })),
+      ...met.map((one) => prevailingPartitioningOf(cluster, one)),
     ])).filter(({ keys, isConfigured }) => isConfigured || keys.length > 0);
     const hashes = shown.some((one) => placementOf(one) === "other") ? [] : sharedHashes(shown);
     const noted = (await readEntries(cluster, applicationId)).get(hashEntry(store)) ?? "java";

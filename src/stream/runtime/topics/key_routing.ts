@@ -11,7 +11,7 @@
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
-import { NO_KEYS, partitioningOf, sharedHashes } from "../../../client/key_placement.ts";
+import { NO_KEYS, prevailingPartitioningOf, sharedHashes } from "../../../client/key_placement.ts";
 import { type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { type KeyGroup, keyGroupsOf } from "../../graph/key_groups.ts";
@@ -260,7 +260,7 @@ export class KeyRouting {
     const needsSample = this.#countOf(topic) > 1 ||
       placingSerdeOf(this.#topology, topic)?.reading !== undefined;
     const partitioning = needsSample
-      ? await partitioningOf(this.#cluster, topic, { part: committed, needsSample })
+      ? await prevailingPartitioningOf(this.#cluster, topic, { part: committed, needsSample })
       : NO_KEYS;
     const examples = committed ? [] : await learnKeySchemas(this.#topology, topic, partitioning.keys);
     return { topic, examples, ...partitioning };
