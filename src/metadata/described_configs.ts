@@ -1,8 +1,7 @@
 /** Prepares the metadata for DescribeConfigs, which shows the values of automatic replication as defaults. */
 
-import type { BrokerConfig } from "../config/broker_config.ts";
 import { ConfigResourceType, configsOf, type MetadataImage } from "./image.ts";
-import { replicaPlaces } from "./machines.ts";
+import { type Neighbourhood, replicaPlaces } from "./machines.ts";
 import {
   AUTOMATIC_MIN_ISR,
   automaticFactor,
@@ -23,11 +22,21 @@ export function describedConfigs(current: () => MetadataImage) {
   };
 }
 
+/** The part of a node's config that is needed here. */
+interface NodeConfig {
+  readonly statics: ReadonlyMap<string, unknown>;
+  readonly clusterDefaults: ReadonlyMap<string, string>;
+  readonly values: Neighbourhood & { readonly "default.replication.automatic": boolean };
+  setDerivedDefaults(
+    defaults: { "default.replication.automatic": boolean; "default.replication.factor": number },
+  ): void;
+}
+
 /** Gives a node the defaults that the controller applies, so that it describes them correctly. */
-export function applyReplicationDefaults(config: BrokerConfig, image: MetadataImage): void {
+export function applyReplicationDefaults(config: NodeConfig, image: MetadataImage): void {
   const name = "default.replication.automatic";
   const formed = hasMark(image, ["formedAutomatic"]);
-  const isOn = config.clusterDefaults.has(name) || config.statics.has(name) ? config.get(name) : formed;
+  const isOn = config.clusterDefaults.has(name) || config.statics.has(name) ? config.values[name] : formed;
   const factor = isOn ? automaticFactor(replicaPlaces([...image.brokers.values()], config.values)) : 1;
   config.setDerivedDefaults({ [name]: formed, "default.replication.factor": factor });
 }

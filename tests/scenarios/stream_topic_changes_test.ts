@@ -173,6 +173,7 @@ Deno.test("a stream instance whose consumer group was deleted exits with an erro
 for (
   const [name, declare, startAt] of [
     ["has state", counts, "start"],
+    ["has no state", () => stream("in").to("out"), "start"],
     ["starts at the end", () => stream("in").to("out"), "end"],
   ] as const
 ) {

@@ -191,3 +191,16 @@ Deno.test("promoting a mirror during a schema import stops the import and return
   // One write may have passed its check before the promotion.
   assert(await countVersions() <= atPromotion + 1);
 });
+
+Deno.test("a registry assigns no id of its own while a mirror copies schemas into it", async () => {
+  await using registry = new RegistryMock(QUIRKS[0]!);
+  registry.versions = [versionOf("a-value", 1, 1)];
+  await using clusters = await startClusters(registry);
+  const { rest, done, create, untilId } = clusters;
+  await done(create);
+  await untilId(1);
+  const register = () => rest.done("POST", "/subjects/local-value/versions", { schema: '"long"' });
+  await assert.rejects(register(), /copies the schema ids of its source/);
+  await done("mirror promote m --force");
+  assert.equal((await register()).id, 2);
+});

@@ -72,3 +72,31 @@ Deno.test("an application whose first start was refused can start with different
   ]);
   assert.deepEqual(warnings, []);
 });
+
+Deno.test("a second file with the same name is refused before it takes the offsets of the first", async () => {
+  using cluster = clientOf([shared.address]);
+  await createStreamTopics(cluster, { events: 1, "out-a": 1, "out-b": 1 });
+  const start = (path: string, sink: string, namesApplication = true) =>
+    startInstance([shared.address], "main", () => void stream("events").to(sink), {
+      file: { path, namesApplication },
+    });
+  /** Runs an application until it has copied a new record. */
+  const run = async (...given: Parameters<typeof start>) => {
+    const before = (await committedRecords(cluster, given[1])).length;
+    await store(cluster, "events", [["k", "1"]]);
+    await using instance = await start(...given);
+    await Promise.race([
+      instance.ended,
+      eventually(async () => assert.ok((await committedRecords(cluster, given[1])).length > before)),
+    ]);
+  };
+  await run("/a/main.ts", "out-a");
+  await run("/release-2/main.ts", "out-a");
+  await using second = await start("/b/main.ts", "out-b");
+  await assert.rejects(
+    second.ended,
+    /belongs to another application, \/release-2\/main.ts.*--application-id/,
+  );
+  assert.deepEqual(await committedRecords(cluster, "out-b"), []);
+  await run("/b/main.ts", "out-b", false);
+});

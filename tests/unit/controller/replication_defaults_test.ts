@@ -22,6 +22,7 @@ async function set({ world }: Brokers, resource: [number, string], [name, value]
   const configs = [{ name, value, configOperation: value === null ? 1 : 0 }];
   const { responses } = await world.ask(incrementalAlterConfigs, {
     resources: [{ resourceType: resource[0], resourceName: resource[1], configs }],
+    validateOnly: false,
   });
   assert.equal(responses[0]!.errorMessage, null);
 }
@@ -137,7 +138,7 @@ Deno.test("a deleted topic leaves no marks in the metadata", async () => {
   const topicId = await world.createTopic("t", UNNAMED);
   const marks = () => configsOf(world.controller.image, BROKER, `-3/${topicId}`).size;
   assert.equal(marks(), 1);
-  await world.ask(deleteTopics, { topics: [{ name: null, topicId }], topicNames: [] });
+  await world.ask(deleteTopics, { topics: [{ name: null, topicId }], topicNames: [], timeoutMs: 10_000 });
   assert.equal(marks(), 0);
   await world.controller.shutdown();
 });

@@ -210,8 +210,8 @@ Deno.test("with retention.disk.percent, large logs shrink to an equal share of t
   });
   manager.startRetention({ diskPercent: () => 50 });
   const topicId = "yZb7s2CqTLepIWqJH7Yd8w" as Uuid;
-  const fill = async (topic: string, bytes: number) => {
-    const log = manager.getOrCreate(topic, 0, { topicId, config });
+  const fill = async (topic: string, bytes: number, own: Partial<typeof config> = {}) => {
+    const log = manager.getOrCreate(topic, 0, { topicId, config: { ...config, ...own } });
     for (let written = 0; written < bytes; written += 10_000) {
       appended(log.append(batchOf(["x".repeat(9900)]), leader));
       log.highWatermark = log.logEndOffset;
@@ -233,6 +233,8 @@ Deno.test("with retention.disk.percent, large logs shrink to an equal share of t
   const small = await fill("small", 100_000);
   assert.equal(small.sizeBytes > 99_000, true, "a log below its share loses nothing");
   assert.equal(first.sizeBytes + second.sizeBytes + small.sizeBytes <= 2_000_000, true);
+  const letters = await fill("dlq", 3_000_000, { keepsDeadLetters: true, retentionDiskPercent: 50 });
+  assert.equal(letters.logStartOffset, 0, "dead letters with unlimited retention are kept");
 });
 
 Deno.test("retention does not delete expired segments of a log until a truncation in progress has finished", async () => {
