@@ -55,7 +55,8 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): A
   const firstRows: string[][] = [];
   try {
     for await (const rows of batches) {
-      if (firstRows.length < EXAMINED_ROWS) {
+      // A pipe's rows are sent as they arrive, so the check ends with the first row after the header.
+      if (firstRows.length < 2) {
         const filled = rows.filter((row) => !isEmptyRow(row)).slice(0, EXAMINED_ROWS - firstRows.length);
         firstRows.push(...filled.map(({ record }) => record));
         refuseTitle(firstRows);
@@ -96,7 +97,10 @@ function refuseTitle(rows: readonly (readonly string[])[]): void {
   const columns = widthOf(rows[0] ?? []);
   const start = rows.findIndex((cells, at) => {
     const width = widthOf(cells);
-    return width !== columns && rows.length - at >= 2 && !fitsColumns(cells, columns) &&
+    // Column names are distinct, and are no numbers.
+    const names = cells.slice(0, width).map((cell) => cell.trim());
+    const isHeader = new Set(names).size === width && names.every((name) => Number.isNaN(Number(name)));
+    return isHeader && width !== columns && rows.length - at >= 2 && !fitsColumns(cells, columns) &&
       rows.slice(at).every((one) => fitsColumns(one, width) && one.length === cells.length);
   });
   if (start < 0) return;

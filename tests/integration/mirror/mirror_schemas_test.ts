@@ -201,6 +201,6 @@ Deno.test("a registry assigns no id of its own while a mirror copies schemas int
   await untilId(1);
   const register = () => rest.done("POST", "/subjects/local-value/versions", { schema: '"long"' });
   await assert.rejects(register(), /copies the schema ids of its source/);
-  await done("mirror promote m --force");
+  await done("mirror promote m --force --yes");
   assert.equal((await register()).id, 2);
 });

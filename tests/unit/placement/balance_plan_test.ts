@@ -254,13 +254,14 @@ Deno.test("a plan to drain a broker leaves a replica in place if all other broke
   assert.deepEqual(planDrain({ brokers, partitions }, 0).map(({ index }) => index), [1]);
 });
 
-Deno.test("raising the replication factor appends replicas, moves none, and stops at the number of live brokers", () => {
+Deno.test("changing the replication factor appends or drops replicas, moves none, and stops at the number of live brokers", () => {
   fc.assert(
     fc.property(anyCluster, fc.integer({ min: 1, max: 5 }), (cluster, factor) => {
       const live = cluster.brokers.filter((one) => one.isAlive && one.weight !== 0);
       for (const { topic, from, to } of planReplicaCounts(cluster, new Map([["t1", factor]]))) {
         assert.equal(topic, "t1");
-        assert.deepEqual(to.slice(0, from.length), from);
+        if (from.length > factor) assert.deepEqual(to, from.filter((id) => to.includes(id)));
+        else assert.deepEqual(to.slice(0, from.length), from);
         assert.ok(to.length <= factor);
         assert.ok(to.length === factor || live.every(({ id }) => to.includes(id)));
       }
@@ -274,6 +275,11 @@ Deno.test("raising the replication factor appends replicas, moves none, and stop
     planReplicaCounts({ brokers, partitions }, new Map([["t", 3]])),
   );
   for (const { replicas } of grown.partitions) assert.deepEqual([...replicas].sort(), [0, 2, 3]);
+  const crowded = [{ topic: "t", index: 0, replicas: [0, 1, 2] }];
+  const lowered = (all: typeof brokers) =>
+    planReplicaCounts({ brokers: all, partitions: crowded }, new Map([["t", 2]]))[0]!.to;
+  assert.deepEqual(lowered(brokers), [0, 2], "both racks and the preferred leader remain");
+  assert.deepEqual(lowered(brokers.map((one) => ({ ...one, isAlive: one.id !== 0 }))), [1, 2]);
 });
 
 /** What of a cluster's partitions is on each broker, by a measure of them; leaders alone when told. */

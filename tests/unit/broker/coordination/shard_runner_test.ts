@@ -264,7 +264,7 @@ Deno.test("shard runner: a commit gets NOT_COORDINATOR and is not written if lea
   assert.deepEqual(partition.batches, []);
 });
 
-Deno.test("shard runner: a large offset commit is split into several batches, and succeeds once all batches are written", async () => {
+Deno.test("shard runner: a large offset commit is written as one batch of its own", async () => {
   const partition = new FakePartition();
   const runner = await loaded(partition);
   const large = { partitions: 40, metadata: "x".repeat(30_000) };
@@ -276,10 +276,8 @@ Deno.test("shard runner: a large offset commit is split into several batches, an
   assert.deepEqual([first, last], [["NONE"], ["NONE"]]);
   assert.deepEqual(codes, new Array(40).fill("NONE"));
   const written = partition.written();
-  assert.ok(written.length > 1);
-  assert.ok(partition.batches.every((bytes) => bytes.length < 1_048_588), "below max.message.bytes");
   const expected = Array.from({ length: 40 }, (_, index) => `g/t-${index}=5`);
-  assert.deepEqual(written.flat(), ["before/t-0=1", ...expected, "after/t-0=2"]);
+  assert.deepEqual(written, [["before/t-0=1"], expected, ["after/t-0=2"]]);
 });
 
 Deno.test("shard runner: a commit that arrives while a large commit is being encoded is written after the large commit", async () => {
@@ -293,7 +291,7 @@ Deno.test("shard runner: a commit that arrives while a large commit is being enc
   assert.equal(partition.written().flat().at(-1), "g/t-0=2");
 });
 
-Deno.test("shard runner: encoding a large offset commit yields to the event loop between batches", async () => {
+Deno.test("shard runner: encoding a large offset commit yields to the event loop", async () => {
   const partition = new FakePartition();
   let turns = 0;
   const timers: Timers = {
@@ -304,21 +302,26 @@ Deno.test("shard runner: encoding a large offset commit yields to the event loop
     work: (things) => things * 0.04,
   };
   const runner = await loaded(partition, timers);
-  const turnsOfBatches: number[] = [];
+  const turnsOfBatches = [turns];
   partition.refuses = () => turnsOfBatches.push(turns) === 0;
   await commit(runner, "g", 1, { partitions: 20_000 });
   const between = turnsOfBatches.slice(1).map((turn, index) => turn - turnsOfBatches[index]!);
-  assert.ok(between.length > 0 && between.every((count) => count > 10), `${between} turns between batches`);
+  assert.ok(between.length > 0 && between.every((count) => count > 100), `${between} turns before the batch`);
 });
 
-Deno.test("shard runner: a large commit fails when one of its batches is refused", async () => {
-  for (const refusedBatch of [0, 1, 2]) {
+Deno.test("shard runner: a large commit that is refused leaves no record in the log", async () => {
+  for (const refusedBatch of [0, 1]) {
     const partition = new FakePartition();
     partition.refuses = (number) => number === refusedBatch;
     const runner = await loaded(partition);
     const large = { partitions: 40, metadata: "x".repeat(30_000) };
     const [codes, after] = await Promise.all([commit(runner, "g", 5, large), commit(runner, "after", 2)]);
-    assert.deepEqual(new Set(codes), new Set([errorInfo(ErrorCode.NOT_COORDINATOR).name]));
+    const isRefused = refusedBatch === 0;
+    assert.deepEqual(
+      new Set(codes),
+      new Set([isRefused ? errorInfo(ErrorCode.NOT_COORDINATOR).name : "NONE"]),
+    );
+    assert.equal(partition.written().flat().filter((one) => one.startsWith("g/")).length, isRefused ? 0 : 40);
     const isWritten = partition.written().flat().includes("after/t-0=2");
     assert.equal(after[0] === "NONE", isWritten, "an answer tells what the log holds");
   }

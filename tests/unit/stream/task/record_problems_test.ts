@@ -36,14 +36,16 @@ async function run(declare: () => unknown, ...records: (readonly [key: Bytes | n
 
 const grouped = () => stream<number>("in").groupByKey();
 
-Deno.test("a JSON integer that loses precision causes a warning at any position in the text, and exact numbers do not", async () => {
+Deno.test("a JSON integer that loses precision fails a copy and causes a warning at any position, and exact numbers do not", async () => {
   const copy = () => stream("in").mapValues((value) => value).to("out");
+  const read = () => stream("in").mapValues(() => 1).to("out");
+  await assert.rejects(run(copy, ["k", '{"id":9007199254740993}']), /would be written rounded.*json-bigint/);
   for (let spaces = 0; spaces <= 16; spaces++) {
-    const { warned } = await run(copy, ["k", `${" ".repeat(spaces)}9007199254740993`]);
+    const { warned } = await run(read, ["k", `${" ".repeat(spaces)}9007199254740993`]);
     assert.match(warned, /rounded.*json-bigint/);
   }
   assert.match(
-    (await run(copy, ["k", `{"a":0.30000000000000004,"b":[-9007199254740993]}`])).warned,
+    (await run(read, ["k", `{"a":0.30000000000000004,"b":[-9007199254740993]}`])).warned,
     /rounded/,
   );
   const exact = `[9007199254740992,100000000000000000,0.30000000000000004,"\\" 9007199254740993"]`;
