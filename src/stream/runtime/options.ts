@@ -7,6 +7,7 @@ import type { Topology } from "../graph/topology.ts";
 import type { StateDirectory } from "./state/state_directory.ts";
 import type { Guarantee } from "./output/writer.ts";
 import type { PartitionerName } from "../../client/partitioner.ts";
+import type { ApplicationFile } from "./state/owner_file.ts";
 
 export interface StreamOptions {
   /** The topology to run. Its `applicationId` is also the id of the consumer group that all instances join. */
@@ -101,10 +102,3 @@ export const defaultStreamOptions: Omit<StreamOptions, "topology"> = {
   instanceName: null,
   standbyReplicas: 0,
 };
-
-export interface ApplicationFile {
-  /** The absolute path. */
-  readonly path: string;
-  /** Whether the application id was taken from the file's name, because the user gave none. */
-  readonly namesApplication: boolean;
-}

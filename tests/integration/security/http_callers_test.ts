@@ -106,18 +106,23 @@ Deno.test("a connection keeps its impersonated user and host after SASL re-authe
 Deno.test("REST produce by a user with only WRITE uses the topic's key.partitioner, and gives no warning based on stored keys", async () => {
   await using nodes = await startSecuredNodes();
   const { admin, user } = nodes;
-  await nodes.setAcls([[TopicPermission.WRITE, "stated"], [TopicPermission.WRITE, "sampled"]]);
+  await nodes.setAcls(["stated", "sampled", "stray"].map((topic) => [TopicPermission.WRITE, topic] as const));
   await admin.done("POST", "/topics/stated", { partitions: 3, configs: { "key.partitioner": "librdkafka" } });
-  await admin.done("POST", "/topics/sampled", { partitions: 3, configs: { "cleanup.policy": "compact" } });
+  await admin.done("POST", "/topics/sampled", { partitions: 3 });
+  await admin.done("POST", "/topics/stray", {
+    partitions: 3,
+    configs: { "cleanup.policy": "compact", "key.partitioner": "librdkafka" },
+  });
   const records = Array.from({ length: 30 }, (_, n) => ({ key: `k${n}`, value: "v" }));
   const send = async (rest: typeof user, path: string): Promise<{ partition: number; warning?: string }[]> =>
     (await rest.done("POST", `/topics/${path}`, { records })).records;
   const expected = (await send(admin, "stated/produce")).map(({ partition }) => partition);
+  await send(admin, "sampled/produce?partitioner=librdkafka");
   // The first key is in the wrong partition. A user who may read would get a warning.
-  await admin.done("POST", "/topics/sampled/produce", {
+  await admin.done("POST", "/topics/stray/produce", {
     records: records.map((one, n) => ({ ...one, partition: (expected[n]! + (n === 0 ? 1 : 0)) % 3 })),
   });
-  for (const topic of ["stated", "sampled"]) {
+  for (const topic of ["stated", "sampled", "stray"]) {
     const stored = await send(user, `${topic}/produce`);
     assert.deepEqual(stored.map(({ partition }) => partition), expected);
     assert.deepEqual(stored.filter(({ warning }) => warning), []);

@@ -342,3 +342,19 @@ Deno.test("a deployed application outlives several delegation tokens", async () 
     "1\n2\n3\n4\n",
   );
 });
+
+Deno.test("a second file with the same name does not replace a deployed application and take its offsets", async () => {
+  await using broker = await startBroker({ configs });
+  using cluster = clientOf([broker.address]);
+  await createStreamTopics(cluster, { orders: 1, first: 1, second: 1 });
+  await store(cluster, "orders", [["k", "1"]]);
+  const copyTo = (sink: string) =>
+    fileWith("main.ts", `import { stream } from "sluice/stream"; stream("orders").to("${sink}");`);
+  const file = copyTo("first");
+  // The file is recorded once the command has seen the application start.
+  await eventually(() => done(sluice(broker, ["stream", "deploy", file])));
+  await eventually(async () => assert.equal((await committedRecords(cluster, "first")).length, 1));
+  const { code, stderr } = await sluice(broker, ["stream", "deploy", copyTo("second")]);
+  assert.notEqual(code, 0);
+  assert.match(stderr, /belongs to another application.*pass --name NAME/);
+});

@@ -19,6 +19,8 @@ import type { DeployOptions } from "./deploy_command.ts";
 import { withStreamConfig } from "../../../stream/launch/instance.ts";
 import { applicationText, loadApplication } from "../load_application.ts";
 import { applicationIdOf } from "../run.ts";
+import type { Topology } from "../../../stream/graph/topology.ts";
+import { checkOwnerFile, saveOwnerFile } from "../../../stream/runtime/state/owner_file.ts";
 
 /** How long to wait until a broker has started the deployed application, in milliseconds. */
 const START_TIMEOUT_MS = 30_000;
@@ -41,32 +43,39 @@ export async function deployApplication(given: DeployOptions, context: CliContex
         `${MAX_APPLICATION_BYTES}`,
     );
   }
-  const inputs = await inputsOf(text, { file, name }, context);
+  const topology = await declaredTopology(text, { file, name }, context);
+  const inputs = inputsOf(topology);
+  const owner = { path: context.process.absolutePath(file), namesApplication: options.name === undefined };
   return await withDeployments(options, context, async (cluster) => {
+    await checkOwnerFile(cluster, topology, { file: owner, flag: "--name" });
     const plan = await planDeployment(cluster, { name, text, inputs, flags: flagsOf(options, settings) });
-    const show = (version: number) => untilStarted(cluster, { name, version }, context);
+    const show = async (version: number) => {
+      await untilStarted(cluster, { name, version }, context);
+      await saveOwnerFile(cluster, topology, owner);
+    };
     return await runPlan(plan, { cluster, context, dryRun: given.dryRun, show });
   });
 }
 
-/**
- * Returns the topics that an application reads but does not write itself. Runs its stream declarations once in this
- * process, so that most errors appear before anything is deployed.
- */
-async function inputsOf(
+/** Returns the topics that an application reads but does not write itself. */
+function inputsOf({ subtopologies }: Topology): string[] {
+  const own = subtopologies.flatMap((
+    { repartitions, sinks },
+  ) => [...repartitions.map(({ topic }) => topic), ...sinks]);
+  return subtopologies.flatMap(({ sources }) => sources).filter((topic) => !own.includes(topic));
+}
+
+/** Runs an application's stream declarations once in this process, so that most errors appear before it is deployed. */
+async function declaredTopology(
   text: string,
   { file, name }: { readonly file: string; readonly name: string },
   context: CliContext,
-): Promise<string[]> {
+): Promise<Topology> {
   const folder = context.process.makeTemporaryDirectory("sluice-stream-");
   try {
     const code = join(folder, `${name}.mjs`);
     context.process.writeOwnFile(code, text);
-    const { subtopologies } = topologyOf(await loadApplication(file, context, code), name);
-    const own = subtopologies.flatMap((
-      { repartitions, sinks },
-    ) => [...repartitions.map(({ topic }) => topic), ...sinks]);
-    return subtopologies.flatMap(({ sources }) => sources).filter((topic) => !own.includes(topic));
+    return topologyOf(await loadApplication(file, context, code), name);
   } finally {
     context.platform.disk.remove(folder);
   }

@@ -13,7 +13,7 @@ import { UsageError } from "../../../core/errors.ts";
 import { applicationTopic } from "../../../core/topic_names.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { type KnownStore, knownStores, storeChanges } from "../../graph/store_changes.ts";
-import { changelogsOf, internalTopics, joinedIn, topicsRead, type Topology } from "../../graph/topology.ts";
+import { changelogsOf, internalTopics, joinedIn, type Topology } from "../../graph/topology.ts";
 import { APPLICATION_ENTRY, readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { KeyPlacements } from "./key_placements.ts";
 import { movedKeys, strandedRecords } from "./route_changes.ts";
@@ -25,7 +25,7 @@ import {
   trimmedStarts,
   warnOfRetention,
 } from "./state_checks.ts";
-import type { ApplicationFile } from "../options.ts";
+import { type ApplicationFile, checkOwnerFile, saveOwnerFile } from "./owner_file.ts";
 
 export interface Remembered {
   readonly stores: readonly KnownStore[];
@@ -46,8 +46,6 @@ export interface Remembered {
   readonly ids: Readonly<Record<string, string>>;
   /** The last deployment that has run with `--accept-state-changes`, and has thereby used it up. */
   readonly acceptedBy?: string | undefined;
-  /** The file that last ran under this application id, and the topics that it wrote. */
-  readonly owner?: { readonly file: string; readonly sinks: readonly string[] } | undefined;
 }
 
 /**
@@ -64,7 +62,7 @@ export async function readApplication(cluster: Cluster, applicationId: string): 
 
 function parsed(text: string, topic: string): Remembered {
   try {
-    const { stores, topics, joined, sortsKeys, trimmed = {}, ids = {}, acceptedBy, owner } = JSON.parse(
+    const { stores, topics, joined, sortsKeys, trimmed = {}, ids = {}, acceptedBy } = JSON.parse(
       text,
     ) as Remembered;
     const isValid = typeof sortsKeys === "boolean" && topics.every((one) => typeof one === "string") &&
@@ -78,7 +76,6 @@ function parsed(text: string, topic: string): Remembered {
         trimmed: { ...trimmed },
         ids: { ...ids },
         acceptedBy,
-        owner,
       };
     }
   } catch {
@@ -109,7 +106,7 @@ export class Application {
   /** The topic ids that the state belongs to, by name. */
   #ids = new Map<string, string>();
   #hasRun = false;
-  #owner: Remembered["owner"];
+  #file: ApplicationFile | null = null;
 
   /**
    * If `isAccepted` is true, the user accepts a loss of state, so the checks warn about it instead of throwing. A
@@ -140,6 +137,7 @@ export class Application {
   async check(
     { startsAtEnd, file }: { readonly startsAtEnd: boolean; readonly file: ApplicationFile | null },
   ): Promise<void> {
+    this.#file = file;
     const { applicationId, keyForm } = this.#topology;
     const { logger } = this.#cluster.options;
     const internal = [...internalTopics(this.#topology)];
@@ -150,9 +148,8 @@ export class Application {
     const existing = internal.filter((topic) => this.#cluster.known(topic) !== undefined);
     try {
       const former = await readApplication(this.#cluster, applicationId);
-      const sinks = [...new Set(this.#topology.subtopologies.flatMap((one) => one.sinks))];
-      if (former?.owner && file?.namesApplication) {
-        await this.#checkIdentity(former.owner, { file: file.path, sinks });
+      if (file !== null) {
+        await checkOwnerFile(this.#cluster, this.#topology, { file, flag: "--application-id" });
       }
       if (former?.acceptedBy === this.#deployment) this.#acceptsStateLoss = false;
       this.#acceptedBy = this.#deployment ?? former?.acceptedBy;
@@ -166,7 +163,6 @@ export class Application {
         sortsKeys,
         trimmed,
       };
-      this.#owner = file === null ? former?.owner : { file: file.path, sinks };
       if (former !== null) {
         await this.#compare(former, stores, existing);
         const isNew = (topic: string) =>
@@ -214,26 +210,6 @@ export class Application {
         { reason: (error as Error).message },
       );
     }
-  }
-
-  /**
-   * Throws if another file with the same name, which shares no sink with this one, has committed offsets. This
-   * application would take them over, and skip the records that the other has read.
-   */
-  async #checkIdentity(former: NonNullable<Remembered["owner"]>, own: typeof former): Promise<void> {
-    const { applicationId } = this.#topology;
-    const writesAlike = own.sinks.some((topic) => former.sinks.includes(topic)) ||
-      own.sinks.length + former.sinks.length === 0;
-    if (own.file === former.file || writesAlike) return;
-    const read = topicsRead(this.#topology);
-    const hasPatterns = this.#topology.subtopologies.some(({ patterns }) => patterns.length > 0);
-    const positions = await positionsOf(this.#cluster, applicationId);
-    if (!positions.some(({ topic, offset }) => offset > 0 && (hasPatterns || read.has(topic)))) return;
-    throw new UsageError(
-      `the application id "${applicationId}" belongs to another application, ${former.file}, so this one would ` +
-        "skip the records which that one has read; pass --application-id NAME. If this is a new version of " +
-        `that application, pass --application-id ${applicationId} once`,
-    );
   }
 
   /** Throws {@link UsageError} when a changelog was deleted. Call it before the `missing` topics are created. */
@@ -298,9 +274,10 @@ export class Application {
       ...this.#next,
       ids: Object.fromEntries(this.#ids),
       acceptedBy: this.#acceptedBy,
-      owner: this.#owner,
     };
     if (JSON.stringify(next) !== this.#saved) await this.#write(next);
+    if (this.#file !== null) await saveOwnerFile(this.#cluster, this.#topology, this.#file);
+    this.#file = null;
   }
 
   /**

@@ -1,0 +1,78 @@
+/**
+ * Keeps two applications whose files have the same name, such as `main.ts`, from sharing the application id that the
+ * name gives them. The second would take the offsets of the first, and skip the records that the first has read.
+ *
+ * A file is a new version of the application if it has the same path, or shares a sink with it.
+ */
+
+import type { Cluster } from "../../../client/cluster.ts";
+import { readEntries, writeEntry } from "../../../client/stream_application.ts";
+import { UsageError } from "../../../core/errors.ts";
+import { applicationTopic } from "../../../core/topic_names.ts";
+import { topicsRead, type Topology } from "../../graph/topology.ts";
+import { positionsOf } from "./state_checks.ts";
+import { topicsAllowing } from "../../../client/admin/access/permissions.ts";
+import { AclOperation } from "../../../security/acl/names.ts";
+
+/** The key of the entry in the application's topic. Its value is a JSON array of the path and the sinks. */
+const OWNER_ENTRY = "owner file";
+
+export interface ApplicationFile {
+  /** The absolute path. */
+  readonly path: string;
+  /** Whether the application id was taken from the file's name, because the user gave none. */
+  readonly namesApplication: boolean;
+}
+
+const sinksOf = ({ subtopologies }: Topology) => [...new Set(subtopologies.flatMap(({ sinks }) => sinks))];
+
+/** Whether the application has a topic of its own, on which this user has the permission for `operation`. */
+async function mayUseTopic(cluster: Cluster, applicationId: string, operation: number): Promise<boolean> {
+  const topic = applicationTopic(applicationId);
+  await cluster.refresh([topic]);
+  return cluster.known(topic) !== undefined && (await topicsAllowing(cluster, [topic], operation)).size > 0;
+}
+
+async function storedOwner(cluster: Cluster, applicationId: string): Promise<string | undefined> {
+  if (!await mayUseTopic(cluster, applicationId, AclOperation.READ)) return undefined;
+  return (await readEntries(cluster, applicationId)).get(OWNER_ENTRY);
+}
+
+/** Throws {@link UsageError} if `file` would take the offsets of another application. `flag` names an application. */
+export async function checkOwnerFile(
+  cluster: Cluster,
+  topology: Topology,
+  { file, flag }: { readonly file: ApplicationFile; readonly flag: string },
+): Promise<void> {
+  const { applicationId, subtopologies } = topology;
+  const stored = file.namesApplication ? await storedOwner(cluster, applicationId) : undefined;
+  if (stored === undefined) return;
+  const [path, ...formerSinks] = JSON.parse(stored) as string[];
+  const sinks = sinksOf(topology);
+  const writesAlike = sinks.some((topic) => formerSinks.includes(topic)) ||
+    sinks.length + formerSinks.length === 0;
+  if (path === file.path || writesAlike) return;
+  const read = topicsRead(topology);
+  const hasPatterns = subtopologies.some(({ patterns }) => patterns.length > 0);
+  const positions = await positionsOf(cluster, applicationId);
+  if (!positions.some(({ topic, offset }) => offset > 0 && (hasPatterns || read.has(topic)))) return;
+  throw new UsageError(
+    `the application id "${applicationId}" belongs to another application, ${path}, so this one would skip the ` +
+      `records that the other has read; pass ${flag} NAME. If this is a new version of that application, pass ` +
+      `${flag} ${applicationId} once`,
+  );
+}
+
+/** Records that `file` runs under the application id, if this user may write the application's topic. */
+export async function saveOwnerFile(
+  cluster: Cluster,
+  topology: Topology,
+  file: ApplicationFile,
+): Promise<void> {
+  const { applicationId } = topology;
+  const owner = JSON.stringify([file.path, ...sinksOf(topology)]);
+  if (!await mayUseTopic(cluster, applicationId, AclOperation.WRITE)) return;
+  if (await storedOwner(cluster, applicationId) !== owner) {
+    await writeEntry(cluster, applicationId, [OWNER_ENTRY, owner]);
+  }
+}
