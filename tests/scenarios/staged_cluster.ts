@@ -76,6 +76,7 @@ export class StagedCluster {
           "node.id": each.id,
           "log.dirs": "/data",
           "http.listen": "off",
+          "min.insync.replicas": plan.minInSync,
           "broker.session.timeout.ms": 2000,
           "broker.heartbeat.interval.ms": 400,
           "replica.lag.time.max.ms": 3000,

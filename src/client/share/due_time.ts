@@ -16,6 +16,13 @@ import type { ProducerRecord } from "../producer/options.ts";
 /** A topic's retention is read again after this time. */
 const RETENTION_AGE_MS = 60_000;
 
+/** Returns the value of the header for a delay. Throws {@link UsageError} if the header cannot hold it. */
+function dueTimeHeader(delayMs: number, nowMs: number): Uint8Array {
+  const value = encodeUtf8(String(Math.ceil(nowMs + delayMs)));
+  if (dueTimeOf(value) >= 0) return value;
+  throw new UsageError(`invalid delay of ${delayMs} ms; expected less than 30,000 years`);
+}
+
 export class Delays {
   readonly #cluster: Cluster;
   /** By topic: its retention (`ms`), and when that was read. */
@@ -34,10 +41,7 @@ export class Delays {
   /** Returns the record with a due time instead of any that it had. The delay counts from `nowMs`. */
   delayed(record: ProducerRecord, delayMs: number, nowMs = this.nowMs): ProducerRecord {
     const others = record.headers?.filter(({ key }) => key !== DELIVER_AT_HEADER) ?? [];
-    const value = encodeUtf8(String(Math.ceil(nowMs + delayMs)));
-    if (dueTimeOf(value) < 0) {
-      throw new UsageError(`invalid delay of ${delayMs} ms; expected less than 30,000 years`);
-    }
+    const value = dueTimeHeader(delayMs, nowMs);
     return { ...record, headers: [...others, { key: DELIVER_AT_HEADER, value }] };
   }
 
@@ -54,6 +58,8 @@ export class Delays {
    */
   async checkRetention(topic: string, delayMs: number): Promise<void> {
     if (this.isKnownToOutlast(topic, delayMs)) return;
+    // No retention would make an invalid delay acceptable, so that error comes first.
+    dueTimeHeader(delayMs, this.nowMs);
     const ms = await this.#retentionMs(topic);
     this.#retentions.set(topic, { readMs: this.#cluster.options.clock.monotonicMs(), ms });
     if (delayMs < ms) return;
