@@ -13,7 +13,7 @@ const inFolder = (text: string) => text.replace("s3://archive/kafka", "file://$P
 const DOLLAR = "$";
 
 function script(): string {
-  const [defaults, first, second, third, ...use] = firstCommands(section("clustering", "Create a cluster"));
+  const [first, second, third, ...use] = firstCommands(section("clustering", "Create a cluster"));
   const steps = section("security", "From plain text to TLS");
   const storage = section("remote-storage", "Tiered storage");
   const [recover] = firstCommands(section("backup", "Rebuild a cluster"));
@@ -37,7 +37,6 @@ roll() { for n in 1 2 3; do restart $n; done; }
 configure() { for n in 1 2 3; do echo "$1" >>$n.properties; done; }
 
 echo a first node, and three
-${defaults}
 ${[first, second, third].map((command) => `serve '${command}'`).join("\n")}
 ${use.join("\n")}
 echo before | sluice produce orders

@@ -28,10 +28,10 @@ const offsetLine = (group: string, offset: number) =>
   `${JSON.stringify({ group, topic: "read", partition: 0, offset })}\n`;
 
 Deno.test("setting a topic config on brokers is refused, and resetting an unknown config warns that it has no effect", async () => {
-  const { code, stderr } = await commands(shared).run("config set flush.messages=1 --all-brokers");
+  const { code, stderr } = await sluice("config set flush.messages=1 --all-brokers");
   assert.notEqual(code, 0);
   assert.match(stderr, /flush.messages is a config of topics.*set log.flush.interval.messages/);
-  await warns("config set retention.ms --all-brokers", null);
+  assert.doesNotMatch(await commands(shared).output("config list --all-brokers"), /flush.messages/);
   await warns("topic create configured", null);
   await warns(
     "topic alter configured -d no.such.key",

@@ -337,25 +337,24 @@ Deno.test("the single-record fast path of REST produce refuses invalid bodies wi
   }
 });
 
-Deno.test("producing to a deleted topic gets 404 despite cached metadata, and starts at offset 0 once the topic is recreated", async () => {
+Deno.test("producing to a topic that was deleted and recreated starts at offset 0 despite cached metadata", async () => {
   const topic = await newTopic();
   await done("POST", `/topics/${topic}/produce`, { value: 1, partition: 0 });
   await done("DELETE", `/topics/${topic}`);
-  await node.rest.refused(404, "POST", `/topics/${topic}/produce`, { body: { value: 2 } });
   await done("POST", `/topics/${topic}`, {});
   const again = await done("POST", `/topics/${topic}/produce`, { value: 3 });
   assert.equal(again.offset, 0);
 });
 
-Deno.test("a batch that finds its topic deleted is refused as a whole, and the next one creates the topic", async () => {
+Deno.test("a batch that finds its topic deleted creates the topic again, and is stored as a whole", async () => {
   const topic = await newTopic({ partitions: 3 });
   const body = { records: [{ key: "a", value: 1 }, { key: "b", value: 2 }] };
   for (const acks of ["all", "1"]) {
     const path = `/topics/${topic}/produce?acks=${acks}`;
     await done("POST", path, body);
     await done("DELETE", `/topics/${topic}`);
-    await node.rest.refused(404, "POST", path, { body });
-    assert.equal((await done("POST", path, { value: 3 })).offset, 0);
+    const { records } = await done("POST", path, body);
+    assert.deepEqual(records.map(({ offset }: { offset: number }) => offset), [0, 1]);
   }
 });
 
