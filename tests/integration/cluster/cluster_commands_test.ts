@@ -366,7 +366,9 @@ cluster("with a fenced broker, commands warn about incomplete results or refuse 
       Deno.writeTextFileSync(file, exported.replace("Factor: 2", "Factor: 1"));
       await says(`apply ${file} --plan`, 0, /"mixed" has the replication factor 1 or 2, but the file has/);
       Deno.writeTextFileSync(file, exported);
-      assert.doesNotMatch(await says(`apply ${file} --plan`, 0, /mixed-\d.*replicas: \d -> \d,\d/), /moving/);
+      const planned = await says(`apply ${file} --plan`, 0, /^/);
+      assert.match(planned, /mixed-\d.*replicas: \d -> \d,\d/);
+      assert.doesNotMatch(planned, /moving/);
     },
   );
 

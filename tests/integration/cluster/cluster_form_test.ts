@@ -84,7 +84,8 @@ cluster(
   "one surviving controller can recover the cluster after the others are permanently lost",
   async () => {
     await using nodes = await startCluster({ form: "controllers" });
-    assert.equal((await runCommand(["topic", "create", "kept", "-b", nodes.bootstrap])).code, 0);
+    // A broker that has lost the other replicas of its partitions would disconnect the command below.
+    assert.equal((await runCommand(["topic", "create", "kept", "-r", "1", "-b", nodes.bootstrap])).code, 0);
     const recover = (...words: string[]) =>
       runCommand(["cluster", "recover", nodes.node(3).dataDir, ...words]);
     assert.match((await recover("--lost", "1,2")).stderr, /stop it first/);
