@@ -352,7 +352,7 @@ Deno.test("a second file with the same name does not replace a deployed applicat
     fileWith("main.ts", `import { stream } from "sluice/stream"; stream("orders").to("${sink}");`);
   const file = copyTo("first");
   // The file is recorded once the command has seen the application start.
-  await eventually(() => done(sluice(broker, ["stream", "deploy", file])));
+  await eventually(async () => void await done(sluice(broker, ["stream", "deploy", file])));
   await eventually(async () => assert.equal((await committedRecords(cluster, "first")).length, 1));
   const { code, stderr } = await sluice(broker, ["stream", "deploy", copyTo("second")]);
   assert.notEqual(code, 0);

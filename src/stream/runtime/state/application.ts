@@ -7,11 +7,9 @@
 
 import { createMissingTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { BrokerError } from "../../../client/errors.ts";
 import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { applicationTopic } from "../../../core/topic_names.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { type KnownStore, knownStores, storeChanges } from "../../graph/store_changes.ts";
 import { changelogsOf, internalTopics, joinedIn, type Topology } from "../../graph/topology.ts";
 import { APPLICATION_ENTRY, readEntries, writeEntry } from "../../../client/stream_application.ts";
@@ -19,6 +17,7 @@ import { KeyPlacements } from "./key_placements.ts";
 import { movedKeys, strandedRecords } from "./route_changes.ts";
 import {
   hasLostGroup,
+  isDenied,
   isUnread,
   lostTopics,
   positionsOf,
@@ -84,10 +83,6 @@ function parsed(text: string, topic: string): Remembered {
   throw new UsageError(
     `invalid record with the key "${APPLICATION_ENTRY}" in topic "${topic}": it is corrupt, or was not written by Sluice`,
   );
-}
-
-export function isDenied(error: unknown): boolean {
-  return error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 }
 
 export class Application {

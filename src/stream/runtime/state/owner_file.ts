@@ -10,9 +10,7 @@ import { readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { applicationTopic } from "../../../core/topic_names.ts";
 import { topicsRead, type Topology } from "../../graph/topology.ts";
-import { positionsOf } from "./state_checks.ts";
-import { topicsAllowing } from "../../../client/admin/access/permissions.ts";
-import { AclOperation } from "../../../security/acl/names.ts";
+import { isDenied, positionsOf } from "./state_checks.ts";
 
 /** The key of the entry in the application's topic. Its value is a JSON array of the path and the sinks. */
 const OWNER_ENTRY = "owner file";
@@ -26,17 +24,24 @@ export interface ApplicationFile {
 
 const sinksOf = ({ subtopologies }: Topology) => [...new Set(subtopologies.flatMap(({ sinks }) => sinks))];
 
-/** Whether the application has a topic of its own, on which this user has the permission for `operation`. */
-async function mayUseTopic(cluster: Cluster, applicationId: string, operation: number): Promise<boolean> {
+/** Runs `task` if the application has a topic of its own. Returns undefined if it has none, or access is denied. */
+async function inOwnTopic<T>(
+  cluster: Cluster,
+  applicationId: string,
+  task: () => Promise<T>,
+): Promise<T | undefined> {
   const topic = applicationTopic(applicationId);
   await cluster.refresh([topic]);
-  return cluster.known(topic) !== undefined && (await topicsAllowing(cluster, [topic], operation)).size > 0;
+  if (cluster.known(topic) === undefined) return undefined;
+  return await task().catch((error) => isDenied(error) ? undefined : Promise.reject(error));
 }
 
-async function storedOwner(cluster: Cluster, applicationId: string): Promise<string | undefined> {
-  if (!await mayUseTopic(cluster, applicationId, AclOperation.READ)) return undefined;
-  return (await readEntries(cluster, applicationId)).get(OWNER_ENTRY);
-}
+const storedOwner = (cluster: Cluster, applicationId: string) =>
+  inOwnTopic(
+    cluster,
+    applicationId,
+    async () => (await readEntries(cluster, applicationId)).get(OWNER_ENTRY),
+  );
 
 /** Throws {@link UsageError} if `file` would take the offsets of another application. `flag` names an application. */
 export async function checkOwnerFile(
@@ -71,8 +76,6 @@ export async function saveOwnerFile(
 ): Promise<void> {
   const { applicationId } = topology;
   const owner = JSON.stringify([file.path, ...sinksOf(topology)]);
-  if (!await mayUseTopic(cluster, applicationId, AclOperation.WRITE)) return;
-  if (await storedOwner(cluster, applicationId) !== owner) {
-    await writeEntry(cluster, applicationId, [OWNER_ENTRY, owner]);
-  }
+  if (await storedOwner(cluster, applicationId) === owner) return;
+  await inOwnTopic(cluster, applicationId, () => writeEntry(cluster, applicationId, [OWNER_ENTRY, owner]));
 }

@@ -27,7 +27,7 @@ import type { Store } from "../../stores/store.ts";
 import { endsTask } from "../../task/task_error.ts";
 import type { Subtopology, Topology } from "../../graph/topology.ts";
 import { storedText } from "../../serdes/values.ts";
-import { isDenied } from "./application.ts";
+import { isDenied } from "./state_checks.ts";
 import { createMissingTopics } from "../../../client/admin/topics.ts";
 import { logFailure } from "../background.ts";
 import type { RunningTask } from "../running_task.ts";

@@ -12,6 +12,11 @@ import { type CommittedOffset, fetchOffsets } from "../../../client/group/group_
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Changelog } from "../../graph/topology.ts";
+import { BrokerError } from "../../../client/errors.ts";
+
+export function isDenied(error: unknown): boolean {
+  return error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+}
 
 /** The offsets that the group has committed. */
 export function positionsOf(cluster: Cluster, groupId: string): Promise<readonly CommittedOffset[]> {

@@ -6,9 +6,8 @@ import { readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { knownStores } from "../../graph/store_changes.ts";
 import type { Topology } from "../../graph/topology.ts";
-import { isDenied } from "./application.ts";
 import { hashEntry, isPlacedBy } from "./key_placements.ts";
-import { rangesOf } from "./state_checks.ts";
+import { isDenied, rangesOf } from "./state_checks.ts";
 
 interface Choice {
   /** The repartition topics that must share a partitioner. */
