@@ -145,8 +145,8 @@ export class Workload {
     const kind = { ...options, replicationFactor, minInSync };
     const { "min.insync.replicas": _, ...configs } = drawTopicConfigs(this.#prng, kind);
     const partitions = drawPartitions();
-    // Some of the nodes may not be there yet.
-    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    // Each attempt goes to a random node, and only one of them may be there yet.
+    for (let attempt = 0; attempt < MAX_ATTEMPTS * this.context.cluster.nodes.length; attempt++) {
       const topic = await this.#admin.create({ name, ...kind, partitions, configs, usesDefaults: true });
       if (topic !== null) return [topic];
     }
