@@ -73,7 +73,8 @@ Deno.test("each command and operation takes as many round trips for 40 topics, g
   const [few, many] = [await roundTrips(2), await roundTrips(40)];
   // The broker's own work, such as a sync for each change, can add up to the time of two round trips.
   // A reassignment also polls until the brokers have copied the replicas.
-  const slackOf = (label: string) => label.includes("--execute") ? 5 : 2;
+  // A promotion has the broker compare all compacted topics with the source twice.
+  const slackOf = (label: string) => label.includes("--execute") ? 5 : label.includes("promote") ? 3 : 2;
   const grown = many.trips.flatMap(([label, trips], index) =>
     trips > few.trips[index]![1] + slackOf(label) ? `${label}: ${few.trips[index]![1]} and ${trips}` : []
   );
