@@ -10,6 +10,8 @@ export interface Section {
   readonly anchor: string;
   readonly title: string;
   readonly pageTitle: string;
+  /** The heading, and everything up to the next one. */
+  readonly blocks: readonly Block[];
 }
 
 /** Returns the sections that match a query, best first. */
@@ -24,12 +26,13 @@ export function indexManual(pages: ReadonlyMap<string, readonly Block[]>): Manua
     for (const [at, block] of blocks.entries()) {
       if (block.kind !== "heading") continue;
       const next = blocks.findIndex(({ kind }, other) => other > at && kind === "heading");
-      const text = blocks.slice(at + 1, next < 0 ? undefined : next).map(textOf).join(" ");
+      const own = blocks.slice(at, next < 0 ? undefined : next);
+      const text = own.slice(1).map(textOf).join(" ");
       const title = textOf(block);
       const anchor = anchorOf(block.text);
       // Two headings of a page may have the same anchor.
       const id = `${at}/${page}#${anchor}`;
-      sections.set(id, { page, anchor, title, pageTitle });
+      sections.set(id, { page, anchor, title, pageTitle, blocks: own });
       index.add({ id, title, titles: at === 0 ? "" : pageTitle, text });
     }
   }

@@ -10,12 +10,14 @@ import { commandLike } from "../other_tools.ts";
 /** Creates the `help` command, which explains the commands below `root` and prints the pages of the manual. */
 export function helpCommand(root: Group): Command {
   return defineCommand({
-    options: { words: multiple(argument(string({ metavar: "PAGE|COMMAND" }))) },
+    options: { words: multiple(argument(string({ metavar: "PAGE|COMMAND|WORD" }))) },
     description:
-      message`Explains a command, or prints a page of the manual. Without a name it lists all of them.`,
+      message`Explains a command, prints a page of the manual, or searches the manual for other words. Without a name it lists all commands and pages.`,
     examples: [
       ["sluice help topic create", "The same as sluice topic create --help"],
       ["sluice help security", "How to set up TLS, authentication and ACLs"],
+      ["sluice help consumer lag", "The section that fits these words best"],
+      ["sluice help security quotas", "The same within one page"],
     ],
     async run({ words }, context) {
       const pages = root.pages ?? [];
@@ -23,10 +25,13 @@ export function helpCommand(root: Group): Command {
       if (page !== undefined && words.length === 1) {
         return await (await import("./manual_page.ts")).printPage(page, context);
       }
-      const { path, target, rest: [unknown] } = route(words, root);
+      const { path, target, rest: [unknown, ...more] } = route(words, root);
       if (unknown !== undefined && "commands" in target) {
         const near = nearest(unknown, [...target.commands, ...pages].map(({ name }) => name)) ??
           (target === root ? commandLike(unknown) : null);
+        const isMisspeltCommand = target !== root && more.length === 0 && near !== null;
+        const { printSearch } = await import("./manual_search.ts");
+        if (!isMisspeltCommand && await printSearch(words, pages, context)) return;
         throw new UsageError(
           `unknown command or page "${unknown}"` + (near === null ? "" : `; did you mean "${near}"?`),
         );

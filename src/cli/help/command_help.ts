@@ -79,7 +79,7 @@ export function groupHelp(name: string, group: Group, { style, width }: PageOpti
     ...pages.length > 0 ? [[style.bold("Manual:"), ...manual].join("\n")] : [],
     [style.bold("Commands:"), ...commands].join("\n"),
     `"${name} COMMAND --help" explains a command` +
-    (pages.length > 0 ? `, "${name} help PAGE" prints a page of the manual.` : "."),
+    (pages.length > 0 ? `, "${name} help WORDS" searches the manual.` : "."),
   ];
   return parts.join("\n\n") + "\n";
 }

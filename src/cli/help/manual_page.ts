@@ -15,8 +15,11 @@ const INDENT = "  ";
 
 /** Prints a page. On a terminal it opens in the user's pager, as the manuals of git and cargo do. */
 export async function printPage(page: ManualPage, context: CliContext): Promise<void> {
+  await printPaged(pageText(await readPage(page), pageOptions(context)), context);
+}
+
+export async function printPaged(text: string, context: CliContext): Promise<void> {
   const { process } = context;
-  const text = pageText(await readPage(page), pageOptions(context));
   if (process.stdout.isTerminal && await process.showInPager(printable(text, process.stdout))) return;
   await print(context, text);
 }

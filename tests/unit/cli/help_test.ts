@@ -1,7 +1,7 @@
 /** `sluice help`: the list of pages, and a page on a terminal and in a pipe. */
 
 import assert from "node:assert/strict";
-import { parseMarkdown } from "../../../src/manual/markdown.ts";
+import { anchorOf, parseMarkdown } from "../../../src/manual/markdown.ts";
 import { pageText } from "../../../src/cli/help/manual_page.ts";
 import { styleFor } from "../../../src/cli/shared/terminal/style.ts";
 import { manualPages } from "../../../src/manual/pages.ts";
@@ -59,6 +59,31 @@ Deno.test("help for an unknown page exits with 2 and suggests the closest page n
     stderr,
     /^sluice help: unknown command or page "secruity"; did you mean "security"\?\n/,
   );
+});
+
+Deno.test("help with other words prints the section that fits best, and commands for the next ones", async () => {
+  for (
+    const [words, heading] of [
+      ["tls", /with TLS/],
+      ["lag", /consumer lag/],
+      ["dlq", /^Dead-letter/],
+      ["docker", /^Docker/],
+      ["security quotas", /^Quotas/],
+      ["deleted a topic by mistake", /^Delete a topic/],
+    ] as const
+  ) {
+    const { code, stdout } = await runProgram({ args: ["help", ...words.split(" ")] });
+    assert.equal(code, 0, words);
+    assert.match(stdout.split("\n")[0]!, heading);
+  }
+  const { stdout } = await runProgram({ args: ["help", "lag"] });
+  const others = [...stdout.split("Other sections:")[1]!.matchAll(/^ {2}sluice help (\S+) (\S+)$/gm)];
+  assert.equal(others.length, 4);
+  for (const [, page, anchor] of others) {
+    const [title] = (await runProgram({ args: ["help", page!, anchor!] })).stdout.split("\n");
+    assert.equal(anchorOf([{ kind: "text", text: title! }]), anchor);
+  }
+  assert.match((await runProgram({ args: ["help", "topic", "crate"] })).stderr, /did you mean "create"/);
 });
 
 function printed(markdown: string, width: number): string {
