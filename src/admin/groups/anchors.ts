@@ -14,6 +14,7 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { EARLIEST, findOffsets, LATEST, reachableOffsets } from "../../client/offsets.ts";
 import type { Long } from "../../core/bytes/long.ts";
 import { messageOf } from "../../core/errors.ts";
+import { counted } from "../../core/text/amounts.ts";
 import { mapConcurrently } from "../../core/work/concurrently.ts";
 import { crc32c } from "../../records/checksums/crc32c.ts";
 import { AclOperation } from "../../security/acl/names.ts";
@@ -25,6 +26,8 @@ export const anchor = named(
   struct({
     committed: integer({ description: "The exported offset. The anchor is ignored if `offset` was edited." }),
     logStart: integer({ description: "The first offset of the partition." }),
+    logEnd: integer({ description: "The end offset of the partition." }),
+    partitions: integer({ description: "The number of partitions of the topic." }),
     offset: integer({ description: "The offset of the record." }),
     timestamp: long(),
     checksum: integer({ description: "A checksum of the record's key and value." }),
@@ -43,6 +46,7 @@ interface Position extends TopicPartition {
 interface Log extends TopicPartition {
   readonly start: number;
   readonly end: number;
+  readonly partitions: number;
 }
 
 /** The factor by which the search for the previous record widens, as it passes a gap. */
@@ -82,7 +86,10 @@ async function readableLogs(cluster: Cluster, places: readonly TopicPartition[])
   const ends = await reachableOffsets(cluster, led, LATEST, "read_committed");
   return new Map(led.flatMap((place) => {
     const [start, end] = [starts.get(keyOf(place)), ends.get(keyOf(place))];
-    return start === undefined || end === undefined ? [] : [[keyOf(place), { ...place, start, end }]];
+    const partitions = cluster.known(place.topic)!.partitions.length;
+    return start === undefined || end === undefined
+      ? []
+      : [[keyOf(place), { ...place, start, end, partitions }]];
   }));
 }
 
@@ -90,7 +97,15 @@ async function anchorIn(cluster: Cluster, log: Log, committed: number): Promise<
   let found: Anchor | undefined;
   const keep = (record: FetchedRecord) => {
     const { offset, timestamp } = record;
-    found = { committed, logStart: log.start, offset, timestamp, checksum: checksumOf(record) };
+    found = {
+      committed,
+      logStart: log.start,
+      logEnd: log.end,
+      partitions: log.partitions,
+      offset,
+      timestamp,
+      checksum: checksumOf(record),
+    };
   };
   for (let to = Math.min(committed, log.end), width = 1; !found && to > log.start; width *= WIDENING) {
     const from = Math.max(log.start, to - width);
@@ -134,32 +149,53 @@ async function locate(cluster: Cluster, log: Log, anchor: Anchor): Promise<numbe
     await scan(cluster, log, { from, to: from + 1, visit });
     if (found !== null) return found;
   }
-  // A log that starts after the record is the original, or a copy with the same offsets.
-  if (log.start > anchor.offset) return null;
   const timestamp = Number(anchor.timestamp);
   const [from = -1] = timestamp < 0 ? [log.start] : await findOffsets(cluster, [log], { timestamp });
   await scan(cluster, log, {
     from,
     visit(record) {
       if (record.timestamp === anchor.timestamp && isAnchor(record)) found = record.offset;
-      return found !== null;
+      // The original log may have lost the record to retention, and is then not read to its end.
+      return found !== null || (log.start > anchor.offset && record.timestamp > anchor.timestamp);
     },
   });
   return found;
 }
 
+/** Whether a log that lacks the anchor's record may still have the exported offsets, as after compaction or an edit. */
+async function mayHaveSameOffsets(cluster: Cluster, log: Log, anchor: Anchor): Promise<boolean> {
+  if (log.start < anchor.logStart || (log.end > 0 && log.end < anchor.logEnd)) return false;
+  let hasOtherRecord = false;
+  const visit = ({ timestamp }: FetchedRecord) => hasOtherRecord = timestamp !== anchor.timestamp;
+  await scan(cluster, log, { from: anchor.offset, to: anchor.offset + 1, visit });
+  return !hasOtherRecord;
+}
+
+function refusal(log: Log, { committed }: Anchor, reason: string): OperationError {
+  return new OperationError(
+    "conflict",
+    `cannot import offset ${committed} of ${keyOf(log)}: ${reason}`,
+    'Import all records first, into as many partitions. To commit the offset as it is, remove its field "anchor".',
+  );
+}
+
 async function translated(cluster: Cluster, log: Log, anchor: Anchor): Promise<number> {
-  const { committed, logStart } = anchor;
+  const { committed } = anchor;
   const found = await locate(cluster, log, anchor);
+  const hasMoved = found !== null && found !== anchor.offset;
+  if (log.partitions < anchor.partitions || (hasMoved && log.partitions > anchor.partitions)) {
+    throw refusal(
+      log,
+      anchor,
+      `the exported topic had ${counted(anchor.partitions, "partition")}, and this one has ${log.partitions}`,
+    );
+  }
   if (found === null) {
-    if (logStart <= log.start) return committed;
-    throw new OperationError(
-      "conflict",
-      `cannot import offset ${committed} of ${
-        keyOf(log)
-      }: the exported partition started at offset ${logStart} ` +
-        `and this one starts at ${log.start}, but it lacks the record that shows where the group continues`,
-      'Import the records first. To commit the offset as it is, remove its field "anchor".',
+    if (await mayHaveSameOffsets(cluster, log, anchor)) return committed;
+    throw refusal(
+      log,
+      anchor,
+      "this partition has other offsets, and lacks the record that shows where the group continues",
     );
   }
   const next = anchor.offset < committed ? found + 1 : found;

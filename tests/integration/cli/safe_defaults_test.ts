@@ -62,7 +62,7 @@ Deno.test("an imported group continues with the same record in the copy of a tri
     JSON.stringify({ ...position, group: "early", topic: "still-empty" }),
   );
   assert.notEqual(early.code, 0);
-  assert.match(early.stderr, /cannot import offset 5 of still-empty-0[^]*Import the records first/);
+  assert.match(early.stderr, /cannot import offset 5 of still-empty-0[^]*Import all records first/);
 });
 
 Deno.test("an imported group continues with the same record in the copy of a topic with transaction markers", async () => {
@@ -76,6 +76,30 @@ Deno.test("an imported group continues with the same record in the copy of a top
     exported,
     "the original keeps its offset",
   );
+});
+
+Deno.test("a group import finds its record in a purged topic, and refuses a copy in which it has no place", async () => {
+  await succeed("topic create source -p 2");
+  await succeed("produce source -p 0", TEN);
+  await succeed("group reset reader --topic source --to 4");
+  const records = (await succeed("consume source --exit --format json")).stdout.trim().split("\n");
+  const [position] = (await succeed("group export reader")).stdout.trim().split("\n").map((line) =>
+    JSON.parse(line)
+  );
+  const importInto = async (topic: string, lines: readonly string[]) => {
+    await succeed(`produce ${topic} --format json`, linesOf(lines));
+    return await run("group import", JSON.stringify({ ...position, group: topic, topic }));
+  };
+  await succeed("topic create filtered -p 2");
+  assert.match(
+    (await importInto("filtered", records.filter((_, at) => at % 2 === 0))).stderr,
+    /has other offsets/,
+  );
+  await succeed("topic create narrow -p 1");
+  assert.match((await importInto("narrow", records)).stderr, /had 2 partitions, and this one has 1/);
+  await succeed("topic trim source --before end");
+  assert.equal((await importInto("source", records)).code, 0);
+  assert.equal((await succeed("consume source --group source --exit")).stdout, linesOf([5, 6, 7, 8, 9, 10]));
 });
 
 Deno.test("consume applies isolation.level from its client configs", async () => {
