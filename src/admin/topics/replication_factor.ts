@@ -14,7 +14,7 @@ import { needing, type Step, step } from "../plan.ts";
 
 /**
  * Plans the steps that give each topic in `factors` that number of replicas. They start the reassignments, and do not
- * wait for them. Throws if too few brokers can take replicas.
+ * wait for them. Throws if too few brokers can take replicas, or if a new replica would delete records.
  */
 export async function planReplicationFactors(
   cluster: Cluster,
@@ -44,7 +44,14 @@ export async function planReplicationFactors(
     }
     if (planned.size === 0) confirmations.push(confirmationStep(cluster, own[0]!));
   }
-  return { steps: [...await moveSteps(cluster, moves, throttle), ...confirmations], moves };
+  const steps = await moveSteps(cluster, moves, throttle);
+  const loss = steps.flatMap(({ changes }) => changes).find(({ kind, warning }) =>
+    kind === "partition" && warning
+  );
+  if (loss !== undefined) {
+    throw new OperationError("conflict", `cannot change the replicas of ${loss.name}: ${loss.warning}`);
+  }
+  return { steps: [...steps, ...confirmations], moves };
 }
 
 /** Assigns a partition the replicas that it has, which tells the controller that a user has named their number. */

@@ -33,7 +33,7 @@ import { withCaveats } from "../../admin/access/caveats.ts";
 export const dryRunFlag = toggle("--dry-run", message`Only show what would change.`);
 export const forceFlag = toggle(
   "--force",
-  message`Allow the change even if it destroys the cluster's own state, such as _schemas.`,
+  message`Allow a change that is refused as unsafe, such as one that destroys _schemas.`,
 );
 
 /** What a command shows of a change. */

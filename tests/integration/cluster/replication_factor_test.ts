@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
-import { becomes, until } from "../../harness/eventually.ts";
+import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { startNodes } from "../../harness/node_cluster.ts";
 import { clientOf } from "../../harness/client.ts";
 import { listTopics } from "../../../src/client/admin/topics.ts";
@@ -45,6 +45,20 @@ Deno.test("topic alter and a cluster file raise and lower the replication factor
   await succeed(["apply", file]);
   await becomes(() => inSync("orders"), "2/2,2/2,2/2");
   assert.equal((await succeed("consume orders --exit")).stdout, "a\nb\n");
+  Deno.writeTextFileSync(file, "topics:\n  orders: { replicationFactor: 1 }\n");
+  assert.match((await run(["apply", file])).stderr, /would leave one of 2 replicas/);
+  await succeed(["apply", file, "--force"]);
+  await becomes(() => inSync("orders"), "1/1,1/1,1/1");
+
+  for (const id of [2, 3]) await succeed(`config set log.retention.ms=1h --broker ${id}`);
+  await succeed("topic create archive -r 1");
+  await succeed("cluster reassign -p archive:0=1 --execute --wait");
+  await eventually(async () =>
+    assert.match(
+      (await run("topic alter archive -r 3 --dry-run")).stderr,
+      /cannot change the replicas of archive-0: on broker/,
+    )
+  );
 });
 
 Deno.test("with default configs, every acknowledged record survives the loss of a node's directory under load", async () => {
