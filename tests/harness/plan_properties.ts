@@ -31,7 +31,11 @@ export function holds<Case>(
 }
 
 /** The plan is exactly what changes, the next plan is empty, and a change behind its back shows in the plan. */
-export async function checkPlansOfFiles(address: Address, runs: number): Promise<void> {
+export async function checkPlansOfFiles(
+  address: Address,
+  runs: number,
+  { comparesPasswords = true } = {},
+): Promise<void> {
   using cluster = clientOf([address]);
   const [ours, theirs] = [new ModelledCluster(cluster, "ours-"), new ModelledCluster(cluster, "theirs-")];
   const others = { "topic a": { partitions: "1" }, "acl a": {}, "quota a": { producer_byte_rate: "2000" } };
@@ -40,7 +44,8 @@ export async function checkPlansOfFiles(address: Address, runs: number): Promise
     const words = ["apply", "-", "--prune", "--scope", "ours-*", "-o", "json", "-b", bootstrapOf(address)];
     const { code, stdout, stderr } = await runCommand([...words, ...flags], { input: file });
     assert.equal(code, 0, stderr);
-    return (JSON.parse(stdout) as ChangeResult[]).map(({ outcome: _, ...change }) => change);
+    return (JSON.parse(stdout) as ChangeResult[]).map(({ outcome: _, ...change }) => change)
+      .filter(({ details }) => comparesPasswords || details.join() !== "new password");
   };
   const keysOf = (changes: readonly Pick<ChangeResult, "kind" | "name">[]) =>
     changes.map((one) => ours.keyOf(one)).sort();
@@ -112,7 +117,7 @@ function planFile(cluster: Cluster, file: string) {
     force: false,
     resetSecrets: false,
     schemas: () => assert.fail("the file has no schemas"),
-    hasPassword: () => Promise.resolve(null),
+    hasPassword: () => Promise.resolve(true),
     note() {},
   });
 }

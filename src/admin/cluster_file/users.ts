@@ -61,10 +61,10 @@ const iterationsOf = ({ mechanisms }: UserSummary) => Math.max(...mechanisms.map
 
 /**
  * Whether to set an existing user's password again: it differs for some mechanism, a mechanism is missing, or their
- * iterations differ. Throws if the password cannot be compared, unless `resetSecrets` is set.
+ * iterations differ. A password that cannot be compared is set too, because it may have changed.
  */
 async function needsPassword(
-  { password, field }: { readonly password: Secret; readonly field: Field },
+  password: Secret,
   now: UserSummary,
   options: PlanOptions,
 ): Promise<boolean> {
@@ -75,13 +75,7 @@ async function needsPassword(
   for (const { name } of now.mechanisms) {
     results.push(await options.hasPassword(now.name, password.value, name));
   }
-  if (results.includes(false)) return true;
-  if (!results.includes(null)) return false;
-  if (options.resetSecrets) return true;
-  throw field.impossible(
-    "cannot tell whether the password has changed, because these brokers compare it only on a listener with SCRAM; " +
-      'connect to one, or run "sluice apply --reset-secrets" to overwrite it',
-  );
+  return results.includes(false) || !results.includes(true);
 }
 
 /** Whether only the iterations or the mechanisms of a user change. */
@@ -110,7 +104,7 @@ async function planUser(
   }
   const details = iterations === before ? [] : [`iterations: ${before} -> ${iterations}`];
   if (now !== undefined && details.length === 0) {
-    if (!wanted.password || !await needsPassword({ ...wanted, password: wanted.password }, now, options)) {
+    if (!wanted.password || !await needsPassword(wanted.password, now, options)) {
       return [];
     }
   }

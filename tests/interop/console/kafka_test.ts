@@ -89,7 +89,7 @@ requires(KAFKA_TOOLS).test(
     const plain = { host: "127.0.0.1", port: kafka.port };
     await t.step(
       "on Apache Kafka, the plan for a random cluster file lists exactly the changes that applying the file makes",
-      () => checkPlansOfFiles(plain, 3),
+      () => checkPlansOfFiles(plain, 3, { comparesPasswords: false }),
     );
     await t.step(
       "when applying a cluster file to Apache Kafka fails midway, the result lists exactly the changes that were made",
