@@ -134,8 +134,12 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   MetadataRequest: [
     "/** Sluice extension: asks for `clockMs`. */",
     'wantsClock: bool("9+", { tag: OWN_TAGS }),',
-    "/** Sluice extension: asks for `visibleTopics`. */",
+    "/** Sluice extension: asks for `visibleTopics`. Hidden topics are then not logged as denials. */",
     'wantsVisibility: bool("9+", { tag: OWN_TAGS + 1 }),',
+  ],
+  ListConfigResourcesRequest: [
+    "/** Sluice extension: lists the groups whose configs the user may read, without a permission on the cluster. */",
+    'onlyVisibleGroups: bool("1+", { tag: OWN_TAGS }),',
   ],
   MetadataResponse: [
     "/** Sluice extension: the broker's time in Unix milliseconds, from which delays count; 0 unless requested. */",
@@ -229,6 +233,8 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     'strays: bool("2+", { tag: OWN_TAGS + 9 }),',
     "/** Asks for `findings`. */",
     'wantsFindings: bool("2+", { tag: OWN_TAGS + 10 }),',
+    "/** The client can do without the response, so a refusal is not logged as a denial. */",
+    'isOptional: bool("2+", { tag: OWN_TAGS + 12 }),',
   ],
   "DescribeUserScramCredentialsRequest": [
     "/** Asks for `salt` and `hasKey`, which need ALTER on the cluster. An empty key gets only the salts. */",

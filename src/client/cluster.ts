@@ -248,16 +248,17 @@ export class Cluster {
 
   /**
    * Fetches the metadata of `topics` (null for all). Throws {@link UnreachableError} if no broker responds in time.
-   * Topics with an error appear in the response, but are not cached.
+   * Topics with an error appear in the response, but are not cached. With `mayBeHidden`, Sluice logs no denial for them.
    */
   async refresh(
     topics: readonly string[] | null,
-    options: { allowAutoCreate?: boolean } = {},
+    options: { allowAutoCreate?: boolean; mayBeHidden?: boolean } = {},
   ): Promise<Decoded<typeof metadata.response>> {
     const { clock } = this.options;
     const askedMs = clock.wallMs();
     const response = await this.sendToAny(metadata, {
       wantsClock: true,
+      wantsVisibility: options.mayBeHidden ?? false,
       topics: topics === null ? null : topics.map((name) => ({ name })),
       allowAutoTopicCreation: options.allowAutoCreate ?? false,
     });

@@ -51,7 +51,7 @@ export function leftOutText(id: number): string {
  * the topic.
  */
 export async function offlineCoordinators(cluster: Cluster, topic: string) {
-  await cluster.refresh([topic]);
+  await cluster.refresh([topic], { mayBeHidden: true });
   const offline = cluster.known(topic)?.partitions.filter(({ leaderId }) => leaderId < 0) ?? [];
   const awaited = offline.flatMap(({ index, replicas }) => {
     const down = replicas.filter((id) => !cluster.brokers.has(id));

@@ -13,8 +13,11 @@ import { concurrent } from "../plan.ts";
 
 const resourceOf = (name: string) => ({ type: ResourceType.GROUP, name });
 
-async function configuredGroups({ cluster, note }: Target): Promise<string[]> {
-  const names = await groupsWithConfigs(cluster);
+async function configuredGroups(
+  { cluster, note }: Target,
+  { onlyVisibleGroups = false } = {},
+): Promise<string[]> {
+  const names = await groupsWithConfigs(cluster, { onlyVisibleGroups });
   if (names === null) note("group configs are skipped: brokers before Kafka 4.1 cannot list them");
   return names ?? [];
 }
@@ -27,7 +30,8 @@ export const groupsSection: Section = {
     }));
     const unnamed = { field: section, configs: new WantedConfigs(undefined, groupTable, sources) };
     return async (options) => {
-      const others = (options.prune ? await section.requested(configuredGroups(options)) : [])
+      const listing = { onlyVisibleGroups: options.scope !== null };
+      const others = (options.prune ? await section.requested(configuredGroups(options, listing)) : [])
         .filter((name) => isPruned(options, name));
       const steps = await mapConcurrently(new Set([...wanted.keys(), ...others]), (name) => {
         const { field, configs } = wanted.get(name) ?? unnamed;

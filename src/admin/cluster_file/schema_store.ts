@@ -24,6 +24,8 @@ export interface SchemaStore {
   versions(): Promise<readonly StoredSchema[]>;
   /** Returns the subject's own settings, or null if it has none. */
   config(subject: string | null): Promise<RegistryConfig | null>;
+  /** Returns the settings that apply to a subject, including the inherited ones. */
+  effectiveConfig(subject: string): Promise<RegistryConfig | null>;
   /** Lists the subjects and contexts that have their own config or mode; null if the registry cannot. */
   settingOwners(): Promise<SettingOwners | null>;
   /** Returns the mode that applies to a subject, such as READONLY; null if it is unknown. */
@@ -47,6 +49,7 @@ export function storeOf(registry: Pick<Registry, "known" | "newest" | "change">)
       return state.subjects("without").flatMap((subject) => state.versions(subject, "without"));
     },
     config: (subject) => Promise.resolve(configOf(subject, registry.known, false)),
+    effectiveConfig: (subject) => Promise.resolve(configOf(subject, registry.known, true)),
     settingOwners: () => Promise.resolve(registry.known.state.settingOwners),
     mode: (subject) => Promise.resolve(registry.known.state.modeFor(subject)),
     setLevel: (subject, compatibilityLevel) =>

@@ -27,6 +27,7 @@ import { isPruned, type PlanOptions, type Section, type Target, tellBeyond } fro
 import { type Change } from "../change.ts";
 import { type Step, step } from "../plan.ts";
 import { OperationError } from "../errors.ts";
+import { codeOf } from "../schemas/registry_api.ts";
 import { mustBeWritable, settingsWarning, shownSubject, WHOLE_REGISTRY } from "../schemas/change.ts";
 import { omittedOwners, omittedSettings } from "../schemas/omissions.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
@@ -106,15 +107,30 @@ async function contentOf(store: SchemaStore, more: Iterable<string | null>) {
     compareTexts(a.subject, b.subject) || a.version - b.version
   );
   const names = [...versions.map(({ subject }) => subject || null), ...more];
-  const subjects = new Set([null, ...names, ...names.map(scopeOf)]);
-  const configs = new Map<string | null, RegistryConfig | null>(
-    await mapConcurrently(
-      subjects,
-      async (subject) => [subject, await store.config(subject)] as const,
-      OWN_CONNECTIONS,
-    ),
+  const scopes = new Set([null, ...names.map(scopeOf)]);
+  const own = await mapConcurrently(
+    new Set(names.filter((name) => !scopes.has(name))),
+    async (subject) => [subject, await store.config(subject)] as const,
+    OWN_CONNECTIONS,
   );
-  return { versions, configs };
+  const shared = await mapConcurrently(scopes, async (scope) => {
+    const [heir] = own.find(([subject, config]) => config === null && scopeOf(subject) === scope) ?? [];
+    return [scope, await sharedConfig(store, scope, heir ?? null)] as const;
+  }, OWN_CONNECTIONS);
+  return { versions, configs: new Map<string | null, RegistryConfig | null>([...shared, ...own]) };
+}
+
+/**
+ * Reads the config of the registry or a context. A team with permissions only on its topics may not read that, but sees
+ * it as the effective config of `heir`, a subject without its own. It has no effect on a team without such a subject.
+ */
+async function sharedConfig(store: SchemaStore, scope: string | null, heir: string | null) {
+  try {
+    return await store.config(scope);
+  } catch (error) {
+    if (!String(codeOf(error)).startsWith("403")) throw error;
+    return heir === null ? null : await store.effectiveConfig(heir);
+  }
 }
 
 /** The owner of the settings that a subject inherits first: its context, or null for the whole registry. */

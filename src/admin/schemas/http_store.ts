@@ -37,6 +37,8 @@ export function httpStore(registry: RegistryApi, parser: ParsedSchemas): SchemaS
         throw error;
       }
     },
+    effectiveConfig: async (subject) =>
+      await registry.ask("GET", `${settingPath("config", subject)}?defaultToGlobal=true`) as RegistryConfig,
     settingOwners: () => settingOwnersOf(registry),
     mode: (subject) => modeOf(registry, subject),
     setLevel: (subject, level) => setLevel(registry, subject, level),

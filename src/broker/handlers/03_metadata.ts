@@ -117,9 +117,15 @@ function* describeTopics(
 ): Steps<Topic[]> {
   const { image } = broker.metadata;
   const everything = request.topics === null || (context.apiVersion === 0 && request.topics.length === 0);
-  const isSeen = ({ name }: TopicImage) => broker.access.has(context, TopicPermission.DESCRIBE, name);
+  const isSeen = ({ name }: Pick<TopicImage, "name">) =>
+    broker.access.has(context, TopicPermission.DESCRIBE, name);
   const withPermissions = (topic: Topic) =>
     request.includeTopicAuthorizedOperations ? withOperations(broker, topic, context) : topic;
+  // A client that asks what it may see expects some topics to be hidden, so these are not logged as denials.
+  const described = (one: RequestedTopic): Topic =>
+    request.wantsVisibility && one.name !== null && one.topicId === ZERO_UUID && !isSeen({ name: one.name })
+      ? refuse(UNAUTHORIZED, { name: one.name })
+      : describeRequested(broker, one, context, creations);
   const isNew = firstTimes();
   const topics = everything
     ? yield* mapSteps(
@@ -128,7 +134,7 @@ function* describeTopics(
     )
     : yield* mapSteps(
       request.topics ?? [],
-      (one) => isNew(one) ? withPermissions(describeRequested(broker, one, context, creations)) : null,
+      (one) => isNew(one) ? withPermissions(described(one)) : null,
     );
   return topics.filter((topic) => topic !== null);
 }

@@ -28,6 +28,9 @@ import { reportedMissing } from "../repair/corrupt_replicas.ts";
 
 export function describeLogDirsHandler(broker: BrokerContext): Handler {
   return handler(describeLogDirs, function* (request, context) {
+    if (!broker.access[request.isOptional ? "has" : "allows"](context, ClusterPermission.DESCRIBE)) {
+      return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, results: [] };
+    }
     const findings = request.wantsFindings ? yield* outcomeOf(visibleFindings(broker, context)) : [];
     const byDirectory = new Map(
       broker.replicas.directories.map((path) => [path, new Map<string, Described[]>()]),
@@ -85,7 +88,7 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
       build: request.storage ? BUILD : "",
       findings,
     };
-  }, { needs: broker.access.onCluster(ClusterPermission.DESCRIBE) });
+  });
 }
 
 async function visibleFindings({ access, nodeFindings }: BrokerContext, context: RequestContext) {

@@ -3,14 +3,26 @@
 import { ConfigResourceType, parseConfigResourceKey } from "../../metadata/image.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { listConfigResources } from "../../protocol/messages/74_list_config_resources.ts";
-import { ClusterPermission } from "../../security/acl/permissions.ts";
+import { ClusterPermission, GroupPermission } from "../../security/acl/permissions.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 const allTypes: readonly number[] = Object.values(ConfigResourceType);
 
 export function listConfigResourcesHandler(broker: BrokerContext): Handler {
+  const { access } = broker;
   return handler(listConfigResources, (request, context) => {
+    if (request.onlyVisibleGroups && !access.has(context, ClusterPermission.DESCRIBE_CONFIGS)) {
+      const configResources = [...broker.metadata.image.configs.keys()].map(parseConfigResourceKey)
+        .filter(({ type, name }) =>
+          type === ConfigResourceType.GROUP && access.has(context, GroupPermission.DESCRIBE_CONFIGS, name)
+        )
+        .map(({ type, name }) => ({ resourceType: type, resourceName: name }));
+      return { errorCode: ErrorCode.NONE, configResources };
+    }
+    if (!access.allows(context, ClusterPermission.DESCRIBE_CONFIGS)) {
+      return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, configResources: [] };
+    }
     const asked = context.apiVersion === 0 ? [ConfigResourceType.CLIENT_METRICS] : request.resourceTypes;
     const types = new Set(asked.length === 0 ? allTypes : asked);
     if ([...types].some((type) => !allTypes.includes(type))) {
@@ -31,5 +43,5 @@ export function listConfigResourcesHandler(broker: BrokerContext): Handler {
       if (listed && types.has(type)) add(type, name);
     }
     return { errorCode: ErrorCode.NONE, configResources: found };
-  }, { needs: broker.access.onCluster(ClusterPermission.DESCRIBE_CONFIGS) });
+  });
 }

@@ -137,7 +137,7 @@ export interface LogDirDescription {
 export async function describeLogDirs(
   cluster: Cluster,
   places: readonly TopicPartition[] | null = null,
-  options: { readonly storage?: boolean; readonly strays?: boolean } = {},
+  options: { readonly storage?: boolean; readonly strays?: boolean; readonly isOptional?: boolean } = {},
 ): Promise<LogDirDescription[]> {
   const brokerIds = [...cluster.brokers.keys()].sort((a, b) => a - b);
   const topics = places && partitionsByTopic(places);
@@ -147,6 +147,7 @@ export async function describeLogDirs(
         topics,
         storage: options.storage ?? false,
         strays: options.strays ?? false,
+        isOptional: options.isOptional ?? false,
       });
     } catch (error) {
       if (!isConnectionError(error)) throw error;

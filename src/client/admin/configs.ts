@@ -102,13 +102,22 @@ export async function describeConfigs(
   })).sort((a, b) => a.name < b.name ? -1 : 1);
 }
 
-/** The groups that have configs of their own, sorted; null when the brokers cannot list them (KIP-1142). */
-export async function groupsWithConfigs(cluster: Cluster): Promise<string[] | null> {
+/**
+ * The groups that have configs of their own, sorted; null when the brokers cannot list them (KIP-1142). With
+ * `onlyVisibleGroups`, Sluice lists those that the user may see, instead of requiring a permission on the cluster.
+ */
+export async function groupsWithConfigs(
+  cluster: Cluster,
+  { onlyVisibleGroups = false } = {},
+): Promise<string[] | null> {
   await cluster.refresh([]);
   const [brokerId = -1] = cluster.brokers.keys();
   const connection = await cluster.connectionTo(brokerId);
   if ((connection.versionsOf(listConfigResources)?.max ?? 0) < 1) return null;
-  const response = await connection.send(listConfigResources, { resourceTypes: [ResourceType.GROUP] });
+  const response = await connection.send(listConfigResources, {
+    resourceTypes: [ResourceType.GROUP],
+    onlyVisibleGroups,
+  });
   mustSucceed("cannot list the groups with configs", response);
   return response.configResources.map(({ resourceName }) => resourceName).sort();
 }

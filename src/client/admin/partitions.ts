@@ -35,7 +35,7 @@ export async function describePartitions(
     reachableOffsets(cluster, places, EARLIEST),
     reachableOffsets(cluster, places, LATEST),
     reachableOffsets(cluster, places, EARLIEST_LOCAL),
-    describeLogDirs(cluster, places, { storage: true }).catch((error) => {
+    describeLogDirs(cluster, places, { storage: true, isOptional: true }).catch((error) => {
       if (error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return [];
       throw error;
     }),

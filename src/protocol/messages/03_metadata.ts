@@ -35,7 +35,7 @@ export const metadataRequest = message("MetadataRequest", {
     includeTopicAuthorizedOperations: bool("8+", { default: false }),
     /** Sluice extension: asks for `clockMs`. */
     wantsClock: bool("9+", { tag: OWN_TAGS }),
-    /** Sluice extension: asks for `visibleTopics`. */
+    /** Sluice extension: asks for `visibleTopics`. Hidden topics are then not logged as denials. */
     wantsVisibility: bool("9+", { tag: OWN_TAGS + 1 }),
   },
 });

@@ -34,6 +34,8 @@ export const describeLogDirsRequest = message("DescribeLogDirsRequest", {
     strays: bool("2+", { tag: OWN_TAGS + 9 }),
     /** Asks for `findings`. */
     wantsFindings: bool("2+", { tag: OWN_TAGS + 10 }),
+    /** The client can do without the response, so a refusal is not logged as a denial. */
+    isOptional: bool("2+", { tag: OWN_TAGS + 12 }),
   },
 });
 

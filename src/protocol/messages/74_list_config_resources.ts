@@ -6,12 +6,14 @@ import {
   api,
   array,
   arrayOf,
+  bool,
   type Decoded,
   type Encodable,
   int16,
   int32,
   int8,
   message,
+  OWN_TAGS,
   string,
 } from "../schema.ts";
 
@@ -20,6 +22,8 @@ export const listConfigResourcesRequest = message("ListConfigResourcesRequest", 
   flexible: "0+",
   fields: {
     resourceTypes: arrayOf(int8, "1+", { optional: true }),
+    /** Sluice extension: lists the groups whose configs the user may read, without a permission on the cluster. */
+    onlyVisibleGroups: bool("1+", { tag: OWN_TAGS }),
   },
 });
 

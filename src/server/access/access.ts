@@ -177,10 +177,8 @@ export class Access {
 
 /**
  * Returns the client's authorized operations on the cluster as a bit field. Returns 0 if the client may not describe
- * the cluster.
+ * the cluster. That answers the request, so no denial is logged.
  */
 export function clusterOperations(access: Access, asker: Asker): number {
-  return access.allows(asker, ClusterPermission.DESCRIBE)
-    ? access.operations(asker, ResourceType.CLUSTER)
-    : 0;
+  return access.has(asker, ClusterPermission.DESCRIBE) ? access.operations(asker, ResourceType.CLUSTER) : 0;
 }
