@@ -53,12 +53,15 @@ export async function accessOf(
 }
 
 async function clientConfig(options: AccessOptions, context: Caller): Promise<ClientConfig> {
-  const config = new ClientConfig(brokerSettings(options, context));
+  const settings = brokerSettings(options, context);
+  const config = new ClientConfig(settings);
   const file = options.clientConfig;
   for (const warning of file === undefined ? [] : fileSettings(file, context).warnings) {
     await sayLine(context, `${file}: ${warning}`);
   }
-  const unused = config.unused.filter((name) => registryConfigOf(name) === null);
+  // A line without a value may be a password that an editor has wrapped.
+  const unused = config.unused.filter((name) => registryConfigOf(name) === null)
+    .map((name) => settings.get(name) === "" ? "a line without a value" : name);
   if (unused.length > 0) {
     await sayLine(
       context,

@@ -6,6 +6,7 @@
 import { ClientConfig, isSecretConfig } from "../config/client_config.ts";
 import { parseProperties, withoutQuotes } from "../config/sources/properties_file.ts";
 import { messageOf, UsageError } from "../core/errors.ts";
+import type { DirectoryEntry, Disk } from "../platform/disk.ts";
 import { pemContent } from "../security/certificates/key_store.ts";
 import { planConnection, TLS_STORES } from "../security/connection_plan.ts";
 import type { Caller } from "./caller.ts";
@@ -95,11 +96,26 @@ function withKafkaNames(entries: Iterable<Entry>, { platform }: Caller): Entry[]
     const [, prefix, name = ""] = /^(schema\.registry\.(?=ssl\.)|)([^]*)$/.exec(whole)!;
     // librdkafka then looks for the CAs of the system.
     if (name === "ssl.ca.location" && value === "probe") return [];
+    const authorities = name === "ssl.ca.location" ? certificatesInDirectory(platform.disk, value) : null;
+    if (authorities !== null) return [[`${prefix}ssl.truststore.certificates`, authorities]];
     if (Object.hasOwn(PEM_FILES, name)) {
       return [[prefix + PEM_FILES[name]!, readTextFile(platform.disk, value)]];
     }
     return [[Object.hasOwn(KAFKA_NAMES, name) ? prefix + KAFKA_NAMES[name]! : whole, value]];
   });
+}
+
+/** Returns the CAs of a directory such as /etc/ssl/certs, whose files OpenSSL finds by hashes; null for a file. */
+function certificatesInDirectory(disk: Disk, path: string): string | null {
+  let entries: DirectoryEntry[];
+  try {
+    entries = disk.list(path);
+  } catch {
+    // It is then read as a file, which reports any other problem.
+    return null;
+  }
+  return entries.filter(({ name }) => /^[\da-f]{8}\.\d+$/.test(name) && disk.exists(`${path}/${name}`))
+    .map(({ name }) => readTextFile(disk, `${path}/${name}`)).join("\n");
 }
 
 /** Translates the credentials of librdkafka. `sasl.jaas.config` overrides them. */

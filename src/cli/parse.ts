@@ -30,7 +30,8 @@ export function parseOptions(command: Command, typed: readonly string[]): unknow
   const others = translated(words, syntax);
   const again = others === null ? null : parse(others);
   if (again?.success) return again.value;
-  throw new UsageError(formatMessage(result.error, { quotes: true, colors: false }).replace(/\n+/g, " "));
+  const text = formatMessage(result.error, { quotes: true, colors: false }).replace(/\n+/g, " ");
+  throw new UsageError(text.replace(/("--[\w-]*(?:password|secret)=).*"/, '$1[hidden]"'));
 }
 
 /** Splits a short option from its attached value, as in `-n1`, `-k:` and `-en1`. */

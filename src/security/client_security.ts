@@ -94,10 +94,10 @@ export function credentialsLogin(
   jaas: JaasEntry | null,
   platform: Platform,
 ): ClientLogin | null {
-  const { isEncrypted } = planConnection(config);
+  const { isEncrypted, allowsClearText } = planConnection(config);
   if (!config.has("sasl.mechanism")) {
     const who = passwordOf(jaas);
-    return who === null ? null : new OfferedLogin(who, { platform, isEncrypted });
+    return who === null ? null : new OfferedLogin(who, { platform, isEncrypted, allowsClearText });
   }
   const mechanism = config.get("sasl.mechanism");
   const tokens = {

@@ -60,7 +60,7 @@ export function ownSource({ type, name }: ConfigResource): ConfigEntry["source"]
 }
 
 interface StepOptions {
-  /** Whether the change may delete records of internal topics, such as `__consumer_offsets`. */
+  /** Whether the change may delete records of internal topics, such as `__consumer_offsets`, or set an unknown security config. */
   readonly force?: boolean;
   /** Whether the plan shows an old value only if it is set on the resource itself. */
   readonly hidesInherited?: boolean;
@@ -85,6 +85,7 @@ export async function configStep(
   // A topic that the broker does not know has no old records.
   const isNew = known.now === null && topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const ineffectiveReasons = sent.map((config) => whyIneffective(config, { ...known, resource }));
+  if (resource.type === ResourceType.BROKER && !options.force) refuseUnknownSecurity(sent, known);
   const acting = sent.filter((_, index) => ineffectiveReasons[index] === null);
   const edit = { source, defaults: asSent(brokerTable, options.defaults ?? []) };
   const lossesBy = (changes: readonly ConfigChange[]) =>
@@ -198,6 +199,19 @@ async function deadLetterTopicWarnings(
 
 function asSent<T extends ConfigChange>(table: Table, configs: readonly T[]): T[] {
   return configs.map((one) => ({ ...one, value: one.value && sentValue(table, one.name, one.value) }));
+}
+
+/** Brokers store a config of any name, so a misspelled one would leave a listener open. */
+function refuseUnknownSecurity(configs: readonly ConfigChange[], { effective }: KnownConfigs): void {
+  const unknown = configs.find(({ name, value }) =>
+    value !== null && /^(ssl|sasl)\./.test(baseName(name)) && !definitionIn(brokerTable, baseName(name)) &&
+    !effective.flat().some((one) => one.name === baseName(name) && !one.isSensitive)
+  );
+  if (unknown === undefined) return;
+  throw new OperationError(
+    "invalid",
+    `unknown security config ${unknown.name}; correct it, or pass --force if a plugin of Apache Kafka reads it`,
+  );
 }
 
 /**

@@ -3,6 +3,7 @@
  * port nor the data directory, so it does not know the dynamic configs.
  */
 
+import { UsageError } from "../../core/errors.ts";
 import { silentLogger } from "../../core/logger.ts";
 import { NodeTls } from "../../node/listeners/node_tls.ts";
 import { nodeLogins } from "../../node/login/peer_login.ts";
@@ -23,6 +24,10 @@ export async function checkNode(options: NodeOptions, context: CliContext): Prom
   try {
     for (const { name } of plans.now.listeners) tls.listenOptions(name);
     void tls.http;
+    for (const { status, detail } of tls.findings()) {
+      if (status === "wrong") throw new UsageError(detail);
+      await sayLine(context, `warning: ${detail}`);
+    }
   } finally {
     tls.close();
   }
@@ -33,6 +38,9 @@ export async function checkNode(options: NodeOptions, context: CliContext): Prom
     return await printJson(context, { ports, ignored });
   }
   for (const { name, reason } of ignored) await sayLine(context, `ignored: ${name}: ${reason}`);
+  if (config.get("broker.cores") !== "1") {
+    await sayLine(context, "the brokers on the other cores have the same plans, on ports of their own");
+  }
   const table = tableOf(ports, {
     PORT: (one) => one.port,
     ADDRESS: (one) => one.address,

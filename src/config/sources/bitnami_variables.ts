@@ -100,7 +100,18 @@ function saslSettings(
     all.findIndex(([other]) => other === name) === index
   );
   const entries: Entry[] = [["sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"]];
-  if (first.length > 0) entries.push(["cluster.first.users", first.map((user) => user.join(":")).join("\n")]);
+  // Stored users outlive a change of the variables, so the image creates them only for SCRAM.
+  const storesUsers = config.get("http.login") ||
+    listeners.some((listener) =>
+      listener !== controller &&
+      listenerSetting(config, "sasl.enabled.mechanisms", { listener }).join() !== "PLAIN"
+    ) || /^SCRAM/.test(config.get("sasl.mechanism.controller.protocol"));
+  if (storesUsers && first.length > 0) {
+    entries.push([
+      "cluster.first.users",
+      first.map((user) => user.join(":")).join("\n"),
+    ]);
+  }
   const interBrokerListener = config.get("inter.broker.listener.name")?.toUpperCase() ?? "INTERNAL";
   for (const listener of listeners) {
     const prefix = `listener.name.${listener.toLowerCase()}`;

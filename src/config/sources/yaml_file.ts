@@ -73,6 +73,10 @@ export async function parseYamlConfig(text: string): Promise<Map<string, string>
     root = document.toJS();
   } catch (error) {
     if (error instanceof UsageError) throw error;
+    // The name of such an alias is probably a password.
+    if (messageOf(error).startsWith("Unresolved alias")) {
+      throw new UsageError('a value begins with "*", but names no anchor; put it in quotes');
+    }
     throw new UsageError(messageOf(error).split("\n")[0]!.replace(/:$/, ""));
   }
   if (root !== null && root !== undefined && (typeof root !== "object" || Array.isArray(root))) {

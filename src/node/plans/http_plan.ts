@@ -37,6 +37,11 @@ export function httpPlans(
   const address = httpAddress(config);
   if (address === null) return registries;
   const main = planOf("http", address, config.get("http.tls"));
+  const wantsCertificates =
+    ownListenerSetting(config, "ssl.client.auth", { listener: HTTP_LISTENER }) === "required";
+  if (wantsCertificates && !config.statics.has("http.tls") && registries.every(({ tls }) => tls === null)) {
+    mistakes.push("listener.name.http.ssl.client.auth: HTTP has no TLS; set http.tls=true");
+  }
   const isProtected = main.tls !== null && (main.login !== null || main.tls.clientAuth === "required");
   if (!isLoopback(address.host) && !isProtected && !config.get("http.allow.remote")) {
     mistakes.push(
@@ -62,10 +67,12 @@ function loginPlan(
       ? { tokens: signedTokenPlan(planning, HTTP_LISTENER), admitsMonitoring: false }
       : null;
   }
-  if (entrances.length === 0 || !entrances.every(authenticates) || tls?.clientAuth === "required") {
-    return null;
-  }
+  if (entrances.length === 0 || !entrances.every(authenticates)) return null;
   const scope = { listener: HTTP_LISTENER, mechanism: "OAUTHBEARER" };
+  // SASL listeners ignore the general `ssl.client.auth`, so it does not show that a certificate is meant to be enough.
+  const isCertificateEnough = entrances.some(({ sasl }) => sasl === null) ||
+    ownListenerSetting(config, "ssl.client.auth", scope) !== undefined;
+  if (tls?.clientAuth === "required" && isCertificateEnough) return null;
   const tokens = ownListenerSetting(config, "sasl.oauthbearer.jwks.endpoint.url", scope)
     ? signedTokenPlan(planning, HTTP_LISTENER)
     : entrances.map(({ sasl }) => sasl?.tokens).find((one) => one?.isSigned) ?? null;

@@ -17,6 +17,7 @@ import type { Planning } from "./planning.ts";
 /** The SASL mechanisms that a listener offers by default. Kafka's default is Kerberos instead. */
 const DEFAULT_MECHANISMS: readonly SaslMechanism[] = ["SCRAM-SHA-256", "SCRAM-SHA-512"];
 const JWKS_URL = "sasl.oauthbearer.jwks.endpoint.url";
+const ALLOWED_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
 /** The options of a JAAS entry that Sluice honours if it accepts unsigned tokens. */
 const UNSIGNED_OPTION =
   /^unsecured(Login|Validator(PrincipalClaimName|AllowableClockSkewMs|ScopeClaimName)$)/;
@@ -140,6 +141,12 @@ export function signedTokenPlan(planning: Planning, listener: string): TokenPlan
     listenerSetting(planning.config, name, scope);
   const url = get(JWKS_URL);
   if (url === null) return null;
+  const allowedUrls = planning.others.javaProperties.get(ALLOWED_URLS)?.split(",").map((one) => one.trim());
+  if (!/^(https?|file):/i.test(url)) {
+    planning.mistakes.push(`${JWKS_URL}: invalid URL "${url}"; expected https:, http: or file:`);
+  } else if (allowedUrls?.includes(url) === false) {
+    planning.mistakes.push(`${JWKS_URL}: "${url}" is not allowed; add it to ${ALLOWED_URLS}`);
+  }
   const audiences = get("sasl.oauthbearer.expected.audience");
   const issuer = get("sasl.oauthbearer.expected.issuer");
   const unverified = {

@@ -8,6 +8,7 @@ import { isPerListener } from "../../config/listeners/listener_settings.ts";
 import { securityProtocolNamed } from "../../config/changes/rules.ts";
 import { mappedProtocol } from "../../config/listeners/security_protocol.ts";
 import { unresolvedVariable } from "../../config/sources/file_variables.ts";
+import { REVOCATION_PROPERTY } from "../../config/sources/java_properties.ts";
 import { JAAS_FILE_PROPERTY, type UnknownSetting } from "../../config/sources/other_inputs.ts";
 import { brokerAreas, brokerTable, definitionIn } from "../../config/table.ts";
 import { unsupportedCode, type UnsupportedInput } from "../../config/unsupported_inputs.ts";
@@ -23,13 +24,15 @@ const LISTENER_CONFIGS = ["listeners", "controller.listener.names", "inter.broke
 const OTHER_SECURITY_CONFIGS = [MAP, "security.inter.broker.protocol", "http.login", "http.tls"];
 /** An unknown name that begins like this is about security. Names of plugins, such as `confluent.*`, do not. */
 const SECURITY_NAME = /^(ssl|tls|sasl|security|authorizer|principal|super|listeners?\.(name|security))\./;
+/** A variable that a shell or a template was meant to replace. */
+const SHELL_VARIABLE = /\$\{[A-Z][A-Z\d_]*\}/;
 /** More edits than this make another name, and not a misspelled one. */
 const MAX_EDITS = 3;
 
 /** The system properties that change whom the JVM admits over TLS, each with what to use instead. */
 const TLS_PROPERTIES: readonly (readonly [RegExp, string])[] = [
   [
-    /^(com\.sun\.net\.ssl\.checkRevocation|com\.sun\.security\.(enableCRLDP|crl\.|ocsp\.)|ocsp\.)/,
+    REVOCATION_PROPERTY,
     "Sluice does not check whether certificates are revoked; deny their users with ACLs, or replace the CA",
   ],
   [
@@ -63,7 +66,9 @@ export function findUnplannedInputs(planning: Planning, ports: Ports): void {
     const definition = definitionIn(brokerTable, baseName(name));
     if (definition === undefined || !isSecurityConfig(baseName(name))) continue;
     unsupported.push(...unsupportedCode(name, text, definition));
-    if (unresolvedVariable(text) === undefined) continue;
+    if (
+      unresolvedVariable(text) === undefined && !(definition.type === "password" && SHELL_VARIABLE.test(text))
+    ) continue;
     const reason = "it has a variable that no config provider replaces, so that text would be the value; " +
       "list the provider in config.providers, and use variables only in static configs";
     unsupported.push({ name, reason });
@@ -132,6 +137,13 @@ function unknownInput(planning: Planning, setting: UnknownSetting, { listeners }
   if (near !== null && (isSecurityConfig(near) || (isExpected && LISTENER_CONFIGS.includes(near)))) {
     return [{ name, reason: `unknown security config; did you mean ${near}?` }];
   }
+  const misplaced = afterWrongPrefix(setting.name, listeners);
+  if (misplaced !== undefined) {
+    const spelling = setting.variable === undefined
+      ? ""
+      : '; in a variable, write "_" in its name as "__", and "-" as "___"';
+    return [{ name, reason: `invalid prefix; expected listener.name.LISTENER.${misplaced}${spelling}` }];
+  }
   // Settings of clients are common beside those of a broker. They are harmless if they describe one of its listeners.
   const offered = listeners.flatMap((
     { protocol, sasl },
@@ -145,4 +157,14 @@ function unknownInput(planning: Planning, setting: UnknownSetting, { listeners }
   // The environment of a developer's shell is full of settings for other programs.
   if (!SECURITY_NAME.test(plain) || (setting.variable !== undefined && !isExpected)) return [];
   return [{ name, reason: 'unknown security config; correct or remove it, and see "sluice help configs"' }];
+}
+
+/** Returns the security config at the end of an unknown name, if the start of that name is meant to be a listener. */
+function afterWrongPrefix(name: string, listeners: Ports["listeners"]): string | undefined {
+  const dotted = (text: string) => text.toLowerCase().replace(/[_-]/g, ".");
+  const [, prefix, rest] = /^(.+)\.((?:ssl|sasl)\..+)$/.exec(dotted(name)) ?? [];
+  if (prefix === undefined || !isSecurityConfig(rest!)) return undefined;
+  const isForListener = /^listeners?(\.|$)/.test(prefix) ||
+    listeners.some((one) => prefix === dotted(one.name));
+  return isForListener ? rest : undefined;
 }

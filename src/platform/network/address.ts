@@ -23,7 +23,11 @@ export function parsePeerAddress(text: string, where = ""): Address {
 
 function notAnAddress(text: string, where: string): UsageError {
   const prefix = where === "" ? "" : `${where}: `;
-  return new UsageError(`${prefix}invalid address "${text}"; expected HOST:PORT, such as 127.0.0.1:9092`);
+  return new UsageError(
+    `${prefix}invalid address "${
+      text.replace(/:[^/].*@/, ":[hidden]@")
+    }"; expected HOST:PORT, such as 127.0.0.1:9092`,
+  );
 }
 
 export function formatAddress({ host, port }: Address): string {

@@ -17,16 +17,22 @@ export class OfferedLogin implements ClientLogin {
   readonly who: PasswordLogin;
   readonly #platform: Pick<Platform, "random">;
   readonly #isEncrypted: boolean;
+  readonly #allowsClearText: boolean;
   #login: ClientLogin;
 
   /** `isEncrypted` says whether connections use TLS, which makes it safe to send the password with PLAIN. */
   constructor(
     who: PasswordLogin,
-    { platform, isEncrypted }: { readonly platform: Pick<Platform, "random">; readonly isEncrypted: boolean },
+    { platform, isEncrypted, allowsClearText = false }: {
+      readonly platform: Pick<Platform, "random">;
+      readonly isEncrypted: boolean;
+      readonly allowsClearText?: boolean;
+    },
   ) {
     this.who = who;
     this.#platform = platform;
     this.#isEncrypted = isEncrypted;
+    this.#allowsClearText = allowsClearText;
     this.#login = passwordLogin(MECHANISMS[0], who, platform)!;
   }
 
@@ -34,7 +40,11 @@ export class OfferedLogin implements ClientLogin {
     return this.#login.mechanism;
   }
 
-  begin(): ClientExchange {
+  begin(server?: Address): ClientExchange {
+    // A broker on loopback may have chosen PLAIN, and then advertise other machines.
+    if (this.mechanism === "PLAIN" && server !== undefined && !this.#allowsClearText) {
+      this.#mustBeHidden(server);
+    }
     return this.#login.begin();
   }
 
@@ -45,14 +55,18 @@ export class OfferedLogin implements ClientLogin {
     const next = MECHANISMS.slice(MECHANISMS.findIndex((one) => one === mechanism) + 1)
       .find((one) => offered.includes(one));
     if (next === undefined || (next === "PLAIN" && this.who.isToken === true)) return false;
-    if (next === "PLAIN" && !this.#isEncrypted && !isLoopback(address.host)) {
-      throw new Error(
-        "the server supports only PLAIN, which sends the password unencrypted; use TLS, " +
-          "or set sasl.mechanism=PLAIN to allow this",
-      );
-    }
+    if (next === "PLAIN") this.#mustBeHidden(address);
     this.#login = passwordLogin(next, this.who, this.#platform)!;
     return true;
+  }
+
+  /** Throws if a password on its way to `server` could be read on the network. */
+  #mustBeHidden(server: Address): void {
+    if (this.#isEncrypted || isLoopback(server.host)) return;
+    throw new Error(
+      "the server supports only PLAIN, which sends the password unencrypted; use TLS, " +
+        "or pass --set sasl.mechanism=PLAIN to allow this",
+    );
   }
 
   /**

@@ -154,6 +154,13 @@ for (const [runtime, [command, ...words]] of Object.entries(programs)) {
   });
 }
 
+Deno.test("config set refuses a misspelled security config, which a broker would store without effect", async () => {
+  await using node = await startNode(SASL);
+  const line = "config set listener.name.sasl_plaintext.ssl.client.aut=required --broker 1";
+  await assert.rejects(asAdmin(node).succeed(line), /unknown security config/);
+  await asAdmin(node).succeed(`${line} --force`);
+});
+
 Deno.test("a restarted node never admits the CA that a dynamic config removed, on a broker or controller listener", async () => {
   const [old, current] = [await TestAuthority.make("old"), await TestAuthority.make("current")];
   const ports = { SSL: freePort(), CONTROLLER: freePort() };

@@ -8,11 +8,12 @@ import type { AccessOptions } from "../../../src/access/options.ts";
 import { brokerSettings } from "../../../src/access/settings.ts";
 import { applicationEnvironment } from "../../../src/cli/shared/applications/environment.ts";
 import { ClientConfig } from "../../../src/config/client_config.ts";
+import { parseYamlConfig } from "../../../src/config/sources/yaml_file.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { messageOf, UsageError } from "../../../src/core/errors.ts";
 import { planConnection } from "../../../src/security/connection_plan.ts";
 import { scramLogin } from "../../../src/security/sasl/client_login.ts";
-import { FakeProcess, platformWith } from "../cli/fake_process.ts";
+import { FakeProcess, platformWith, runProgram } from "../cli/fake_process.ts";
 
 const JAAS = `sasl.jaas.config=${jaasOfUser("app", "secret")}`;
 const KEY = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----";
@@ -106,6 +107,35 @@ Deno.test("PLAIN reaches another machine without TLS only if the user has asked 
   assert.equal(await sendsTo("127.0.0.1", file), true);
   assert.equal(await sendsTo("broker.example", [...file, "security.protocol=SASL_PLAINTEXT"]), true);
   assert.equal(await sendsTo("broker.example", [JAAS], { set: [["sasl.mechanism", "PLAIN"]] }), true);
+});
+
+Deno.test("PLAIN that a broker on loopback has chosen does not follow it to other machines", async () => {
+  const { login } = await accessOf(...command([JAAS]));
+  const local = { host: "127.0.0.1", port: 9092 };
+  assert(login!.choose!({ mechanism: "SCRAM-SHA-256", offered: ["PLAIN"], isOffered: false }, local));
+  assert.notEqual(await login!.begin(local).step(null), null);
+  assert.throws(() => login!.begin({ host: "broker.example", port: 9092 }), /unencrypted/);
+});
+
+Deno.test("ssl.ca.location may be a directory with the hashed names of OpenSSL", () => {
+  const [options, context] = command(["ssl.ca.location=certs"]);
+  const list = () => ["0a1b2c3d.0", "README", "ffffffff.1"].map((name) => ({ name, isDirectory: false }));
+  const disk = { ...context.platform.disk, exists: () => true, list };
+  const settings = brokerSettings(options, { ...context, platform: { ...context.platform, disk } });
+  assert.deepEqual([...settings], [["ssl.truststore.certificates", "certs/0a1b2c3d.0\ncerts/ffffffff.1"]]);
+});
+
+Deno.test("a password in the wrong place is not repeated in a message", async () => {
+  for (const words of [["--password=s3cret"], ["-b", "admin:s3cret@localhost:9092"]]) {
+    assert.match(
+      (await runProgram({ args: ["topic", "list", ...words] })).stderr,
+      /^(?!.*s3cret).*\[hidden\]/,
+    );
+  }
+  const [options, context] = command(["sasl.password=", "  s3cret"]);
+  await accessOf(options, context);
+  assert.match((context.process as FakeProcess).stderr.text, /^(?!.*s3cret).*a line without a value/);
+  await assert.rejects(parseYamlConfig("ssl.key.password: *s3cret"), /begins with "\*"/);
 });
 
 Deno.test("SCRAM sends no proof to a server that asks for too few iterations", async () => {

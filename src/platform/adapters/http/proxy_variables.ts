@@ -1,5 +1,6 @@
 /** Selects the proxy for a URL from HTTP_PROXY, HTTPS_PROXY, ALL_PROXY and NO_PROXY. Lowercase names take precedence. */
 
+import { isLoopback } from "../../network/address.ts";
 import type { Address } from "../../network/network.ts";
 import { net } from "../builtins.ts";
 
@@ -32,7 +33,9 @@ export function proxyFor(url: URL, environment: Environment): URL | null {
   if (!/^https?:/i.test(proxy) || !URL.canParse(proxy)) {
     throw new Error(`${name}: invalid proxy; expected http://HOST:PORT or https://HOST:PORT`);
   }
-  return new URL(proxy);
+  // Commands send passwords to loopback without TLS, and another machine would reach its own loopback anyway.
+  const staysLocal = url.protocol === "http:" && isLoopback(addressOf(url).host);
+  return staysLocal && !isLoopback(addressOf(new URL(proxy)).host) ? null : new URL(proxy);
 }
 
 /** An entry is `*`, a CIDR range, or a domain or IP address with an optional port. */

@@ -116,5 +116,5 @@ function loginOf(payload: JWTPayload, subjectClaim: string): SaslLogin {
   if (typeof name !== "string" || name.trim() === "") {
     throw new Error(`the token's claim "${subjectClaim}" is missing or empty`);
   }
-  return { principal: { type: "User", name }, expiresAtMs: Math.floor(payload.exp! * 1000) };
+  return { principal: { type: "User", name: name.trim() }, expiresAtMs: Math.floor(payload.exp! * 1000) };
 }

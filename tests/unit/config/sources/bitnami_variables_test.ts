@@ -65,6 +65,7 @@ Deno.test("explicit configs override Bitnami's variables, and mismatched or unus
     line,
   );
   assert.deepEqual(config.get("sasl.enabled.mechanisms"), ["PLAIN"]);
+  assert.equal(config.get("cluster.first.users"), null, "HTTP would admit a stored user after its removal");
   await assert.rejects(load({ ...SASL, KAFKA_CLIENT_PASSWORDS: "a" }), /has 1 passwords; expected 2/);
   assert.deepEqual((await load({ KAFKA_CLIENT_USERS: "ann", KAFKA_TLS_TYPE: "PEM" })).warnings, [
     "environment: ignored KAFKA_CLIENT_USERS, because no listener uses SASL",

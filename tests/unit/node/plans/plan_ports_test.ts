@@ -82,6 +82,8 @@ const unsupported: readonly (readonly [name: string, inputs: Inputs])[] = [
     environment: { SLUICE_LISTENER_NAME_SSL_SSL_CLIENT_AUTH: "required" },
   }],
   ...[
+    "listener.ssl.ssl.client.auth",
+    "listeners.name.ssl.ssl.client.auth",
     "listener.name.outside.ssl.client.auth",
     "listener.name.sasl_ssl.ssl.client.auth",
     "listener.name.ssl.plain.ssl.client.auth",
@@ -92,7 +94,16 @@ const unsupported: readonly (readonly [name: string, inputs: Inputs])[] = [
     .map((name) =>
       [name, { lines: MUTUAL_TLS, environment: { KAFKA_OPTS: `-Xmx1G -D${name}=true` } }] as const
     ),
+  ["KAFKA_LISTENER_NAME_TLS_HOST_SSL_CLIENT_AUTH", {
+    lines: ["listeners=TLS_HOST://:1", `${MAP}=TLS_HOST:SSL`],
+    environment: { KAFKA_LISTENER_NAME_TLS_HOST_SSL_CLIENT_AUTH: "required" },
+  }],
+  ["ocsp.enable", {
+    lines: MUTUAL_TLS,
+    environment: { JAVA_TOOL_OPTIONS: "-Docsp.enable=true -Djavax.net.ssl.trustStore=company.jks" },
+  }],
   ["ssl.keystore.password", { lines: [...MUTUAL_TLS, "ssl.keystore.password=${vault:kafka:store}"] }],
+  ["ssl.keystore.password", { lines: [...MUTUAL_TLS, "ssl.keystore.password=${STORE_PASSWORD}"] }],
   ...[`${PLAIN} users_a="b";`, 'com.example.PlainLoginModule required user_a="b";']
     .map((entry) =>
       [`${OWN}plain.sasl.jaas.config`, {
@@ -150,6 +161,8 @@ const mistakes: readonly (readonly [lines: readonly string[], problem: RegExp])[
   [[...MUTUAL_TLS, "ssl.principal.mapping.rules=RULE:[a-z&&[^b]]/x/"], /"&&" is not supported/],
   [[SASL, "sasl.kerberos.service.name=kafka"], /would offer SCRAM and ignore sasl\.kerberos/],
   [[SASL, `${OWN}plain.sasl.jaas.config=${PLAIN} user_a="b";`], /would offer SCRAM and ignore .*plain/],
+  [["listener.name.http.ssl.client.auth=required"], /HTTP has no TLS/],
+  [oauth("sasl.oauthbearer.jwks.endpoint.url=htps://id.example"), /invalid URL "htps:/],
   [oauth(), /cannot get the keys/],
   [oauth(`sasl.jaas.config=${OAUTH};`, `${MAP}=CONTROLLER:SASL_PLAINTEXT`), /cannot get the keys/],
   [oauth(`${OWN}sasl.jaas.config=${PLAIN};`), /cannot get the keys/],
@@ -289,6 +302,8 @@ Deno.test("HTTP requires a login if every client listener authenticates, unless 
     [["listeners=SASL_SSL://:1,PLAINTEXT://:2"], "anyone"],
     [[SASL, "http.login=false"], "anyone"],
     [[...MUTUAL_TLS, "http.tls=true"], "certificate"],
+    [[...MUTUAL_TLS, SASL, "http.tls=true"], "certificate and password"],
+    [[...MUTUAL_TLS, SASL, "http.tls=true", "listener.name.http.ssl.client.auth=required"], "certificate"],
     [["process.roles=controller", `${MAP}=CONTROLLER:SASL_PLAINTEXT`], "password"],
   ];
   for (const [lines, admits] of table) {

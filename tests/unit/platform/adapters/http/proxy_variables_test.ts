@@ -14,6 +14,12 @@ Deno.test("the proxy comes from the variable of the URL's scheme, or else from A
   );
 });
 
+Deno.test("plain HTTP to loopback goes to no proxy on another machine", () => {
+  const registry = new URL("http://127.0.0.1:8080/subjects");
+  assert.equal(proxyFor(registry, { HTTP_PROXY: "proxy.example:3128" }), null);
+  assert.equal(proxyFor(registry, { HTTP_PROXY: "localhost:3128" })?.port, "3128");
+});
+
 Deno.test("NO_PROXY matches domains, addresses, ranges and ports", () => {
   for (
     const [host, matching, others] of [
