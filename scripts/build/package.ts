@@ -7,6 +7,7 @@ import { createRequire } from "node:module";
 import { taskArguments } from "../arguments.ts";
 import { exists, root } from "../checks/check.ts";
 import { formatted } from "../generate/generated_files.ts";
+import { withoutConfigDescriptions } from "./config_descriptions.ts";
 import { rareParts } from "./rare_parts.ts";
 import { DECLARATIONS, fingerprint } from "./sources.ts";
 
@@ -29,7 +30,7 @@ async function writeCode(): Promise<void> {
   // The client shares no file with the rest, so that it can be packed and bundled alone.
   await bundle({ client: client! }, {
     folder: `${root}${FOLDER}/client`,
-    plugins: [rareParts],
+    plugins: [rareParts, withoutConfigDescriptions],
     // It only finds the command, which the client never starts. Users' bundlers would warn about it.
     define: { "import.meta.url": '""' },
   });
