@@ -4,6 +4,7 @@
  */
 
 import { rmSync, writeFileSync } from "node:fs";
+import { taskArguments } from "../arguments.ts";
 import { runProgram } from "../checks/check.ts";
 import { summaryLine } from "../testing/deno_test_process.ts";
 import { copySources } from "./copy_sources.ts";
@@ -69,6 +70,7 @@ const BUGS: readonly Mutation[] = [
   },
 ];
 
+taskArguments(import.meta, {});
 const directory = copySources([
   TEST,
   "tests/golden/security_files.json",
