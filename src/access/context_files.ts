@@ -31,6 +31,11 @@ export function contextFile(name: string, context: Caller): string {
   return `${directory}/${name}${SUFFIX}`;
 }
 
+export function isContextFile(path: string, context: Caller): boolean {
+  const directory = contextDirectory(context);
+  return directory !== null && path.startsWith(`${directory}/`);
+}
+
 /** The names of all contexts. */
 export function contextNames(context: Caller): string[] {
   const directory = contextDirectory(context);

@@ -10,6 +10,7 @@ import type { DirectoryEntry, Disk } from "../platform/disk.ts";
 import { pemContent } from "../security/certificates/key_store.ts";
 import { planConnection, TLS_STORES } from "../security/connection_plan.ts";
 import type { Caller } from "./caller.ts";
+import { isContextFile } from "./context_files.ts";
 import { readTextFile } from "./files.ts";
 import { jaasOfUser } from "./login.ts";
 import type { AccessOptions } from "./options.ts";
@@ -43,8 +44,10 @@ export function clientSettings(options: AccessOptions, context: Caller): Map<str
   const ofFile = withKafkaNames(file === undefined ? [] : fileSettings(file, context).entries, context)
     .filter(([name]) => !replaced.includes(name));
   const settings = new Map([...ofFile, ...given].filter(([name]) => options.isOwnConfig?.(name) !== true));
-  // PLAIN on the command line asks for a password in clear text. In a file, the line with the protocol may be lost.
-  const isPlain = given.get("sasl.mechanism") === "PLAIN" && !settings.has("security.protocol");
+  // PLAIN on the command line, or saved from there in a context, asks for a password in clear text. In another file, the
+  // line with the protocol may be lost.
+  const stated = file !== undefined && isContextFile(file, context) ? settings : given;
+  const isPlain = stated.get("sasl.mechanism") === "PLAIN" && !settings.has("security.protocol");
   if (isPlain && planConnection(new ClientConfig(settings)).protocol === "SASL_PLAINTEXT") {
     settings.set("security.protocol", "SASL_PLAINTEXT");
   }

@@ -36,9 +36,25 @@ const classes: ReadonlyMap<string, ValueOf> = new Map([
   ],
 ]);
 
-/** Whether `name` sets the class of a config provider. */
-export function isProviderClass(name: string): boolean {
-  return /^config\.providers\.[^.]+\.class$/.test(name);
+/** Whether `name` sets the class of a config provider, or limits what it may read (KIP-993). */
+export function isProviderSetting(name: string): boolean {
+  return /^config\.providers\.[^.]+\.(class|param\.(allowed\.paths|allowlist\.pattern))$/.test(name);
+}
+
+/** Returns the setting that keeps a provider from reading a path or an environment variable; null if none does. */
+function forbiddingSetting(
+  provider: string,
+  { path, key }: { readonly path: string | undefined; readonly key: string },
+  all: ReadonlyMap<string, string>,
+): string | null {
+  const name = `config.providers.${provider}.param.${path ? "allowed.paths" : "allowlist.pattern"}`;
+  const limit = all.get(name)?.trim();
+  if (!limit) return null;
+  const isAllowed = path
+    ? !`${path}/${key}`.split("/").includes("..") &&
+      parseList(limit).some((one) => `${path}/`.startsWith(one.replace(/\/*$/, "/")))
+    : new RegExp(`^(?:${limit})$`).test(key);
+  return isAllowed ? null : name;
 }
 
 /** Returns the first variable that is left in a value, or undefined. */
@@ -52,7 +68,7 @@ export function unresolvedVariable(text: string): string | undefined {
  *
  * Only broker configs that have an effect are resolved; all other settings keep their text. They may be meant for other
  * programs, so their variables must not prevent the node from starting. A variable whose provider is not listed also
- * stays as it is. The providers' `.class` settings are removed.
+ * stays as it is. The providers' own settings are removed.
  */
 export function withVariables(
   entries: Iterable<readonly [string, string]>,
@@ -64,7 +80,7 @@ export function withVariables(
   );
   const settings = new Map<string, string>();
   for (const [name, text] of entries) {
-    if ([...providers.values()].includes(name)) continue;
+    if (isProviderSetting(name) && providers.has(name.split(".")[2]!)) continue;
     const resolved = text.replace(
       variable,
       (whole, provider: string, path: string | undefined, key: string) => {
@@ -72,6 +88,8 @@ export function withVariables(
         if (setting === undefined) return whole;
         // Variables are not resolved in settings that have no effect.
         if (definitionIn(brokerTable, baseName(name))?.acts !== true && !isPluginStorage(name)) return whole;
+        const forbidding = forbiddingSetting(provider, { path, key }, all);
+        if (forbidding !== null) throw new UsageError(`${name}: ${forbidding} does not allow ${whole}`);
         const className = (all.get(setting) ?? "").trim();
         const valueOf = classes.get(className);
         const value = valueOf?.({ path: path ?? "", key }, sources);

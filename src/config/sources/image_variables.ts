@@ -5,7 +5,7 @@
  */
 
 import { baseName } from "../listeners/listener_prefix.ts";
-import { isProviderClass } from "./file_variables.ts";
+import { isProviderSetting } from "./file_variables.ts";
 import type { UnknownSetting } from "./other_inputs.ts";
 import { isPluginStorage } from "./plugin_storage.ts";
 import { brokerTable, definitionIn } from "../table.ts";
@@ -18,7 +18,7 @@ export interface ImageSettings {
   readonly taken: readonly string[];
   /** Variables that start with `KAFKA_` but match no known config. */
   readonly unknown: readonly UnknownSetting[];
-  /** The classes of config providers, which are not configs of a node. */
+  /** The settings of config providers, which are not configs of a node. */
   readonly ofProviders: readonly (readonly [string, string])[];
   /** Whether a variable is set that only Bitnami's image has. */
   readonly isBitnami: boolean;
@@ -81,7 +81,7 @@ export function imageSettings(
       entries.push([name, text]);
       taken.push(variable);
     } else if (bitnamiVariable.test(variable)) ofBitnami.push(variable);
-    else if (isProviderClass(configName(variable))) {
+    else if (isProviderSetting(configName(variable))) {
       ofProviders.push([configName(variable), text]);
     } else if (!forTheImage.test(variable) && !serviceVariable.test(variable)) {
       unknown.push({ name: configName(variable), text, variable });

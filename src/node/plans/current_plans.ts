@@ -83,7 +83,11 @@ export class CurrentPlans {
     const wanted = config.overrides;
     const problem = this.#tryPlans(config, wanted);
     if (!(problem instanceof Error)) return this.#use(problem, wanted);
-    if (problem instanceof UnsupportedInputsError) throw problem;
+    if (problem instanceof UnsupportedInputsError) {
+      throw new UnsupportedInputsError(
+        `the cluster has stored a dynamic config that cannot be used: ${problem.message}`,
+      );
+    }
     const changed = [...wanted.keys()].filter((name) => wanted.get(name) !== this.#used.get(name));
     const notOfTls = changed.filter((name) => !isOfTls(name));
     for (const reverted of [...notOfTls.map((name) => [name]), notOfTls]) {

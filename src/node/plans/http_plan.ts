@@ -11,7 +11,6 @@ import {
   type HttpPlan,
   type ListenerPlan,
   type PortPlans,
-  type TlsPlan,
 } from "./plan.ts";
 import type { Planning } from "./planning.ts";
 import { signedTokenPlan } from "./sasl_plan.ts";
@@ -27,7 +26,7 @@ export function httpPlans(
   const needsSasl = entrances.length > 0 && entrances.every(({ sasl }) => sasl !== null);
   const planOf = (role: HttpPlan["role"], address: HttpPlan["address"], isSecure: boolean): HttpPlan => {
     const tls = isSecure ? tlsPlan(planning, HTTP_LISTENER) : null;
-    const login = loginPlan(planning, { tls, entrances });
+    const login = loginPlan(planning, { tls, entrances, address });
     const allowsAccessChanges = login !== null || !needsSasl || authorizer?.allowsUnruled === false;
     return { role, address, tls, login, open: config.get("http.open"), allowsAccessChanges };
   };
@@ -59,7 +58,9 @@ export function httpPlans(
 /** Without `http.login`, HTTP must not be the only way in that needs no credentials. */
 function loginPlan(
   planning: Planning,
-  { tls, entrances }: { readonly tls: TlsPlan | null; readonly entrances: readonly ListenerPlan[] },
+  { tls, entrances, address }: Pick<HttpPlan, "tls" | "address"> & {
+    readonly entrances: readonly ListenerPlan[];
+  },
 ): HttpLoginPlan | null {
   const { config } = planning;
   if (config.statics.has("http.login")) {
@@ -76,5 +77,8 @@ function loginPlan(
   const tokens = ownListenerSetting(config, "sasl.oauthbearer.jwks.endpoint.url", scope)
     ? signedTokenPlan(planning, HTTP_LISTENER)
     : entrances.map(({ sasl }) => sasl?.tokens).find((one) => one?.isSigned) ?? null;
-  return { tokens, admitsMonitoring: !config.statics.has("http.open") };
+  // Metrics name topics and groups, so other machines get them only where they could without this login.
+  const isReachableAnyway = isLoopback(address.host) || config.get("http.allow.remote") ||
+    tls?.clientAuth === "required";
+  return { tokens, admitsMonitoring: isReachableAnyway && !config.statics.has("http.open") };
 }

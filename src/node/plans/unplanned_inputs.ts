@@ -29,15 +29,13 @@ const SHELL_VARIABLE = /\$\{[A-Z][A-Z\d_]*\}/;
 /** More edits than this make another name, and not a misspelled one. */
 const MAX_EDITS = 3;
 
-/** The system properties that change whom the JVM admits over TLS, each with what to use instead. */
+/** Kafka uses this store for a listener that has no trust store of its own. */
+const JVM_TRUST_STORE = "javax.net.ssl.trustStore";
+/** The other system properties that change whom the JVM admits over TLS, each with what to use instead. */
 const TLS_PROPERTIES: readonly (readonly [RegExp, string])[] = [
   [
     REVOCATION_PROPERTY,
     "Sluice does not check whether certificates are revoked; deny their users with ACLs, or replace the CA",
-  ],
-  [
-    /^javax\.net\.ssl\./,
-    "Sluice does not read the JVM's stores; set ssl.keystore.location and ssl.truststore.location",
   ],
   [
     /^(jdk\.(tls|certpath|disabled)\.|java\.security\.properties$)/,
@@ -79,7 +77,17 @@ export function findUnplannedInputs(planning: Planning, ports: Ports): void {
     const { path, problem } = others.jaasFile;
     unsupported.push({ name: JAAS_FILE_PROPERTY, reason: `cannot use the JAAS file ${path}: ${problem}` });
   }
-  if (![...ports.listeners, ...Object.values(ports.peers)].some(({ tls }) => tls !== null)) return;
+  const secured = [...ports.listeners, ...Object.values(ports.peers)].flatMap(({ tls }) => tls ?? []);
+  if (secured.length === 0) return;
+  const lacksTrust = secured.some(({ settings }) =>
+    !settings["ssl.truststore.location"] && !settings["ssl.truststore.certificates"]
+  );
+  if (lacksTrust && others.javaProperties.has(JVM_TRUST_STORE)) {
+    unsupported.push({
+      name: JVM_TRUST_STORE,
+      reason: "Sluice does not read the JVM's trust store; set ssl.truststore.location",
+    });
+  }
   for (const [name, value] of others.javaProperties) {
     const reason = TLS_PROPERTIES.find(([pattern]) => pattern.test(name))?.[1];
     if (reason !== undefined && value.toLowerCase() !== "false") unsupported.push({ name, reason });

@@ -3,6 +3,10 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { jaasOfUser } from "../../../src/access/login.ts";
+import { contextFile } from "../../../src/access/context_files.ts";
+import { clientSettings } from "../../../src/access/settings.ts";
+import { testPlatform } from "../../harness/platform.ts";
+import { FakeProcess } from "../../unit/cli/fake_process.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
@@ -100,6 +104,13 @@ Deno.test("the password for the brokers goes to another vendor's registry only w
   assert.deepEqual(registry.received, []);
   await list("basic.auth.credentials.source=SASL_INHERIT");
   assert.deepEqual(new Set(registry.received), new Set(["ann:secret"]));
+});
+
+Deno.test("a context that was saved with sasl.mechanism=PLAIN keeps its choice of clear text", () => {
+  const environment = saveContexts({ old: `${asUser("ann", "secret")}\nsasl.mechanism=PLAIN` });
+  const context = { process: new FakeProcess({ args: [], environment }), platform: testPlatform() };
+  const settings = clientSettings({ clientConfig: contextFile("old", context), set: [] }, context);
+  assert.equal(settings.get("security.protocol"), "SASL_PLAINTEXT");
 });
 
 Deno.test("the CLI falls back to a context's cached broker address with SCRAM, but not with an unencrypted PLAIN password", async () => {

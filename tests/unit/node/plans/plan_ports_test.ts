@@ -90,7 +90,11 @@ const unsupported: readonly (readonly [name: string, inputs: Inputs])[] = [
   ]
     .map((name) => [name, { lines: [...MUTUAL_TLS, `${name}=required`] }] as const),
   ["listener.name.ssl.super.users", { lines: [...MUTUAL_TLS, "listener.name.ssl.super.users=User:a"] }],
-  ...["com.sun.net.ssl.checkRevocation", "javax.net.ssl.trustStore", "jdk.tls.disabledAlgorithms"]
+  ["javax.net.ssl.trustStore", {
+    lines: MUTUAL_TLS.slice(0, 2),
+    environment: { KAFKA_OPTS: "-Djavax.net.ssl.trustStore=a" },
+  }],
+  ...["com.sun.net.ssl.checkRevocation", "jdk.tls.disabledAlgorithms"]
     .map((name) =>
       [name, { lines: MUTUAL_TLS, environment: { KAFKA_OPTS: `-Xmx1G -D${name}=true` } }] as const
     ),
@@ -222,7 +226,7 @@ const accepted: readonly Inputs[] = [
   { lines: [...MUTUAL_TLS, `${MAP}=SSL:SSL,LATER:SSL`, "listener.name.later.ssl.client.auth=none"] },
   {
     lines: MUTUAL_TLS,
-    environment: { KAFKA_OPTS: "-Dcom.sun.net.ssl.checkRevocation=false -Djavax.net.debug=ssl" },
+    environment: { KAFKA_OPTS: "-Dcom.sun.net.ssl.checkRevocation=false -Djavax.net.ssl.trustStore=a" },
   },
   // The shell of a developer who also uses another cluster.
   {
@@ -266,6 +270,13 @@ Deno.test("config providers resolve variables in the environment, and JAAS files
     KAFKA_LISTENER_NAME_SASL__PLAINTEXT_PLAIN_SASL_JAAS_CONFIG: `${PLAIN} user_a="\${file:/secrets:a}";`,
   };
   assert.equal(await passwordOf({ environment, files: { "/secrets": "a=one" } }), "one");
+  const limitedTo = (paths: string) =>
+    passwordOf({
+      environment: { ...environment, KAFKA_CONFIG_PROVIDERS_FILE_PARAM_ALLOWED_PATHS: paths },
+      files: { "/secrets": "a=one" },
+    });
+  assert.equal(await limitedTo("/etc, /secrets"), "one");
+  await assert.rejects(limitedTo("/secret"), /allowed\.paths does not allow/);
   const files = { "/jaas.conf": `KafkaServer { ${PLAIN} user_a="\${password}"; };` };
   assert.equal(
     await passwordOf({ environment: { KAFKA_OPTS: `${WITH_JAAS_FILE.KAFKA_OPTS} -Dpassword=two` }, files }),
@@ -317,6 +328,8 @@ Deno.test("HTTP requires a login if every client listener authenticates, unless 
     lines: [...MUTUAL_TLS, "http.tls=true", "schema.registry.listeners=http://127.0.0.1:8081"],
   });
   assert.deepEqual(http.map(({ login }) => login !== null), [false, true]);
+  const remote = await plansOf({ lines: [SASL, "http.tls=true", "http.listen=0.0.0.0:8080"] });
+  assert.equal(remote.http[0]!.login!.admitsMonitoring, false);
 });
 
 Deno.test("dynamic configs change the plans; an invalid one keeps its last value, and an unsupported one stops the start", () => {
