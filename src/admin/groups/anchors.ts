@@ -19,6 +19,7 @@ import { mapConcurrently } from "../../core/work/concurrently.ts";
 import { crc32c } from "../../records/checksums/crc32c.ts";
 import { AclOperation } from "../../security/acl/names.ts";
 import { OperationError } from "../errors.ts";
+import { mirroredTopics } from "../mirrors/topics.ts";
 import { type Infer, integer, long, named, struct } from "../schema.ts";
 
 export const anchor = named(
@@ -28,7 +29,7 @@ export const anchor = named(
     logStart: integer({ description: "The first offset of the partition." }),
     logEnd: integer({ description: "The end offset of the partition." }),
     partitions: integer({ description: "The number of partitions of the topic." }),
-    offset: integer({ description: "The offset of the record." }),
+    offset: integer({ description: "The offset of the record; -1 if all records were deleted." }),
     timestamp: long(),
     checksum: integer({ description: "A checksum of the record's key and value." }),
   }, {
@@ -49,6 +50,7 @@ interface Log extends TopicPartition {
   readonly partitions: number;
 }
 
+const NO_RECORD = -1;
 /** The factor by which the search for the previous record widens, as it passes a gap. */
 const WIDENING = 16;
 
@@ -94,18 +96,14 @@ async function readableLogs(cluster: Cluster, places: readonly TopicPartition[])
 }
 
 async function anchorIn(cluster: Cluster, log: Log, committed: number): Promise<Anchor | undefined> {
+  const ofLog = { committed, logStart: log.start, logEnd: log.end, partitions: log.partitions };
+  if (log.start > 0 && log.start >= log.end) {
+    return { ...ofLog, offset: NO_RECORD, timestamp: -1, checksum: 0 };
+  }
   let found: Anchor | undefined;
   const keep = (record: FetchedRecord) => {
     const { offset, timestamp } = record;
-    found = {
-      committed,
-      logStart: log.start,
-      logEnd: log.end,
-      partitions: log.partitions,
-      offset,
-      timestamp,
-      checksum: checksumOf(record),
-    };
+    found = { ...ofLog, offset, timestamp, checksum: checksumOf(record) };
   };
   for (let to = Math.min(committed, log.end), width = 1; !found && to > log.start; width *= WIDENING) {
     const from = Math.max(log.start, to - width);
@@ -181,6 +179,8 @@ function refusal(log: Log, { committed }: Anchor, reason: string): OperationErro
 
 async function translated(cluster: Cluster, log: Log, anchor: Anchor): Promise<number> {
   const { committed } = anchor;
+  // The copy of a partition without records starts again at 0, and the group has read nothing of it.
+  if (anchor.offset === NO_RECORD) return log.end < anchor.logStart ? log.start : committed;
   const found = await locate(cluster, log, anchor);
   const hasMoved = found !== null && found !== anchor.offset;
   if (log.partitions < anchor.partitions || (hasMoved && log.partitions > anchor.partitions)) {
@@ -212,7 +212,10 @@ export async function withTranslatedOffsets<T extends Position>(
   positions: readonly T[],
 ): Promise<T[]> {
   const isAnchored = ({ anchor, offset }: Position) => anchor?.committed === offset;
-  const logs = await readableLogs(cluster, positions.filter(isAnchored));
+  const anchored = positions.filter(isAnchored);
+  // A mirror has the offsets of its source, even if it lacks the records yet.
+  const mirrored = await mirroredTopics(cluster, [...new Set(anchored.map(({ topic }) => topic))]);
+  const logs = await readableLogs(cluster, anchored.filter(({ topic }) => mirrored?.has(topic) !== true));
   return await mapConcurrently(positions, async (one) => {
     const log = logs.get(keyOf(one));
     return log && isAnchored(one) ? { ...one, offset: await translated(cluster, log, one.anchor!) } : one;

@@ -98,6 +98,14 @@ Deno.test("a group import finds its record in a purged topic, and refuses a copy
   await succeed("topic create narrow -p 1");
   assert.match((await importInto("narrow", records)).stderr, /had 2 partitions, and this one has 1/);
   await succeed("topic trim source --before end");
+  await succeed("group reset reader --topic source --to end");
+  const [ofPurged] = (await succeed("group export reader")).stdout.split("\n");
+  await succeed("topic create restored -p 2");
+  await succeed(
+    "group import",
+    JSON.stringify({ ...JSON.parse(ofPurged!), group: "restored", topic: "restored" }),
+  );
+  assert.equal(JSON.parse((await succeed("group export restored")).stdout).offset, 0);
   assert.equal((await importInto("source", records)).code, 0);
   assert.equal((await succeed("consume source --group source --exit")).stdout, linesOf([5, 6, 7, 8, 9, 10]));
 });
