@@ -62,6 +62,7 @@ export async function applyAtStart(
     scope: null,
     force: false,
     resetSecrets: false,
+    keepsReplicas: true,
     schemas: async () => storeOf(await node.openRegistry()),
     hasPassword: (user, password, mechanism) => node.hasPassword(user, password, mechanism),
     note: (text) => logger.warn(text),

@@ -44,6 +44,8 @@ export interface PlanOptions extends Target {
   readonly force: boolean;
   /** Whether to overwrite stored secrets that cannot be compared with those in the file. */
   readonly resetSecrets: boolean;
+  /** Set at a node's start, which must neither fail nor drop replicas because a topic has grown with its cluster. */
+  readonly keepsReplicas?: boolean;
   /** The changes of the defaults of all brokers that the sections before have planned. */
   readonly defaults?: readonly ConfigChange[];
   /** Called without `prune`, for each item that exists in the cluster but not in the file. */

@@ -83,9 +83,10 @@ async function planReplicas(
   const factorsOf = await notedFactors(compared.map(({ name }) => existing.get(name)!), options);
   const changed = compared.filter(({ name, replicationFactor }) => {
     const factors = factorsOf.get(name)!;
-    if (factors[0] !== replicationFactor) return true;
-    // Somebody has given some partitions more replicas, which a file that matches the others does not take away.
-    if (factors.length > 1) {
+    const isKept = options.keepsReplicas === true && factors[0]! > replicationFactor!;
+    if (factors[0] !== replicationFactor && !isKept) return true;
+    // Somebody may have given some partitions more replicas, which a file that matches the others does not take away.
+    if (isKept || factors.length > 1) {
       options.note(
         `topic "${name}" has the replication factor ${factors.join(" or ")}, but the file has ` +
           `${replicationFactor}; run "sluice topic alter ${name} --replication-factor ${replicationFactor}"`,

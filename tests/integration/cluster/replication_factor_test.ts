@@ -1,7 +1,7 @@
 /** The default replication of a new cluster, and the commands that change a topic's replication factor. */
 
 import assert from "node:assert/strict";
-import { temporaryDirectory } from "../../harness/broker.ts";
+import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { startNodes } from "../../harness/node_cluster.ts";
@@ -59,6 +59,23 @@ Deno.test("topic alter and a cluster file raise and lower the replication factor
       /cannot change the replicas of archive-0: on broker/,
     )
   );
+});
+
+Deno.test("a node whose cluster file has fewer replicas than a topic starts, and leaves the replicas", async () => {
+  await using nodes = await startNodes(2);
+  const { succeed } = commands(nodes);
+  await succeed("topic create orders -r 2");
+  const file = `${temporaryDirectory()}/cluster.yaml`;
+  Deno.writeTextFileSync(file, "topics: { orders: { replicationFactor: 1 }, marker: {} }");
+  await using _third = await startBroker({
+    args: ["--node-id", "3", "--join", bootstrapOf(nodes.nodes[0]!.address), "--apply", file],
+  });
+  using cluster = clientOf([nodes.nodes[0]!.address]);
+  await until(
+    async () => (await listTopics(cluster)).some(({ name }) => name === "marker"),
+    "the file to be applied",
+  );
+  assert.match((await succeed("export --only topics")).stdout, /orders:\n.*\n +replicationFactor: 2/);
 });
 
 Deno.test("with default configs, every acknowledged record survives the loss of a node's directory under load", async () => {
