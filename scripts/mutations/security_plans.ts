@@ -28,9 +28,10 @@ const BUGS: readonly Mutation[] = [
   },
   {
     name: "the variable of a config provider is the password",
-    in: "findUnplannedInputs",
-    find: "unresolvedVariable(text) === undefined",
+    in: "withVariables",
+    find: "setting === undefined",
     replace: "true",
+    and: [{ in: "findUnplannedInputs", find: "unresolvedVariable(text) === undefined", replace: "true" }],
   },
   {
     name: "revocation options are skipped",
