@@ -267,6 +267,17 @@ export class LogRepair {
     this.#parts.hooks.onCorruptionFound();
   }
 
+  /**
+   * Extends a stale range to the log end. No leader tells a replica with stale segments that it has missed further
+   * tombstones, so after an absence the records that it has fetched since the marking are stale too.
+   */
+  extendStale(): void {
+    const { integrity, state: { logEndOffset: to } } = this.#parts;
+    if (integrity.stale !== null && integrity.stale.to < to) {
+      integrity.stale = { from: integrity.stale.from, to };
+    }
+  }
+
   /** Replaces the segments that {@link markStale} marked with batches from `source`. */
   replaceStale(source: CopySource): Promise<void> {
     return replaceStaleSegments(this.#log, this.#parts, source);

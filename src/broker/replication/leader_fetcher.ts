@@ -167,6 +167,7 @@ export class LeaderFetcher {
     }
     if (known !== undefined) this.#remove(known);
     this.#noteIsr(partition);
+    partition.log.repair.extendStale();
     const followed = new FollowedPartition(partition);
     let ofTopic = this.#followed.get(partition.topicId);
     if (ofTopic === undefined) this.#followed.set(partition.topicId, ofTopic = new Map());

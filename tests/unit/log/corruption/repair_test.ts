@@ -96,6 +96,18 @@ Deno.test("a restart reports an unfinished repair as corruption only if records 
   assert.deepEqual((await reopen()).events.map(({ kind }) => kind), ["damaged"]);
 });
 
+Deno.test("records that a stale log has fetched before an absence are replaced too", async () => {
+  const { reopen } = await closedLog();
+  const { log } = await reopen();
+  log.repair.extendStale();
+  assert.equal(log.integrity.stale, null);
+  log.repair.markStale("the test says so");
+  appendValues(log, 3);
+  log.repair.extendStale();
+  assert.deepEqual(log.integrity.stale, { from: 0, to: log.logEndOffset });
+  await log.close();
+});
+
 Deno.test("a missing or modified index of aborted transactions is rebuilt", async () => {
   for (const isRemoved of [true, false]) {
     const { disk, bases, reopen } = await closedLog();
