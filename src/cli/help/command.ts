@@ -29,9 +29,10 @@ export function helpCommand(root: Group): Command {
       if (unknown !== undefined && "commands" in target) {
         const near = nearest(unknown, [...target.commands, ...pages].map(({ name }) => name)) ??
           (target === root ? commandLike(unknown) : null);
-        const isMisspeltCommand = target !== root && more.length === 0 && near !== null;
+        const meansCommand = (target !== root || unknown.startsWith("kafka-")) && more.length === 0 &&
+          near !== null;
         const { printSearch } = await import("./manual_search.ts");
-        if (!isMisspeltCommand && await printSearch(words, pages, context)) return;
+        if (!meansCommand && await printSearch(words, pages, context)) return;
         throw new UsageError(
           `unknown command or page "${unknown}"` + (near === null ? "" : `; did you mean "${near}"?`),
         );
