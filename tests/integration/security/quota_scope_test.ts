@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { createTopics, deleteTopics, growTopic } from "../../../src/client/admin/topics.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { alterClientQuotas } from "../../../src/protocol/messages/49_alter_client_quotas.ts";
 import { TopicPermission } from "../../../src/security/acl/permissions.ts";
 import { batch } from "../../harness/batches.ts";
@@ -78,31 +77,28 @@ Deno.test("a fetch session delivers the withheld records later, without being as
 
 Deno.test("an exceeded default quota throttles neither a node's clients nor its changes of topics", async () => {
   const configs = { "controller.listen": "127.0.0.1:0", "rebalance.mode": "off" };
-  await using first = await startNode(configs);
-  await using second = await startNode({
+  await using leader = await startNode(configs);
+  using client = await WireClient.connect(leader.address);
+  await createTopic(client, "t");
+  await produceTo(client, { topic: "t" }, batch(["x".repeat(50_000)]));
+  await using other = await startNode({
     ...configs,
     "node.id": 2,
-    "cluster.join": bootstrapOf(first.address),
+    "cluster.join": bootstrapOf(leader.address),
   });
-  using client = await WireClient.connect(first.address);
-  await createTopic(client, "t");
-  const { leaderId } = (await client.send(metadata, 9, { topics: [{ name: "t" }] })).topics[0]!
-    .partitions[0]!;
-  const [leader, other] = leaderId === 1 ? [first, second] : [second, first];
-  using user = await WireClient.connect(leader.address);
-  await produceTo(user, { topic: "t" }, batch(["x".repeat(50_000)]));
+  const leaderId = leader.node.id;
   await setDefaultQuota(client, "consumer_byte_rate", 10);
   await setDefaultQuota(client, "controller_mutation_rate", 0.001);
-  await until(() => second.image().offset >= first.image().offset, "the quotas on both nodes");
-  await tryFetch(user, { topic: "t" }, 0);
+  await until(() => other.image().offset >= leader.image().offset, "the quotas on both nodes");
+  await tryFetch(client, { topic: "t" }, 0);
 
   using clients = new DisposableStack();
-  const open = ({ node }: typeof first) => clients.adopt(node.openClient("any-name"), (one) => one.close());
+  const open = ({ node }: typeof leader) => clients.adopt(node.openClient("any-name"), (one) => one.close());
   const own = open(other);
   await own.topic("t");
   const { responses, throttleTimeMs } = await own.send(leaderId, fetch, fetchOf(0), { version: 12 });
   assert.deepEqual([responses.length, throttleTimeMs], [1, 0]);
-  for (const [at, node] of [first, second].entries()) {
+  for (const [at, node] of [leader, other].entries()) {
     const created = await createTopics(open(node), topicsNamed(`a${at}`, `b${at}`));
     assert.deepEqual(created.map(({ errorCode }) => errorCode), [0, 0]);
   }
