@@ -23,6 +23,11 @@ export interface TlsPlan {
   readonly clientAuth: ClientAuth;
 }
 
+/** Whether the plan names the CAs to trust. Otherwise the runtime's CAs are trusted. */
+export function hasTrustStore({ settings }: TlsPlan): boolean {
+  return Boolean(settings["ssl.truststore.location"] || settings["ssl.truststore.certificates"]);
+}
+
 /** Where the keys of an identity provider come from, and how often. */
 export interface KeysPlan {
   readonly url: string;

@@ -17,9 +17,7 @@ import type { ListenerPlan, PeerPlan, PortPlans } from "./plan.ts";
 import { givenSettings, type Planning } from "./planning.ts";
 import { saslPlan } from "./sasl_plan.ts";
 import { tlsPlan } from "./tls_plan.ts";
-import { asksForSecurity, findUnplannedInputs } from "./unplanned_inputs.ts";
-
-const MAP = "listener.security.protocol.map";
+import { asksForSecurity, findUnplannedInputs, LISTENER_CONFIGS, MAP } from "./unplanned_inputs.ts";
 
 /**
  * Every input about security goes into a plan, or this function throws {@link UsageError} with a line that names it.
@@ -87,7 +85,7 @@ function checkProtocols(planning: Planning): void {
   if (!asksForSecurity(planning) && planning.others.jaasFile === null) return;
   const given = new Map(givenSettings(config));
   const seen = new Set<string>();
-  for (const setting of ["listeners", "controller.listener.names", "inter.broker.listener.name"]) {
+  for (const setting of LISTENER_CONFIGS) {
     for (const value of given.get(setting)?.split(",") ?? []) {
       const name = value.trim().replace(/:\/\/.*$/, "");
       if (name === "" || seen.has(name) || (mappedProtocol(config, name) ?? securityProtocolNamed(name))) {

@@ -4,7 +4,14 @@ import { counted } from "../../core/text/amounts.ts";
 import { ANY_IPV4, formatAddress } from "../../platform/network/address.ts";
 import type { Address } from "../../platform/network/network.ts";
 import { plainUserCount } from "../../security/sasl/plain.ts";
-import type { HttpPlan, ListenerPlan, PortPlans, SaslPlan, TlsPlan } from "./plan.ts";
+import {
+  hasTrustStore,
+  type HttpPlan,
+  type ListenerPlan,
+  type PortPlans,
+  type SaslPlan,
+  type TlsPlan,
+} from "./plan.ts";
 
 /** A port as the table shows it. It has no secret. */
 export interface PortRow {
@@ -78,8 +85,7 @@ function httpEntry({ tls, login }: HttpPlan): Entry {
 
 function certificateOf(tls: TlsPlan | null): string[] {
   if (tls?.clientAuth !== "required") return [];
-  const hasStore = tls.settings["ssl.truststore.location"] || tls.settings["ssl.truststore.certificates"];
-  return [hasStore ? "certificate" : "certificate of any public CA"];
+  return [hasTrustStore(tls) ? "certificate" : "certificate of any public CA"];
 }
 
 function mechanismsText({ mechanisms, plainUsers, tokens }: SaslPlan): string {

@@ -13,13 +13,13 @@ import { JAAS_FILE_PROPERTY, type UnknownSetting } from "../../config/sources/ot
 import { brokerAreas, brokerTable, definitionIn } from "../../config/table.ts";
 import { unsupportedCode, type UnsupportedInput } from "../../config/unsupported_inputs.ts";
 import { nearest } from "../../core/input/suggest.ts";
-import { HTTP_LISTENER, type PortPlans } from "./plan.ts";
+import { hasTrustStore, HTTP_LISTENER, type PortPlans } from "./plan.ts";
 import { givenSettings, type Planning } from "./planning.ts";
 
 type Ports = Pick<PortPlans, "listeners" | "http" | "peers">;
 
-const MAP = "listener.security.protocol.map";
-const LISTENER_CONFIGS = ["listeners", "controller.listener.names", "inter.broker.listener.name"];
+export const MAP = "listener.security.protocol.map";
+export const LISTENER_CONFIGS = ["listeners", "controller.listener.names", "inter.broker.listener.name"];
 /** The configs about security outside the areas of that name. */
 const OTHER_SECURITY_CONFIGS = [MAP, "security.inter.broker.protocol", "http.login", "http.tls"];
 /** An unknown name that begins like this is about security. Names of plugins, such as `confluent.*`, do not. */
@@ -79,9 +79,7 @@ export function findUnplannedInputs(planning: Planning, ports: Ports): void {
   }
   const secured = [...ports.listeners, ...Object.values(ports.peers)].flatMap(({ tls }) => tls ?? []);
   if (secured.length === 0) return;
-  const lacksTrust = secured.some(({ settings }) =>
-    !settings["ssl.truststore.location"] && !settings["ssl.truststore.certificates"]
-  );
+  const lacksTrust = !secured.every(hasTrustStore);
   if (lacksTrust && others.javaProperties.has(JVM_TRUST_STORE)) {
     unsupported.push({
       name: JVM_TRUST_STORE,
