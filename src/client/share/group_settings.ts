@@ -88,7 +88,7 @@ export class GroupSettings {
 
   /**
    * Sets the configs. If permissions or broker support are missing for a default, logs a warning with the consequences.
-   * Throws if an explicit retry option cannot be applied, or if the dead-letter topic of a new group is forbidden.
+   * Throws if an explicit retry option cannot be applied, or if the group has no dead-letter topic and may not get one.
    */
   async prepare(): Promise<void> {
     let obstacle: string | null;
@@ -157,11 +157,7 @@ export class GroupSettings {
   async #letterConfigs(isNew: boolean): Promise<Record<string, string> | string> {
     const cluster = this.#cluster;
     const isChosen = this.has(DeadLetterConfig.topic);
-    if (!isNew) {
-      return isChosen
-        ? {}
-        : `group "${this.#groupId}" has no ${DeadLetterConfig.topic}; "sluice help queues" shows how to set it`;
-    }
+    if (isChosen && !isNew) return {};
     if (!this.#configs.has(DeadLetterConfig.topic) || await featureLevel(cluster, "share.version") < 2) {
       return "dead letters need the feature share.version 2";
     }
@@ -170,16 +166,19 @@ export class GroupSettings {
     if (isChosen && this.valueOf(DeadLetterConfig.topic) !== name) return {};
     try {
       await this.#alter([{ name: DeadLetterConfig.topic, value: name }], { validateOnly: true });
+      if (!isNew) {
+        return `group "${this.#groupId}" has no ${DeadLetterConfig.topic}; "sluice help queues" shows how to set it`;
+      }
       await ensureLetterTopic(cluster, name, this.#topic);
     } catch (error) {
       if (!(error instanceof BrokerError) || error.retriable) throw error;
       if (isChosen) return {};
       if (!FORBIDDEN.includes(error.code)) return error.message;
+      const cause = error.message.replace(/ \(\w+\)$/, "");
+      const remedy = isNew ? `allow the dead-letter topic "${name}", or set` : "set";
       const reason =
-        `${
-          error.message.replace(/ \(\w+\)$/, "")
-        }; allow the dead-letter topic "${name}", or set the group's ` +
-        `${DeadLetterConfig.topic} to another topic, or to an empty string to drop failed jobs`;
+        `${cause}; ${remedy} the group's ${DeadLetterConfig.topic} to a topic that you may write, ` +
+        "or to an empty string to drop failed jobs";
       throw new BrokerError(`cannot start a worker of group "${this.#groupId}"`, error.code, reason);
     }
     const content = this.#configs.has(WHOLE_LETTERS) ? WHOLE_LETTERS : COPIED_LETTERS;

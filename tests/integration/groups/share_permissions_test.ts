@@ -42,6 +42,13 @@ Deno.test("setting a share group's dead-letter topic is refused without WRITE on
   await sluice("config set --group jobs-workers errors.deadletterqueue.topic.name=");
   const { code, stdout, stderr } = await sluice("work jobs --exit -- /bin/true");
   assert.equal(code, 0, stdout + stderr);
+  // The group now exists. Without the empty value it is like one whose workers used to drop their rejected jobs.
+  await sluice("config set --group jobs-workers errors.deadletterqueue.topic.name");
+  await eventually(async () => {
+    const { code, stderr } = await sluice("work jobs --exit -- /bin/true");
+    assert.equal(code, 1, stderr);
+    assert.match(stderr, /cannot start a worker.*WRITE on topic "dlq.jobs-workers".*; set the group's/);
+  });
   await sluice("acl add * write,describe-configs topic:dlq.*");
   await eventually(async () =>
     assert.equal((await sluice("work jobs -g other --exit -- /bin/true")).code, 0)
