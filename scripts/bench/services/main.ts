@@ -1,10 +1,11 @@
 /**
  * What a record costs under the load of many small services, on three nodes of each contender:
  *
- *     deno run -A scripts/bench/services/main.ts CONTENDER... [--services N] [--rates N,...] [--warm-up S] [--seconds S] [--pairs N] [--counts]
+ *     deno run -A scripts/bench/services/main.ts CONTENDER... [--services N,...] [--rates N,...] [--warm-up S] [--seconds S] [--pairs N] [--counts]
  *
  * A contender is `bare`, `kafka`, `deno`, `node`, or the path of an executable. All stay up, so that they stay
- * warm, and get the load in turn. The ratios are to the first. It needs Go. `--counts` needs `perf`, and works for `bare` and for Bun builds.
+ * warm, and get the load in turn. Each number of services has its own cluster of each contender. The ratios are to the
+ * first cluster. It needs Go. `--counts` needs `perf`, and works for `bare` and for Bun builds.
  */
 
 import { BUNDLE_ENTRY, bundleForDeno } from "../../build/deno_bundle.ts";
@@ -30,7 +31,7 @@ import {
 import { buildLoad, GROUPS_PER_SERVICE, startLoad } from "./load.ts";
 import { type Servers, startBare, startKafka, startSluice } from "./servers.ts";
 
-const SERVICES = numberOption("services", 50);
+const SIZES = (option("services") ?? "50").split(",").map(Number);
 /** Records per second. The first rate is also that of the warm-up. */
 const RATES = (option("rates") ?? "1000").split(",").map(Number);
 /** The time in which the groups of a new load form. */
@@ -43,6 +44,12 @@ const TOLERANCE = 0.1;
 const COMPARED = ["CPU time, µs", "median latency, ms", "p99 latency, ms"] as const;
 
 type Load = ReturnType<typeof startLoad>;
+
+interface Cluster {
+  readonly name: string;
+  readonly services: number;
+  readonly servers: Servers;
+}
 
 /** A JVM gets more time, until its JIT compiler has settled. */
 async function warmUp({ pids }: Servers): Promise<void> {
@@ -95,10 +102,11 @@ async function count(servers: Servers, load: Load, rate: number): Promise<Counts
   ]);
 }
 
-function report(runs: readonly (readonly Counts[])[], rate: number): void {
+function report(clusters: readonly Cluster[], runs: readonly (readonly Counts[])[], rate: number): void {
+  const names = clusters.map(({ name }) => name);
   const medians = (row: string) =>
     names.map((name, at) => [name, Number(median(runs[at]!.map((one) => one.get(row)!)).toFixed(2))]);
-  console.log(`Per record, with ${SERVICES} services and ${rate} records per second:`);
+  console.log(`Per record, at ${rate} records per second:`);
   console.table(
     Object.fromEntries([...runs[0]![0]!.keys()].map((row) => [row, Object.fromEntries(medians(row))])),
   );
@@ -110,47 +118,49 @@ function report(runs: readonly (readonly Counts[])[], rate: number): void {
   }
 }
 
-async function start(name: string): Promise<Servers> {
+async function start(name: string, services: number): Promise<Servers> {
   if (name === "bare") return await startBare();
-  if (name === "kafka") return await startKafka(SERVICES);
-  if (name === "node") return await startSluice(["node", `${root}src/package/sluice.js`], SERVICES);
-  if (name !== "deno") return await startSluice([name], SERVICES);
+  if (name === "kafka") return await startKafka(services);
+  if (name === "node") return await startSluice(["node", `${root}src/package/sluice.js`], services);
+  if (name !== "deno") return await startSluice([name], services);
   await bundleForDeno(directory);
   return await startSluice(
     [denoPath(), "run", "-A", "--no-config", `${directory}/${BUNDLE_ENTRY}`],
-    SERVICES,
+    services,
   );
 }
 
-const names = Deno.args.filter((word) => /\/|^(bare|kafka|deno|node)$/.test(word));
-if (names.length === 0) throw new Error("missing contender; expected bare, kafka, deno, node or a path");
+const contenders = Deno.args.filter((word) => /\/|^(bare|kafka|deno|node)$/.test(word));
+if (contenders.length === 0) throw new Error("missing contender; expected bare, kafka, deno, node or a path");
 const directory = await Deno.makeTempDir({ prefix: "sluice-services-" });
 try {
   const program = await buildLoad(directory);
   if (WITH_COUNTS) installAllocationProbe(directory);
   await using stack = new AsyncDisposableStack();
-  const clusters: Servers[] = [];
-  for (const name of names) {
-    const servers = stack.use(await start(name));
-    await using _load = startLoad(program, { port: servers.port, services: SERVICES, rate: RATES[0]! });
-    await warmUp(servers);
-    clusters.push(servers);
+  const clusters: Cluster[] = [];
+  for (const services of SIZES) {
+    for (const contender of contenders) {
+      const servers = stack.use(await start(contender, services));
+      await using _load = startLoad(program, { port: servers.port, services, rate: RATES[0]! });
+      await warmUp(servers);
+      clusters.push({ name: `${contender} (${services})`, services, servers });
+    }
   }
   for (const rate of RATES) {
-    const runs = names.map((): Counts[] => []);
+    const runs = clusters.map((): Counts[] => []);
     for (let pair = 0; pair < numberOption("pairs", 3); pair++) {
-      for (const [at, servers] of clusters.entries()) {
-        await using load = startLoad(program, { port: servers.port, services: SERVICES, rate });
+      for (const [at, { name, services, servers }] of clusters.entries()) {
+        await using load = startLoad(program, { port: servers.port, services, rate });
         await sleep(SETTLE_SECONDS * 1000);
         const figures = new Map([
           ...await measure(servers, load, rate),
           ...WITH_COUNTS ? await count(servers, load, rate) : [],
         ]);
-        console.error(names[at], COMPARED.map((row) => `${row}: ${figures.get(row)!.toFixed(1)}`).join("; "));
+        console.error(name, COMPARED.map((row) => `${row}: ${figures.get(row)!.toFixed(1)}`).join("; "));
         runs[at]!.push(figures);
       }
     }
-    report(runs, rate);
+    report(clusters, runs, rate);
   }
 } finally {
   await Deno.remove(directory, { recursive: true });
