@@ -21,6 +21,7 @@ import {
   GLOBAL_CONTEXT,
   subjectBehind,
   subjectSeenFrom,
+  topicOf,
 } from "./subjects.ts";
 
 /**
@@ -62,6 +63,8 @@ export class RegistryState {
 
   /** The estimated memory use of all versions, including soft-deleted ones, in bytes. */
   sizeBytes = 0;
+  /** The same by the topic that a subject belongs to. */
+  readonly bytesByTopic = new Map<string, number>();
 
   /** Whether nothing was ever registered, or nothing was read yet. */
   get isEmpty(): boolean {
@@ -282,6 +285,14 @@ export class RegistryState {
     this.#add(schema);
   }
 
+  #addBytes(subject: string, bytes: number): void {
+    this.sizeBytes += bytes;
+    const topic = topicOf(subject);
+    const size = (this.bytesByTopic.get(topic) ?? 0) + bytes;
+    if (size > 0) this.bytesByTopic.set(topic, size);
+    else this.bytesByTopic.delete(topic);
+  }
+
   #add(schema: StoredSchema): void {
     const { subject, version, id, references } = schema;
     const versions = this.#subjects.get(subject);
@@ -290,7 +301,7 @@ export class RegistryState {
     const name = contextOf(subject);
     const context = this.#context(name);
     context.isListed = true;
-    this.sizeBytes += sizeOf(schema);
+    this.#addBytes(subject, sizeOf(schema));
     addTo(context.byId, id, schema);
     context.idOf.set(contentKey(schema), id);
     context.maxId = Math.max(context.maxId, id);
@@ -308,7 +319,7 @@ export class RegistryState {
     const schema = versions?.find((one) => one.version === version);
     if (versions === undefined || schema === undefined) return;
     versions.splice(versions.indexOf(schema), 1);
-    this.sizeBytes -= sizeOf(schema);
+    this.#addBytes(subject, -sizeOf(schema));
     this.#unindexed?.delete(schema);
     if (this.#byGuid !== null) { for (const guid of guidsOf(schema)) this.#byGuid.get(guid)?.delete(schema); }
     if (versions.length === 0) this.#subjects.delete(subject);

@@ -9,7 +9,7 @@ import { assert } from "../assert.ts";
 /** However many users there are, the pool never grows beyond this multiple of its limit. */
 const MAX_OVERDRAFT = 2;
 
-export interface PoolUse {
+interface PoolUse {
   readonly limit: number;
   readonly total: number;
   /** What the requesting user holds, and the number of holders including that user. */
@@ -21,7 +21,7 @@ export interface PoolUse {
  * Returns how much more a user may take; 0 or less if the user is refused. Beyond the limit, nobody takes more than half
  * of the remaining overdraft, so that some is left for the next user.
  */
-export function roomInPool({ limit, total, own, users }: PoolUse): number {
+function roomInPool({ limit, total, own, users }: PoolUse): number {
   return Math.max(limit - total, Math.min(limit / users - own, (MAX_OVERDRAFT * limit - total - own) / 2));
 }
 

@@ -4,8 +4,6 @@
  * `Registry.change` writes them.
  */
 
-import { sum } from "../../core/collections/lists.ts";
-import { roomInPool } from "../../core/work/fair_slots.ts";
 import { incompatibilities } from "./compatibility.ts";
 import { contractOf } from "./data_contract.ts";
 import { refusals } from "../errors.ts";
@@ -14,7 +12,7 @@ import type { Basis, Decision } from "../registry.ts";
 import { checkRules } from "./rules.ts";
 import { canonical, checkFlaws, findRegistered, findSame, findVerbatim, type SentSchema } from "./sent.ts";
 import { type Content, type RegistryState, sizeOf } from "../state.ts";
-import { contextOf, DEFAULT_CONTEXT, topicOf } from "../subjects.ts";
+import { contextOf, DEFAULT_CONTEXT } from "../subjects.ts";
 import { withTags } from "./tagging.ts";
 
 /** A record has 32 bits for its schema id. */
@@ -160,12 +158,16 @@ function nextId(state: RegistryState, context: string): number {
   );
 }
 
-/** Versions do not record their author, so a user holds the subjects that the user may change. */
+/**
+ * Beyond the limit, the registry's size plus the author's part of it may reach twice the limit, so each user leaves
+ * room for the next. Versions do not record their author, so a user holds the subjects that the user may change.
+ */
 function hasRoomFor(bytes: number, { state, maxBytes, author }: Basis): boolean {
-  if (state.sizeBytes + bytes <= maxBytes) return true;
-  const owned = state.subjects("with").filter((subject) => author?.owns(topicOf(subject)) ?? true);
-  const own = sum(owned.flatMap((subject) => state.versions(subject).map(sizeOf)));
-  return bytes <= roomInPool({ limit: maxBytes, total: state.sizeBytes, own, users: 2 });
+  const total = state.sizeBytes + bytes;
+  if (total <= maxBytes) return true;
+  let own = bytes;
+  for (const [topic, size] of state.bytesByTopic) if (author?.owns(topic) ?? true) own += size;
+  return total + own <= 2 * maxBytes;
 }
 
 function recordsForNewVersion(

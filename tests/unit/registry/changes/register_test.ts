@@ -336,3 +336,24 @@ Deno.test("registry: a Protobuf import that references several versions of a sub
     }
   }
 });
+
+Deno.test("registry: a full registry leaves room for each further user, up to twice its limit", async () => {
+  const { registry } = world({ maxBytes: 100_000 });
+  let subjects = 0;
+  const fill = async (user: string) => {
+    const author = { user, owns: (topic: string) => topic.startsWith(user) };
+    for (let count = 0;; count++) {
+      const schema = sent(`${user}${subjects++}-value`, "x".repeat(1_000));
+      try {
+        await registry.change((basis) => register(schema, basis), { author });
+      } catch (error) {
+        assert.equal((error as RegistryError).code, 42209);
+        return count;
+      }
+    }
+  };
+  const counts = [await fill("a"), await fill("b"), await fill("c"), await fill("d")];
+  assert.deepEqual(counts.map((count) => Math.round(counts[0]! / count)), [1, 2, 4, 8]);
+  assert.deepEqual([await fill("a"), await fill("b")], [0, 0]);
+  assert.ok((await registry.newest()).state.sizeBytes <= 200_000);
+});
