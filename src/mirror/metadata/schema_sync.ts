@@ -9,6 +9,7 @@ import { type ExportedSchema, exportOf } from "../../admin/schemas/export.ts";
 import { planImport } from "../../admin/schemas/import.ts";
 import {
   idKey,
+  levelOf,
   type RegistryApi,
   type SchemaVersion,
   seen,
@@ -74,7 +75,8 @@ export class SchemaSync {
     const notices = [...reader.failures].map(([name, error]) =>
       subjectNotice("pending", { name, reason: withCause("cannot read it at the source", error) })
     );
-    const fingerprint = fingerprintOf(reader);
+    // An import sets the source's global level on the subjects that would inherit another one here.
+    const fingerprint = `${await seen(levelOf(source, null))} ${fingerprintOf(reader)}`;
     if (fingerprint !== this.#imported) {
       const problems = await this.#import(await exportOf(source, reader.subjects));
       this.#imported = problems.length === 0 ? fingerprint : "";
@@ -202,10 +204,7 @@ async function copyConfig(
 async function levelDifference(
   { source, local }: Record<"source" | "local", RegistryApi>,
 ): Promise<string | null> {
-  const levelOf = async (registry: RegistryApi) =>
-    (await unlessMissing<SubjectConfig>(registry.ask("GET", settingPath("config", null))))
-      ?.compatibilityLevel;
-  const [wanted, actual] = [await levelOf(source), await levelOf(local)];
+  const [wanted, actual] = [await unlessMissing<string>(levelOf(source, null)), await levelOf(local, null)];
   return wanted === undefined || wanted === actual
     ? null
     : `the global compatibility level is ${wanted} at the source and ${actual} here; set it here yourself`;

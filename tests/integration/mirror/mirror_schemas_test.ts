@@ -172,6 +172,25 @@ Deno.test("mirror verify and mirror promote warn if the source registry's global
   }
 });
 
+Deno.test("a mirrored subject follows a change of the source's global compatibility level", async () => {
+  await using source = await startNode(CONFIGS);
+  await using target = await startNode(CONFIGS);
+  const [atSource, atTarget] = [new Rest(source.node.httpAddress!), new Rest(target.node.httpAddress!)];
+  await atSource.done("POST", "/subjects/a-value/versions", { schema: '"int"' });
+  const registry = `http://${bootstrapOf(source.node.httpAddress!)}`;
+  const { done } = commandsFor(target);
+  await done(`mirror create m --source ${bootstrapOf(source.address)} --source-registry ${registry}`);
+  await eventually(() => atTarget.done("GET", "/schemas/ids/1"), 120_000);
+  const levelOf = async (path: string) => (await atTarget.done("GET", path)).compatibilityLevel;
+  for (const compatibility of ["FULL", "BACKWARD", "NONE"]) {
+    await atSource.done("PUT", "/config", { compatibility });
+    await eventually(async () =>
+      assert.equal(await levelOf("/config/a-value?defaultToGlobal=true"), compatibility)
+    );
+  }
+  assert.equal(await levelOf("/config"), "BACKWARD");
+});
+
 Deno.test("promoting a mirror during a schema import stops the import and returns the subject to READWRITE mode", async () => {
   await using registry = new RegistryMock();
   registry.versions = Array.from({ length: 300 }, (_, index) => versionOf("a-value", index + 1, index + 1));
