@@ -4,7 +4,7 @@
  * context is a named file of client configs (`sluice context`).
  */
 
-import { Cluster, type ClusterOptions } from "../client/cluster.ts";
+import { Cluster, type ClusterOptions, TEST_CONTROL_OPTIONS } from "../client/cluster.ts";
 import { unreachableBrokerText, UnreachableError } from "../client/errors.ts";
 import { CommandError, ExitCode } from "../core/command_error.ts";
 import { UsageError } from "../core/errors.ts";
@@ -143,7 +143,8 @@ export async function clientOf(given: ConnectionOptions, context: Caller) {
     logger: stderrLogger(context),
     bootstrap,
     met: inUse?.met ?? null,
-    clientId: "sluice-cli",
+    // The pytest plugin sets this variable for its own commands, which the fault rules of a test must not hit.
+    ...context.process.env("SLUICE_TEST_CONTROL") ? TEST_CONTROL_OPTIONS : { clientId: "sluice-cli" },
     softwareVersion: VERSION,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     connectTimeoutMs: options.timeout ?? CONNECT_TIMEOUT_MS,

@@ -170,7 +170,7 @@ class Broker:
         ]
         # The timeout of the command comes first, because its message has the cause.
         seconds = seconds_of(str(options.get("timeout", _TIMEOUT))) + TIMEOUT_SECONDS
-        return self.run(*args, *flags, timeout=f"{seconds}s")
+        return run_command([*args, *flags, f"--bootstrap={self.bootstrap}"], "", seconds, skips_faults=True)
 
     def _post(self, path: str) -> Any:
         # Unlike urllib, http.client ignores the proxy variables.

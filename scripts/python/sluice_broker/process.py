@@ -45,7 +45,7 @@ def _environment() -> dict[str, str]:
     return {name: value for name, value in os.environ.items() if not name.startswith("SLUICE_")}
 
 
-def run_command(args: Sequence[str], stdin: str, timeout_seconds: float) -> str:
+def run_command(args: Sequence[str], stdin: str, timeout_seconds: float, skips_faults: bool = False) -> str:
     """Runs `sluice ARGS...`, and returns its standard output."""
     try:
         result = subprocess.run(
@@ -53,7 +53,7 @@ def run_command(args: Sequence[str], stdin: str, timeout_seconds: float) -> str:
             input=stdin,
             capture_output=True,
             encoding="utf-8",
-            env=_environment(),
+            env=_environment() | ({"SLUICE_TEST_CONTROL": "1"} if skips_faults else {}),
             timeout=timeout_seconds,
         )
     except subprocess.TimeoutExpired as error:

@@ -40,6 +40,15 @@ def test_values_omits_records_that_are_not_committed(sluice: Broker) -> None:
     assert sluice.values("orders") == ["tea"]
 
 
+def test_fault_rules_apply_to_run_but_not_to_values(sluice: Broker) -> None:
+    sluice.create_topic("orders", partitions=1)
+    sluice.run("produce", "orders", stdin="tea")
+    sluice.add_fault("fetch", error="TOPIC_AUTHORIZATION_FAILED", count=1)
+    assert sluice.values("orders") == ["tea"]
+    with pytest.raises(SluiceError, match="TOPIC_AUTHORIZATION_FAILED"):
+        sluice.run("consume", "orders", "--exit")
+
+
 def test_every_option_of_a_fault_reaches_the_broker(sluice: Broker) -> None:
     first = sluice.add_fault(
         "produce",
