@@ -36,8 +36,8 @@ export const KEYWORDS: Readonly<Record<string, string>> = {
   "clustering#reassign-partitions-or-change-the-replication-factor":
     "reassignment, partition reassignment, move partition, replication throttle, throttle replication, " +
     "kafka-reassign-partitions",
-  "clustering#replication-guarantees": "min.insync.replicas, min ISR",
   "clustering#the-controller-quorum-kraft": "controller, quorum, metadata quorum, Raft, split brain",
+  "clustering#the-default-replication-factor": "min.insync.replicas, min ISR",
   "concepts#groups-and-queues": "fan-out, pub/sub, broadcast",
   "concepts#replicas-and-acknowledgements": "acks, acks=all, ISR, in-sync replicas, replication",
   "configs#configs": "config reference, configuration reference, all configs",

@@ -39,7 +39,7 @@ export const electCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Elects partition leaders. A preferred election rebalances leaders after a restart; brokers also do this automatically every few minutes. An unclean election makes a partition available when all its in-sync replicas are down, and loses the records that only they had.`,
+    message`Elects partition leaders. A preferred election rebalances leaders after a restart; brokers also do this automatically. An unclean election makes a partition available when all its in-sync replicas are down, and loses the records that only they had.`,
   examples: [
     ["sluice cluster elect --preferred --all", "Rebalance all leaders"],
     ["sluice cluster elect --preferred orders", "Only the partitions of a topic"],
