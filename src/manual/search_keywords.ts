@@ -1,6 +1,6 @@
 /** The manual's subject index: search terms that a section covers, but that its heading lacks or shares with others. */
 
-/** Comma-separated phrases by `PAGE#ANCHOR`. A query matches a phrase only as a whole. */
+/** Comma-separated phrases by `PAGE#ANCHOR`. A whole phrase counts more than its single words. */
 export const KEYWORDS: Readonly<Record<string, string>> = {
   "admin-methods#admin-methods": "admin methods",
   "backup#backup-and-restore": "backup, snapshot",
@@ -116,7 +116,7 @@ export const KEYWORDS: Readonly<Record<string, string>> = {
     "register schema, register Avro, Avro schema, schema registry, Protobuf, JSON Schema",
   "scripting#connect-to-other-clusters-with-contexts": "profile, cluster profile, switch cluster",
   "scripting#json": "produce JSON, consume JSON",
-  "scripting#lines": "read messages, read from the beginning, read messages from the beginning",
+  "scripting#send-and-read-lines": "read messages, read from the beginning, read messages from the beginning",
   "searching#searching-records": "find message, search messages, browse messages",
   "security#a-cluster-with-tls": "inter-broker encryption, inter-broker TLS",
   "security#a-cluster-with-tls-and-passwords":
@@ -187,6 +187,7 @@ export const KEYWORDS: Readonly<Record<string, string>> = {
 
 /** Reads a field of a section for MiniSearch. The section's id ends in `/PAGE#ANCHOR` or `/PAGE.html#ANCHOR`. */
 export function extractField(section: Readonly<Record<string, string>>, field: string): string {
-  if (field !== "keywords") return section[field]!;
-  return KEYWORDS[section["id"]!.replace(/^.*\//, "").replace(".html", "")] ?? "";
+  if (field !== "keywords" && field !== "subjects") return section[field]!;
+  const keywords = KEYWORDS[section["id"]!.replace(/^.*\//, "").replace(".html", "")] ?? "";
+  return field === "keywords" ? keywords : `${section["title"]} ${keywords}`;
 }

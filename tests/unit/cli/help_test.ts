@@ -97,7 +97,7 @@ const QUESTIONS = {
   "disk is full": "A disk is full",
   "enable tls": "One node with TLS (SSL)",
   "add a user": "A cluster with TLS and passwords",
-  "read messages from the beginning": "Lines",
+  "read messages from the beginning": "Send and read lines",
   "consume from a timestamp": "Usage: sluice consume TOPIC... [OPTION]...",
   "produce json": "JSON",
   "export a topic to a file": "Export and import topics",

@@ -16,6 +16,8 @@ const FIRST_RESULTS = {
   "add partitions": "managing-topics",
   "rolling upgrade": "upgrading",
   "kcat": "other-tools",
+  "list topics": "managing-topics",
+  "nodejs": "typescript",
   "BullMQ": "typescript",
 };
 
@@ -31,6 +33,8 @@ Deno.test("a search of the manual for a common Kafka term returns the guide on t
 
 const QUERY_KINDS = [
   ["a keyword that the section lacks", "k8s", "kubernetes-and-helm"],
+  ["a synonym of a heading's word", "remove topic", "delete-a-topic"],
+  ["the words of keywords in another order", "expiry certificate", "renew-and-rotate-certificates"],
   ["a phrase without its space", "healthcheck", "health-checks-and-metrics-endpoints"],
   ["a method of another library", "upsertJobScheduler", "can-i-schedule-cron-or-repeatable-jobs"],
   ["a config that a guide explains", "num.partitions", "create-a-topic"],
