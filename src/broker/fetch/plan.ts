@@ -81,13 +81,13 @@ function beginSessionRead(
   session: FetchSession,
   { request, context }: { readonly request: FetchRequest; readonly context: RequestContext },
 ): readonly FetchedPartition[] {
-  const reader = [
+  session.lookFrom([
     isFollower(request),
     request.isolationLevel,
     request.rackId,
     config.get("replica.selector.class"),
-  ];
-  session.lookFrom([...reader, ...access.basisOf(context)]);
+    ...access.basisOf(context),
+  ]);
   return session.links.begin();
 }
 

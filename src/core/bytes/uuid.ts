@@ -13,15 +13,15 @@ export const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA" as Uuid;
 /** The fixed, reserved topic id of `__cluster_metadata` (KIP-516). */
 export const METADATA_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAAQ" as Uuid;
 
-const RECENT_COUNT = 256;
+const RECENT_COUNT = 4096;
 /** A cache of recently read ids and their bytes. Every request repeats the ids of the same topics. */
 const recent: Uuid[] = new Array(RECENT_COUNT).fill(ZERO_UUID);
 const recentBytes = new Uint8Array(RECENT_COUNT * 16);
 
 /** Reads 16 bytes at `at` as an id. */
 export function uuidFromBytes(bytes: Uint8Array, at = 0): Uuid {
-  // Uses the last byte as the cache index. Ids are random, so one byte is a good enough hash.
-  const place = bytes[at + 15] ?? 0;
+  // Ids are random, so their last bits are a good enough hash.
+  const place = ((bytes[at + 14] ?? 0) << 8 | (bytes[at + 15] ?? 0)) & (RECENT_COUNT - 1);
   let index = 0;
   while (index < 16 && recentBytes[place * 16 + index] === (bytes[at + index] ?? 0)) index++;
   if (index === 16) return recent[place]!;

@@ -28,13 +28,39 @@ export interface UnsentResponse {
   giveUp(): void;
 }
 
-/** The memory limit as one user sees it. */
-export interface ResponseRoom {
+/**
+ * The memory limit as one user sees it. Every fetch reads it, and the getters of an object literal would give each
+ * connection its own hidden class.
+ */
+export class ResponseRoom {
+  readonly #bytes: FairSlots;
+  readonly #waiting: Map<() => void, string>;
+  readonly #user: { readonly holder: string };
+
+  constructor(user: { readonly holder: string }, bytes: FairSlots, waiting: Map<() => void, string>) {
+    this.#user = user;
+    this.#bytes = bytes;
+    this.#waiting = waiting;
+  }
+
   /** The preferred maximum size of the next response. */
-  readonly responseBytes: number;
-  readonly isFull: boolean;
+  get responseBytes(): number {
+    return Math.max(MIN_RESPONSE_BYTES, Math.floor(this.#freeBytes * SHARE_OF_ROOM));
+  }
+
+  get isFull(): boolean {
+    return this.#freeBytes < 0;
+  }
+
   /** Calls `wake` when it is the caller's turn to use freed memory. Returns a function that ends the wait. */
-  whenFree(wake: () => void): () => void;
+  whenFree(wake: () => void): () => void {
+    this.#waiting.set(wake, this.#user.holder);
+    return () => void this.#waiting.delete(wake);
+  }
+
+  get #freeBytes(): number {
+    return this.#bytes.taken === 0 ? this.#bytes.limit : this.#bytes.roomFor(this.#user.holder);
+  }
 }
 
 export class UnsentResponses {
@@ -52,20 +78,7 @@ export class UnsentResponses {
   }
 
   roomOf(user: { readonly holder: string }): ResponseRoom {
-    const bytes = this.#bytes;
-    const room = () => bytes.taken === 0 ? bytes.limit : bytes.roomFor(user.holder);
-    return {
-      get responseBytes() {
-        return Math.max(MIN_RESPONSE_BYTES, Math.floor(room() * SHARE_OF_ROOM));
-      },
-      get isFull() {
-        return room() < 0;
-      },
-      whenFree: (wake) => {
-        this.#waiting.set(wake, user.holder);
-        return () => void this.#waiting.delete(wake);
-      },
-    };
+    return new ResponseRoom(user, this.#bytes, this.#waiting);
   }
 
   get #isFull(): boolean {
