@@ -1,9 +1,10 @@
 /**
- * Limits how many callers may start in each iteration of the event loop. The other callers wait in arrival order.
- * Thousands of callers may arrive together after a node or network restart, and they must not block other work.
+ * Limits how many callers may start in each iteration of the event loop. The other callers wait, and their
+ * owners take turns. Thousands of callers may arrive together after a node or network restart, and they must not block
+ * other work.
  */
 
-import { Deque } from "../collections/deque.ts";
+import { FairQueue } from "../collections/fair_queue.ts";
 
 /** An iteration that takes a multiple of this time counts as that many iterations, up to `MAX_TURNS_AT_ONCE`. */
 const USUAL_TURN_MS = 10;
@@ -16,7 +17,7 @@ export class TurnGate {
   /** The number of callers that have started in the current event loop iteration. */
   #begun = 0;
   #limit: number;
-  readonly #waiting = new Deque<() => void>();
+  readonly #waiting = new FairQueue<() => void>();
 
   /**
    * Creates a gate that admits `perTurn` callers per event loop iteration. `nextTurn` must resolve in a later
@@ -35,8 +36,8 @@ export class TurnGate {
    * Returns null if the caller may start now, which is the usual case. Otherwise returns a promise that resolves when
    * it may start.
    */
-  pass(): Promise<void> | null {
-    if (this.#begun === this.#limit) return new Promise((resolve) => this.#waiting.pushLast(resolve));
+  pass(owner = ""): Promise<void> | null {
+    if (this.#begun === this.#limit) return new Promise((resolve) => this.#waiting.push(owner, resolve));
     if (this.#begun++ === 0) void this.#countTurns();
     return null;
   }
@@ -49,7 +50,7 @@ export class TurnGate {
       const turns = Math.floor((this.#nowMs() - startMs) / USUAL_TURN_MS);
       this.#limit = this.#perTurn * Math.min(MAX_TURNS_AT_ONCE, Math.max(1, turns));
       for (this.#begun = 0; this.#begun < this.#limit && this.#waiting.size > 0; this.#begun++) {
-        this.#waiting.takeFirst()!();
+        this.#waiting.take()!();
       }
     } while (this.#begun > 0);
     this.#limit = this.#perTurn;

@@ -127,7 +127,9 @@ export class NodeHttp {
     const throttled = (handlerNow: () => HttpHandler): HttpHandler => {
       const handle: HttpHandler = (request, info) => http.#room.handle(handlerNow(), request, info);
       return (request, info) => {
-        const turn = gate.pass();
+        // The user is not known yet, so credentials take turns. Varying them gains no more than the order of arrival.
+        const { headers } = request;
+        const turn = gate.pass(headers.get("authorization") ?? headers.get("cookie") ?? info.remote.host);
         return turn === null ? handle(request, info) : turn.then(() => handle(request, info));
       };
     };

@@ -202,3 +202,39 @@ Deno.test("pruning keeps the configs that a group's workers have set, until the 
   await team.succeed("group delete loud.workers");
   assert.doesNotMatch(await configsAfterPruning(), /deadletterqueue/);
 });
+
+Deno.test("a REST request does not wait behind the 400 requests that another user has sent just before", async () => {
+  await using shared = await startShared();
+  const { hostname, port } = new URL(shared.broker.httpUrl);
+  using stack = new DisposableStack();
+  const clients = [];
+  for (const user of [...Array<string>(400).fill("loud"), "admin"]) {
+    const socket = stack.use(await Deno.connect({ hostname, port: Number(port) }));
+    const body = JSON.stringify({ value: user });
+    const request =
+      "POST /topics/loud.t/produce HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\n" +
+      `authorization: ${basic(user)}\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
+    const send = () => socket.write(new TextEncoder().encode(request));
+    const offset = async () => {
+      const reader = socket.readable.getReader();
+      for (let text = "";;) {
+        const { value } = await reader.read();
+        assert.ok(value, text);
+        const found = /"offset":\s*(\d+),/.exec(text += new TextDecoder().decode(value));
+        if (found === null) continue;
+        reader.releaseLock();
+        return Number(found[1]);
+      }
+    };
+    await send();
+    await offset();
+    clients.push({ send, offset });
+  }
+  // The frozen broker finds all requests at once.
+  Deno.kill(shared.broker.pid, "SIGSTOP");
+  for (const { send } of clients) await send();
+  Deno.kill(shared.broker.pid, "SIGCONT");
+  const offsets = await Promise.all(clients.map(({ offset }) => offset()));
+  const overtaken = offsets.filter((offset) => offset > offsets.at(-1)!).length;
+  assert.ok(overtaken >= 100, `the request has overtaken ${overtaken} others`);
+});

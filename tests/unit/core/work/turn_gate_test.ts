@@ -60,3 +60,14 @@ Deno.test("a TurnGate with a clock admits more callers after a long iteration, u
     assert.equal(count, admitted, `after ${turnMs} ms`);
   }
 });
+
+Deno.test("the owners of the callers that wait at a TurnGate take turns", async () => {
+  const turns = turnsByHand();
+  const gate = new TurnGate(2, turns.yield);
+  const done: string[] = [];
+  for (const owner of ["loud", "loud", "loud", "loud", "loud", "calm"]) {
+    void gate.pass(owner)?.then(() => done.push(owner));
+  }
+  await turns.next();
+  assert.deepEqual(done, ["loud", "calm"]);
+});
