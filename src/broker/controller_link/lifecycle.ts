@@ -6,11 +6,13 @@
 
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { NodeId, Uuid } from "../../core/ids.ts";
+import { Gate } from "../../core/work/gate.ts";
 import { MetadataVersion } from "../../metadata/features.ts";
 import { type EndpointImage, type MetadataImage, metadataVersionOf } from "../../metadata/image.ts";
 import { isRemoved } from "../../metadata/removed_nodes.ts";
 import type { Platform } from "../../platform/platform.ts";
 import { backoffMs } from "../../platform/time/backoff.ts";
+import { within } from "../../platform/time/within.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { brokerRegistration } from "../../protocol/messages/62_broker_registration.ts";
 import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../protocol/messages/63_broker_heartbeat.ts";
@@ -116,12 +118,13 @@ export class BrokerLifecycle {
   #failures = 0;
   #stopping = false;
   #stopped = false;
-  #resolveShutdown: ((isShutdownGranted: boolean) => void) | undefined;
-  #resolveUnfenced: (() => void) | undefined;
+  /** Resolves with whether the controller has granted the shutdown. */
+  readonly #shutdown = Promise.withResolvers<boolean>();
+  readonly #unfenced = new Gate();
   /** The metadata image whose offset was sent in the last heartbeat. */
   #reportedImage: MetadataImage;
-  /** Ends the pause between two heartbeats. */
-  #wake: (() => void) | undefined;
+  /** Opening it ends the pause between two heartbeats. */
+  readonly #wake = new Gate();
   /** The cordoned directories in the last heartbeat. */
   #reportedCordoned = "";
   /** The {@link #urgentNews} in the last heartbeat. */
@@ -169,23 +172,22 @@ export class BrokerLifecycle {
    */
   async start(): Promise<void> {
     await this.#register();
-    const unfenced = new Promise<void>((resolve) => this.#resolveUnfenced = resolve);
     // A new controller has received no heartbeats yet, so send one at once.
-    const unwatch = this.#options.channel.onChange(() => this.#wake?.());
+    const unwatch = this.#options.channel.onChange(() => this.#wake.open());
     void this.#heartbeatLoop().finally(unwatch);
-    await unfenced;
+    await this.#unfenced.wait();
   }
 
   /** Ends the pause before the next heartbeat. Does nothing while a heartbeat is in flight. */
   tell(): void {
-    this.#wake?.();
+    this.#wake.open();
   }
 
   /** Registers the broker again with new endpoints. The incarnation id stays the same. */
   move(endpoints: readonly EndpointImage[]): void {
     this.#endpoints = endpoints;
     this.#hasNewEndpoints = true;
-    this.#wake?.();
+    this.#wake.open();
   }
 
   /**
@@ -195,14 +197,11 @@ export class BrokerLifecycle {
   async stop(): Promise<boolean> {
     if (this.#epoch < 0 || this.#stopping) return false;
     this.#stopping = true;
-    const left = new Promise<boolean>((resolve) => this.#resolveShutdown = resolve);
-    const timer = this.#options.timers.after(SHUTDOWN_TIMEOUT_MS, () => this.#resolveShutdown?.(false));
-    this.#wake?.();
-    const isShutdownGranted = await left;
-    timer.cancel();
+    this.#wake.open();
+    const isShutdownGranted = await within(this.#options.timers, SHUTDOWN_TIMEOUT_MS, this.#shutdown.promise);
     this.#stopped = true;
-    this.#wake?.();
-    return isShutdownGranted;
+    this.#wake.open();
+    return isShutdownGranted === true;
   }
 
   async #register(): Promise<void> {
@@ -287,19 +286,15 @@ export class BrokerLifecycle {
 
   /** Sleeps until the next heartbeat, or until one is needed earlier. */
   async #pause(waitMs: number): Promise<void> {
-    const { metadata } = this.#options;
+    const { metadata, timers } = this.#options;
     if (this.#urgentNews !== this.#reportedNews || this.#hasNewEndpoints && !this.#stopping) return;
-    const woken = new Promise<void>((resolve) => this.#wake = resolve);
-    const timer = this.#options.timers.after(waitMs, () => this.#wake?.());
     // `#reportedImage` is the metadata image at the time when the last heartbeat was sent. Comparing with that image
     // also detects changes that arrived while the heartbeat was in flight.
     const told = this.#reportedImage;
     void metadata.waitFor((image) => this.#needsHeartbeat(told, image), waitMs).then((hasNews) => {
-      if (hasNews) this.#wake?.();
+      if (hasNews) this.#wake.open();
     });
-    await woken;
-    timer.cancel();
-    this.#wake = undefined;
+    await this.#wake.waitAtMost(timers, waitMs);
   }
 
   /**
@@ -378,15 +373,15 @@ export class BrokerLifecycle {
           errorInfo(response.errorCode).name,
           isShutdownRequest ? "info" : "warn",
         );
-        if (isShutdownRequest) this.#resolveShutdown?.(false);
+        if (isShutdownRequest) this.#shutdown.resolve(false);
         return this.#backoffMs(RETRY_MS);
       }
       this.#warnings.clear();
       this.#mustReportLoads = response.tellLoads;
       this.#options.onHeard?.();
       this.#unfencedMs = response.isFenced ? -Infinity : sentMs;
-      if (!response.isFenced) this.#resolveUnfenced?.();
-      if (response.shouldShutDown) this.#resolveShutdown?.(true);
+      if (!response.isFenced) this.#unfenced.open();
+      if (response.shouldShutDown && this.#stopping) this.#shutdown.resolve(true);
       // The heartbeat that unfences a broker follows at once when it has caught up, so polling would only add load.
       if (response.isFenced && !this.#stopping) return this.#backoffMs(FAST_HEARTBEAT_MS);
       this.#failures = 0;
@@ -395,7 +390,7 @@ export class BrokerLifecycle {
       this.#silentSinceMs ??= sentMs;
       // Only "info": a lasting loss of contact has its own warnings, on this node and on the controller.
       this.#logProblem("no response to a heartbeat", messageOf(error), "info");
-      if (isShutdownRequest) this.#resolveShutdown?.(false);
+      if (isShutdownRequest) this.#shutdown.resolve(false);
       return this.#backoffMs(RETRY_MS);
     }
   }

@@ -14,6 +14,7 @@
  */
 
 import type { NodeId } from "../../core/ids.ts";
+import { Gate } from "../../core/work/gate.ts";
 import { LimitedRuns } from "../../core/work/limited_runs.ts";
 import type { Logger } from "../../core/logger.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
@@ -66,8 +67,8 @@ const END_CHECKS_AT_ONCE = 64;
 
 /** The repair state of one replica. */
 interface RepairState {
-  /** Ends the pause between two attempts. */
-  wake: () => void;
+  /** Opening it ends the pause between two attempts. */
+  readonly pause: Gate;
   /** When the log was first seen offline, or last failed to open; in monotonic milliseconds. */
   triedMs: number | null;
   readonly warnings: WarningLimiter;
@@ -124,10 +125,12 @@ export class CorruptReplicas {
    */
   look(partition: Partition): void {
     // Clients wait for a handover, so it does not wait for the back-off of a repair.
-    if (partition.role.predecessor !== null && !partition.role.isCutting) this.#states.get(partition)?.wake();
+    if (partition.role.predecessor !== null && !partition.role.isCutting) {
+      this.#states.get(partition)?.pause.open();
+    }
     if (this.#states.has(partition) || !this.#needsAttempt(partition)) return;
     const warnings = new WarningLimiter(this.#parts, { logsNewReason: true });
-    const repair: RepairState = { wake() {}, triedMs: null, warnings };
+    const repair: RepairState = { pause: new Gate(), triedMs: null, warnings };
     this.#states.set(partition, repair);
     void this.#run(partition, repair);
   }
@@ -137,7 +140,7 @@ export class CorruptReplicas {
    * may have started.
    */
   wake(): void {
-    for (const repair of this.#states.values()) repair.wake();
+    for (const repair of this.#states.values()) repair.pause.open();
   }
 
   /** Notes that an operator has accepted the loss of this replica's missing records. Throws DiskError. */
@@ -150,7 +153,7 @@ export class CorruptReplicas {
       offsets,
     });
     partition.log.repair.acceptLoss();
-    this.#states.get(partition)?.wake();
+    this.#states.get(partition)?.pause.open();
     await partition.log.inventory.save();
   }
 
@@ -171,10 +174,7 @@ export class CorruptReplicas {
       onChanged(partition);
       await this.#attempt(partition, repair);
       if (!this.#needsAttempt(partition)) break;
-      await new Promise<void>((resolve) => {
-        const timer = timers.after(backoffMs(attempt, BACKOFF, random), resolve);
-        repair.wake = () => (timer.cancel(), resolve());
-      });
+      await repair.pause.waitAtMost(timers, backoffMs(attempt, BACKOFF, random));
     }
     this.#states.delete(partition);
     partition.log.repair.onEnded();

@@ -12,7 +12,6 @@
 import { isAlive, type MetadataImage } from "../../metadata/image.ts";
 import { type StoreUse, storeUseOf } from "../../metadata/store_use.ts";
 import { DiskError } from "../../platform/disk.ts";
-import type { Timer } from "../../platform/platform.ts";
 import { Repeater } from "../../platform/time/repeater.ts";
 import { within } from "../../platform/time/within.ts";
 import { MAX_RENEWAL_MS } from "../../tier/history/claim.ts";
@@ -46,8 +45,7 @@ export class ClusterStore {
   #cachedHistory: { readonly use: StoreUse; readonly history: History } | null = null;
   #checkedBrokers: MetadataImage["brokers"] | null = null;
   readonly #warning: StoreWarning;
-  #timer: Timer;
-  #isStopped = false;
+  readonly #checks: Repeater;
 
   constructor(parts: ClusterStoreParts) {
     this.#parts = parts;
@@ -74,7 +72,7 @@ export class ClusterStore {
       isHeld: (takeoverMs) =>
         takeoverMs > replicas.retentionClock.limitMs(config.get("remote.storage.takeover.hold.ms")),
     });
-    this.#timer = new Repeater(parts.platform.timers, async () => {
+    this.#checks = new Repeater(parts.platform.timers, async () => {
       if (!this.hasLease) return JOIN_POLL_MS;
       await this.#check();
       return this.#renewalMs;
@@ -105,8 +103,7 @@ export class ClusterStore {
   }
 
   stop(): void {
-    this.#isStopped = true;
-    this.#timer.cancel();
+    this.#checks.cancel();
   }
 
   /**
@@ -178,7 +175,7 @@ export class ClusterStore {
       this.#warning.onSuccess("this node can write to remote storage again");
     } catch (error) {
       if (!(error instanceof StoreError || error instanceof DiskError)) throw error;
-      if (!this.#isStopped) this.#warning.onFailure(error);
+      if (!this.#checks.isCancelled) this.#warning.onFailure(error);
     }
   }
 }

@@ -10,11 +10,11 @@
 
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { asError, DecodeError } from "../../core/errors.ts";
+import { Gate } from "../../core/work/gate.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import { isConnectionError, type PartitionError, UnreachableError } from "../errors.ts";
-import { Gate } from "../gate.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import type { TopicPartition } from "../leaders.ts";
 import { SILENT_MS, warnOfThrottle } from "../warnings.ts";
@@ -299,10 +299,8 @@ export class Fetcher {
     }
   }
 
-  async #wait(pauseMs: number): Promise<void> {
-    const timer = this.#cluster.options.timers.after(pauseMs, () => this.#fetchSignal.open());
-    await this.#fetchSignal.wait();
-    timer.cancel();
+  #wait(pauseMs: number): Promise<void> {
+    return this.#fetchSignal.waitAtMost(this.#cluster.options.timers, pauseMs);
   }
 
   #hasRoom({ bufferedBytes, askedMs }: Pick<Reading, "bufferedBytes" | "askedMs">, nowMs: number): boolean {

@@ -6,8 +6,8 @@
  */
 
 import { addTo } from "../../core/collections/lists.ts";
+import { Gate } from "../../core/work/gate.ts";
 import type { Cluster } from "../cluster.ts";
-import { Gate } from "../gate.ts";
 import type { TopicPartitions } from "../group/consumer_protocol.ts";
 import type { RebalanceListener } from "../group/member/options.ts";
 import { flatten, keyOf, minus } from "../group/topic_partitions.ts";

@@ -8,6 +8,7 @@
 import { FairSlots } from "../../core/work/fair_slots.ts";
 import { messageOf } from "../../core/errors.ts";
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import { Gate } from "../../core/work/gate.ts";
 import type { ConsoleContext } from "../context.ts";
 import { anybody, type Sender, userOf } from "../sender.ts";
 import type { Pulse } from "./snapshot.ts";
@@ -41,10 +42,13 @@ export class Watch {
   readonly #context: ConsoleContext;
   readonly #watchers = new Set<Watcher>();
   readonly #slots = new FairSlots(() => MAX_WATCHERS);
+  /** The pause between two samples, which ends early if the node starts to stop. */
+  readonly #pause = new Gate();
   #isRunning = false;
 
   constructor(context: ConsoleContext) {
     this.#context = context;
+    context.stopping?.addEventListener("abort", () => this.#pause.open());
   }
 
   /** Opens the event stream for one page. Returns null if too many pages are open, or the node is stopping. */
@@ -77,7 +81,7 @@ export class Watch {
   }
 
   async #run(): Promise<void> {
-    const { clock } = this.#context;
+    const { clock, timers } = this.#context;
     const sampler = new Sampler(this.#context);
     try {
       while (this.#watchers.size > 0 && !this.#context.stopping?.aborted) {
@@ -86,7 +90,10 @@ export class Watch {
           ({ pulse }) => this.#broadcast(sampler, pulse),
           (error) => this.#broadcastFailure(error),
         );
-        await this.#sleep(Math.max(PERIOD_MS / 4, PERIOD_MS - (clock.monotonicMs() - startMs)));
+        await this.#pause.waitAtMost(
+          timers,
+          Math.max(PERIOD_MS / 4, PERIOD_MS - (clock.monotonicMs() - startMs)),
+        );
       }
     } finally {
       sampler.close();
@@ -95,18 +102,6 @@ export class Watch {
     if (this.#context.stopping?.aborted) return this.#closeStreams();
     // Restarts sampling if a browser started to watch while the sampling loop was ending.
     if (this.#watchers.size > 0) this.#startSampling();
-  }
-
-  /** Sleeps for `restMs`, but wakes early if the node starts to stop. */
-  async #sleep(restMs: number): Promise<void> {
-    const { timers, stopping } = this.#context;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const wake = () => resolve();
-    const timer = timers.after(restMs, wake);
-    stopping?.addEventListener("abort", wake);
-    await promise;
-    timer.cancel();
-    stopping?.removeEventListener("abort", wake);
   }
 
   /** Closes all streams when the node stops, so that its pages start to reconnect. */

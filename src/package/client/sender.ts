@@ -4,10 +4,10 @@
  * the delivery timeout.
  */
 
+import { Gate } from "../../core/work/gate.ts";
 import type { Duration, RecordToSend, SendOptions, Sent } from "./index.d.cts";
 import type { ClusterOptions } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
-import { Gate } from "../../client/gate.ts";
 import { outlast } from "../../client/outlast.ts";
 import { EVERY_MINUTE, SILENT_MS } from "../../client/warnings.ts";
 import { recordBytes } from "../../client/producer/batch.ts";

@@ -19,6 +19,7 @@ import type {
 } from "../../platform/aws.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { Platform } from "../../platform/platform.ts";
+import { within } from "../../platform/time/within.ts";
 import { StoreError } from "../store/object_store.ts";
 import { DEFAULT_PROFILE, type Profile, profileIn } from "./profile.ts";
 import { TemporaryCredentials } from "./temporary_credentials.ts";
@@ -157,17 +158,12 @@ export class CredentialFinder {
   }
 
   async #withTimeout(what: string, pending: Promise<IssuedCredentials>): Promise<IssuedCredentials> {
-    const late = Promise.withResolvers<never>();
-    const timer = this.#parts.timers.after(
-      SOURCE_TIMEOUT_MS,
-      () => late.reject(new Error(`no response within ${SOURCE_TIMEOUT_MS} ms`)),
-    );
     try {
-      return await Promise.race([pending, late.promise]);
+      const issued = await within(this.#parts.timers, SOURCE_TIMEOUT_MS, pending);
+      if (issued === null) throw new Error(`no response within ${SOURCE_TIMEOUT_MS} ms`);
+      return issued;
     } catch (error) {
       throw new StoreError(`${what}: ${messageOf(error).replace(/\s+/g, " ").trim()}`);
-    } finally {
-      timer.cancel();
     }
   }
 

@@ -9,7 +9,8 @@
 import { isSameList } from "../../../core/collections/lists.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { WarningLimiter } from "../../../core/warning_limiter.ts";
-import type { Timer } from "../../../platform/platform.ts";
+import { Gate } from "../../../core/work/gate.ts";
+import { Alarm } from "../../../platform/time/alarm.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
 import type { FetchedRecords } from "../../consumer/fetched.ts";
@@ -72,9 +73,9 @@ export class GroupConsumer implements RecordSource {
   #failingSinceMs: number | null = null;
   readonly #joinWarnings: WarningLimiter;
   #isLeader = false;
-  #wake: () => void = () => {};
-  #wakeTimer: Timer | null = null;
-  #wakeAtMs = Infinity;
+  readonly #wake = new Gate();
+  /** Wakes the consumer for its periodic work. It is set again after every wake-up. */
+  readonly #alarm: Alarm;
   #topicsDueMs = Infinity;
   #running: Promise<unknown> = Promise.resolve();
   /**
@@ -88,6 +89,7 @@ export class GroupConsumer implements RecordSource {
 
   constructor(cluster: Cluster, options: RequiredOptions & Partial<GroupConsumerOptions>) {
     this.#cluster = cluster;
+    this.#alarm = new Alarm(cluster.options, () => this.#wake.open());
     this.#joinWarnings = new WarningLimiter(cluster.options, ONCE_IF_LASTING);
     this.#options = { ...defaultGroupConsumerOptions, ...options };
     this.#topics = this.#options.topics;
@@ -98,7 +100,7 @@ export class GroupConsumer implements RecordSource {
       coordinator: this.#coordinator,
       options: this.#options,
       isAlive: () => this.#isAlive(),
-      onAttention: () => this.#wake(),
+      onAttention: () => this.#wake.open(),
     };
     this.#membership = this.#options.protocol === "classic"
       ? new Membership(parts)
@@ -106,7 +108,7 @@ export class GroupConsumer implements RecordSource {
     this.#leader = new Leader(cluster);
     this.#reader = new MemberReader({
       ...parts,
-      onNews: () => this.#wake(),
+      onNews: () => this.#wake.open(),
       // The member has got back a partition that it lost with uncommitted progress. It commits at once, because the
       // next record may exceed the poll timeout too.
       onRegained: () => this.#commits.hurry(),
@@ -264,21 +266,21 @@ export class GroupConsumer implements RecordSource {
     this.#owned = NO_PARTITIONS;
     this.#closed = true;
     this.#closing ??= Promise.resolve();
-    this.#wakeTimer?.cancel();
+    this.#alarm.cancel();
     this.disconnect();
-    this.#wake();
+    this.#wake.open();
   }
 
   async #close(): Promise<void> {
     this.#closed = true;
     // The reader stays open for the offsets of seeks, which the last commits need.
     this.#reader.stop(flatten(this.#owned));
-    this.#wake();
+    this.#wake.open();
     // Cancels a running JoinGroup, because it may be waiting for other members.
     if (this.#joining !== null) this.#membership.stopJoining();
     await this.#running;
     await this.#joining;
-    this.#wakeTimer?.cancel();
+    this.#alarm.cancel();
     try {
       if (this.#isMember) await this.#revoke(this.#owned);
     } finally {
@@ -301,7 +303,7 @@ export class GroupConsumer implements RecordSource {
       if (fetched !== null) return fetched;
       if (this.#closed) break;
       this.#isIdle = true;
-      await new Promise<void>((resolve) => this.#wake = resolve);
+      await this.#wake.wait();
       this.#isIdle = false;
     }
     return null;
@@ -323,7 +325,8 @@ export class GroupConsumer implements RecordSource {
     if (this.#isMember && this.#nowMs() >= this.#commits.renewalDueMs) await this.#commits.renew();
     await this.#followGroup();
     if (this.#isMember) {
-      this.#wakeAt(Math.min(this.#commits.runIfDue(), this.#commits.renewalDueMs, this.#watchTopicsIfDue()));
+      const dueMs = Math.min(this.#commits.runIfDue(), this.#commits.renewalDueMs, this.#watchTopicsIfDue());
+      if (!this.#closed) this.#alarm.set(dueMs);
     }
   }
 
@@ -352,7 +355,7 @@ export class GroupConsumer implements RecordSource {
     if (this.#closed) return;
     this.#joining = this.#join().finally(() => {
       this.#joining = null;
-      this.#wake();
+      this.#wake.open();
     });
   }
 
@@ -497,20 +500,6 @@ export class GroupConsumer implements RecordSource {
       if (change !== null && this.#isLeader) this.#membership.requestRejoin(change);
     });
     return this.#topicsDueMs;
-  }
-
-  /**
-   * Schedules a wake-up at `dueMs`. Does nothing if an earlier wake-up is already scheduled. This is safe, because the
-   * method is called again after every wake-up.
-   */
-  #wakeAt(dueMs: number): void {
-    if (dueMs >= this.#wakeAtMs || this.#closed) return;
-    this.#wakeTimer?.cancel();
-    this.#wakeAtMs = dueMs;
-    this.#wakeTimer = this.#cluster.options.timers.after(Math.max(0, dueMs - this.#nowMs()), () => {
-      this.#wakeAtMs = Infinity;
-      this.#wake();
-    });
   }
 
   #nowMs(): number {

@@ -8,6 +8,7 @@
 
 import { asError, messageOf } from "../../../core/errors.ts";
 import { WarningLimiter } from "../../../core/warning_limiter.ts";
+import { Gate } from "../../../core/work/gate.ts";
 import { Retries } from "../../../platform/time/retries.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
@@ -16,7 +17,6 @@ import { Fetcher } from "../../consumer/fetcher.ts";
 import type { Position } from "../../consumer/positions.ts";
 import { UNKNOWN_OFFSET } from "../../consumer/reading.ts";
 import { BrokerError, isTransient, UnreachableError } from "../../errors.ts";
-import { Gate } from "../../gate.ts";
 import type { TopicPartition } from "../../leaders.ts";
 import { EVERY_MINUTE, SILENT_MS } from "../../warnings.ts";
 import type { CoordinatorClient } from "../coordinator_client.ts";

@@ -18,7 +18,7 @@ import {
   type StoreQuery,
 } from "../../../client/stream_queries.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
-import type { Timer } from "../../../platform/platform.ts";
+import { Repeater } from "../../../platform/time/repeater.ts";
 import type { GlobalTables } from "../../task/global_tables.ts";
 import { shownJson } from "../../key_texts.ts";
 import { type QueriedRow, rowsOf } from "../../store_queries.ts";
@@ -85,18 +85,17 @@ export async function prepareQueries(cluster: Cluster, applicationId: string): P
 export class QueryServer {
   readonly #cluster: Cluster;
   readonly #parts: QueryParts;
-  #timer: Timer | null = null;
-  #isClosed = false;
+  readonly #serving: Repeater;
 
   constructor(cluster: Cluster["options"], parts: QueryParts) {
     this.#cluster = new Cluster(cluster);
     this.#parts = parts;
-    this.#start();
+    this.#serving = new Repeater(cluster.timers, () => this.#serve().then(() => null, this.#retryMsAfter));
+    void this.#serving.run();
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#timer?.cancel();
+    this.#serving.cancel();
     this.#cluster.close();
   }
 
@@ -116,20 +115,17 @@ export class QueryServer {
     return tasks.length === taskCount || hasKey ? inOrder(rows) : null;
   }
 
-  #start(): void {
-    const { logger, timers } = this.#cluster.options;
-    this.#serve().catch((error) => {
-      if (this.#isClosed) return;
-      logFailure(logger, "serve queries of the state stores", error);
-      if (!isDenied(error)) this.#timer = timers.after(RETRY_MS, () => this.#start());
-    });
-  }
+  readonly #retryMsAfter = (error: unknown): number | null => {
+    if (this.#serving.isCancelled) return null;
+    logFailure(this.#cluster.options.logger, "serve queries of the state stores", error);
+    return isDenied(error) ? null : RETRY_MS;
+  };
 
   async #serve(): Promise<void> {
     const { applicationId } = this.#parts.topology;
     if (!await prepareQueries(this.#cluster, applicationId)) return;
     const channel = await QueryChannel.open(this.#cluster, applicationId);
-    while (!this.#isClosed) {
+    while (!this.#serving.isCancelled) {
       // Removes duplicate queries, because a client resends its query while it waits for a response.
       for (const [key, query] of new Map(await channel.receive("request/", POLL_MS))) {
         const response = await this.#parts.readCommitted((tasks, globals) =>

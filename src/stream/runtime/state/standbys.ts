@@ -12,7 +12,6 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
 import { messageOf } from "../../../core/errors.ts";
 import { DatabaseError } from "../../../platform/database.ts";
-import type { Timer } from "../../../platform/platform.ts";
 import { Repeater } from "../../../platform/time/repeater.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { markIn } from "../../task/marks.ts";
@@ -67,8 +66,7 @@ export class Standbys {
   /** The tasks whose standby replicas were reported to the group leader as up to date. */
   #reported: ReadonlySet<string> = new Set();
   #isRestoring = false;
-  #isClosed = false;
-  readonly #reading: Timer;
+  readonly #reading: Repeater;
 
   constructor(parts: StandbysParts) {
     this.#parts = parts;
@@ -86,7 +84,7 @@ export class Standbys {
     const wanted = new Set(plan.copies);
     for (const copy of this.#copies.values()) if (!wanted.has(copy.name)) this.#drop(copy);
     for (const name of wanted) {
-      if (!this.#isClosed && !this.#copies.has(name) && !this.#refused.has(name)) this.#add(name);
+      if (!this.#reading.isCancelled && !this.#copies.has(name) && !this.#refused.has(name)) this.#add(name);
     }
     this.#rebalanceIfReady();
   }
@@ -112,12 +110,11 @@ export class Standbys {
 
   /** Turns the state of a task into a standby replica, after the task has stopped running on this instance. */
   keep(name: string, local: LocalState): void {
-    if (this.#isClosed) local.close();
+    if (this.#reading.isCancelled) local.close();
     else this.#add(name, local);
   }
 
   close(): void {
-    this.#isClosed = true;
     this.#reading.cancel();
     for (const copy of this.#copies.values()) this.#drop(copy);
     this.#cluster.close();
@@ -150,7 +147,7 @@ export class Standbys {
       return await this.#readRound() ? 0 : INTERVAL_MS;
     } catch (error) {
       const { logger } = this.#cluster.options;
-      if (!this.#isClosed) logger.debug("could not read changelogs", { reason: messageOf(error) });
+      if (!this.#reading.isCancelled) logger.debug("could not read changelogs", { reason: messageOf(error) });
       return INTERVAL_MS;
     }
   }
