@@ -4,6 +4,7 @@
  */
 
 import type { NodeId, Uuid } from "../core/ids.ts";
+import { isAlive } from "../metadata/image.ts";
 import { ErrorCode } from "../protocol/error_codes.ts";
 import type { RequestContext } from "../server/handlers.ts";
 import { type AddressParts, brokerAddress } from "./broker_address.ts";
@@ -56,10 +57,10 @@ export class CurrentLeaders {
   /** Returns the addresses of the leaders that this response names. */
   endpoints(): NodeEndpoint[] {
     if (this.#told === null) return [];
-    const { brokers } = this.#broker.metadata.image;
-    return [...this.#told].filter((id) => brokers.get(id)?.fenced === false).map((nodeId) => {
+    const { image } = this.#broker.metadata;
+    return [...this.#told].filter((id) => isAlive(image, id)).map((nodeId) => {
       const { host, port } = brokerAddress(this.#broker, nodeId, this.#context);
-      return { nodeId, host, port, rack: brokers.get(nodeId)?.rack ?? null };
+      return { nodeId, host, port, rack: image.brokers.get(nodeId)?.rack ?? null };
     });
   }
 }

@@ -245,3 +245,8 @@ export function brokerConfigs(image: MetadataImage, brokerId?: number): Readonly
 export function isAlive(image: MetadataImage, id: NodeId): boolean {
   return id !== NO_NODE && image.brokers.get(id)?.fenced === false;
 }
+
+/** The ids of the brokers for which {@link isAlive} holds. */
+export function aliveBrokerIds(image: MetadataImage): NodeId[] {
+  return [...image.brokers.keys()].filter((id) => isAlive(image, id));
+}

@@ -3,8 +3,8 @@
 import type { NodeId, Uuid } from "../../core/ids.ts";
 import { directoryOf, isDirectoryOnline } from "../../metadata/directories.ts";
 import {
+  aliveBrokerIds,
   emptyImage,
-  isAlive,
   type MetadataImage,
   type PartitionImage,
   type TopicImage,
@@ -72,7 +72,7 @@ export class MetadataCache {
 
   /** Returns the ids of the brokers that clients may use: those that are registered and not fenced. */
   aliveBrokers(): NodeId[] {
-    return [...this.#image.brokers.keys()].filter((id) => isAlive(this.#image, id));
+    return aliveBrokerIds(this.#image);
   }
 
   /** Offline replicas: those on fenced or missing brokers, or in failed log directories (KIP-112). */

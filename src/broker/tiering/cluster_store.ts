@@ -9,7 +9,7 @@
  * write lease. Reads need only the marker; writes and removals also need the lease.
  */
 
-import { isAlive, type MetadataImage } from "../../metadata/image.ts";
+import { aliveBrokerIds, isAlive, type MetadataImage } from "../../metadata/image.ts";
 import { type StoreUse, storeUseOf } from "../../metadata/store_use.ts";
 import { DiskError } from "../../platform/disk.ts";
 import { Repeater } from "../../platform/time/repeater.ts";
@@ -112,7 +112,7 @@ export class ClusterStore {
    */
   async release(): Promise<void> {
     const { metadata: { image }, nodeId, platform, logger } = this.#parts;
-    if ([...image.brokers.keys()].some((id) => id !== nodeId && isAlive(image, id))) return;
+    if (aliveBrokerIds(image).some((id) => id !== nodeId)) return;
     const released = this.store.release().then(() => "", (error) => {
       if (!(error instanceof StoreError)) throw error;
       return error.message;
@@ -157,7 +157,7 @@ export class ClusterStore {
         "remote.storage.url as on that node";
       return { message, isLocal: false };
     }
-    const first = [...image.brokers.keys()].find((id) => isAlive(image, id));
+    const [first] = aliveBrokerIds(image);
     const isLate = platform.clock.monotonicMs() - this.#beganMs >= times.listingMs;
     if (first === nodeId || isLate) return null;
     return { message: `waiting for node ${first} to write that object`, isLocal: true };

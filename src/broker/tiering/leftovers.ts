@@ -9,6 +9,7 @@
 
 import type { Uuid } from "../../core/ids.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
+import { aliveBrokerIds } from "../../metadata/image.ts";
 import type { Timer } from "../../platform/platform.ts";
 import { every } from "../../platform/time/repeater.ts";
 import { clustersIn } from "../../tier/store/marked_store.ts";
@@ -136,8 +137,7 @@ export class Leftovers {
    */
   get #isSearcher(): boolean {
     const { metadata, nodeId, hasLease } = this.#parts;
-    const alive = [...metadata.image.brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id);
-    return hasLease() && !metadata.isBehind && nodeId === Math.min(...alive);
+    return hasLease() && !metadata.isBehind && nodeId === Math.min(...aliveBrokerIds(metadata.image));
   }
 
   /** Whether only this cluster uses the store. In a shared store, an unknown topic may belong to another cluster. */

@@ -13,7 +13,12 @@
 import { addedReplicas, balanceSteps, type PartitionMove } from "../../placement/balance_plan.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
-import { brokerConfigs, type MetadataImage, type PartitionImage } from "../../metadata/image.ts";
+import {
+  aliveBrokerIds,
+  brokerConfigs,
+  type MetadataImage,
+  type PartitionImage,
+} from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ClusterView } from "../partitions/cluster_view.ts";
 import { type ControllerContext, NOTHING, type Plan, type PlanPoint } from "../context.ts";
@@ -132,15 +137,15 @@ export class Rebalancer implements UpkeepTask {
    * Asks all unfenced brokers to report partition sizes and traffic. Reports that arrive too late are not used in the
    * plan.
    */
-  #requestLoads({ brokers }: MetadataImage): void {
+  #requestLoads(image: MetadataImage): void {
     this.#hasRequestedLoads = true;
-    this.#controller.loads.ask([...brokers.values()].filter(({ fenced }) => !fenced).map(({ id }) => id));
+    this.#controller.loads.ask(aliveBrokerIds(image));
   }
 
   /** Whether all unfenced brokers have sent a heartbeat. Until then, a new controller cannot check a move for losses. */
   #hasHeardAll(): boolean {
     const { quorum, topicDefaults } = this.#controller;
-    return [...quorum.image.brokers.values()].every(({ id, fenced }) => fenced || topicDefaults.has(id));
+    return aliveBrokerIds(quorum.image).every((id) => topicDefaults.has(id));
   }
 
   /** Takes the next moves from `plan` and returns their records, within `rebalance.max.concurrent.moves`. */

@@ -13,7 +13,7 @@ import type { KeyValue } from "../../../broker/coordination/shard_writer.ts";
 import type { GroupRunner } from "../../../broker/groups/group_runner.ts";
 import type { BrokerConfig } from "../../../config/broker_config.ts";
 import type { Logger } from "../../../core/logger.ts";
-import { isAlive, type MetadataImage } from "../../../metadata/image.ts";
+import { aliveBrokerIds, type MetadataImage } from "../../../metadata/image.ts";
 import type { Platform, Timer } from "../../../platform/platform.ts";
 import { every } from "../../../platform/time/repeater.ts";
 import { encodeSnapshot } from "../../../quorum/snapshots/snapshot_image.ts";
@@ -106,7 +106,7 @@ export class StoreBackup {
 
   async #copyMetadata(): Promise<void> {
     const { nodeId, platform, broker: { image } } = this.#parts;
-    const writer = [...image.brokers.keys()].find((id) => isAlive(image, id));
+    const [writer] = aliveBrokerIds(image);
     if (writer !== nodeId || !isChanged(this.#copied, image)) return;
     const bytes = await encodeSnapshot(image, platform, { records: publicRecords(image), control: [] });
     await this.#metadata.put({ epoch: image.epoch, offset: image.offset + 1 }, bytes);
