@@ -3,8 +3,8 @@
  * README's figures, and the files for Grafana and Prometheus. `--check` only reports stale files.
  */
 
-import { configReference } from "../../src/config/document.ts";
-import { metricsReference } from "../../src/metrics/document.ts";
+import { configReference } from "./config_reference.ts";
+import { metricsReference } from "./metrics_reference.ts";
 import { metricAreas } from "../../src/node/http/metric_areas.ts";
 import { readmeWithFigures } from "../bench/peers/published.ts";
 import { adminReference } from "./admin_reference.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Definition, unitOf } from "../../../src/config/definition.ts";
-import { configReference } from "../../../src/config/document.ts";
+import { configReference } from "../../../scripts/generate/config_reference.ts";
 import { parseHumanValue } from "../../../src/config/sources/human_values.ts";
 import { brokerAreas, brokerTable, groupTable, type Table, topicTable } from "../../../src/config/table.ts";
 import { complaintAbout, formatValue, parseValue } from "../../../src/config/values.ts";
