@@ -13,7 +13,7 @@
 import { availableParallelism } from "node:os";
 import process from "node:process";
 import { type FaultKind, faultKinds, isFaultKind } from "../tests/simulator/faults/fault_kinds.ts";
-import { Prng } from "../src/core/prng.ts";
+import { Prng } from "../tests/simulator/prng.ts";
 import { shrink } from "../tests/simulator/shrink.ts";
 import { simulate } from "../tests/simulator/simulation.ts";
 import type { RunOptions, RunResult } from "../tests/simulator/simulation.ts";

@@ -4,7 +4,7 @@
  */
 
 import process from "node:process";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../../tests/simulator/prng.ts";
 import type { FaultKind } from "../../tests/simulator/faults/fault_kinds.ts";
 import type { ClientChoice } from "../../tests/simulator/workload.ts";
 import { runMirrorSeed } from "../../tests/simulator/mirror/mirror_run.ts";

@@ -2,7 +2,7 @@
 
 import { electLeaders } from "../../src/client/admin/moves/elections.ts";
 import { listTopics } from "../../src/client/admin/topics.ts";
-import type { Prng } from "../../src/core/prng.ts";
+import type { Prng } from "../simulator/prng.ts";
 import { overviewOf } from "../harness/cluster_state.ts";
 import { eventually } from "../harness/eventually.ts";
 import type { TestCluster } from "../harness/cluster.ts";

@@ -4,7 +4,7 @@ import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { composeNetworks } from "../../src/platform/network/compose_networks.ts";
 import { MemoryNetwork } from "../../src/platform/network/memory_network.ts";
 import type { Platform } from "../../src/platform/platform.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { canRun, type Subject } from "./case.ts";
 import { suite } from "./cases.ts";
 import { mountSmallDirectory, silentListener } from "./surroundings.ts";

@@ -1,7 +1,7 @@
 /** What every open file must do. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import type { DiskFile } from "../../src/platform/disk.ts";
 import { bytesOf, type Case, failsOnDisk, type Subject, textOf } from "./case.ts";
 

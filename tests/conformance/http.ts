@@ -1,7 +1,7 @@
 /** What every implementation of HTTP must do. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import type { HttpHandler, HttpServer, ReceivedResponse } from "../../src/platform/http.ts";
 import type { Address } from "../../src/platform/network/network.ts";
 import { bytesOf, type Case, failsOnNetwork, type Subject } from "./case.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import type { DiskFile } from "../../src/platform/disk.ts";
 import type { Connection, FileRange } from "../../src/platform/network/network.ts";
 import { bytesOf, type Case, failsOnNetwork, type Subject, textOf } from "./case.ts";

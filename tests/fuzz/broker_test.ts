@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { ByteReader } from "../../src/core/bytes/bytes.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { requestHeader } from "../../src/protocol/header.ts";

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../src/log/read/list_offsets.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { openLog } from "../../src/log/recovery/log_loader.ts";
 import type { PartitionLog } from "../../src/log/partition_log.ts";
 import { BatchView, checkFrame, verifyBatch } from "../../src/records/batch.ts";

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { heartbeat } from "../../src/protocol/messages/12_heartbeat.ts";
 import { saslHandshake } from "../../src/protocol/messages/17_sasl_handshake.ts";

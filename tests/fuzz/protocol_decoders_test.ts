@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
 import { DecodeError } from "../../src/core/errors.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { requestHeader, responseHeader } from "../../src/protocol/header.ts";
 import { apiByKey, apis } from "../../src/protocol/messages/index.ts";

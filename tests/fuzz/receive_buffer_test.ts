@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { DecodeError } from "../../src/core/errors.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { BufferPool } from "../../src/server/connection/buffer_pool.ts";
 import { ReceiveBuffer } from "../../src/server/connection/receive_buffer.ts";
 import { TEST_SEED } from "../harness/sample.ts";

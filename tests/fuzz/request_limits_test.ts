@@ -8,7 +8,7 @@
 
 import assert from "node:assert/strict";
 import { MAX_STRING_BYTES } from "../../src/core/bytes/bytes.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
 import { apiByKey } from "../../src/protocol/messages/index.ts";
 import type { Api, Field } from "../../src/protocol/schema.ts";

@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { encodeUtf8, textOf } from "../../src/core/bytes/utf8.ts";
 import { visible } from "../../src/core/text/visible.ts";
 import { currentPlatform } from "../../src/platform/adapters/current.ts";

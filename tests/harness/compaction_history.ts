@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { decodeUtf8, encodeUtf8 } from "../../src/core/bytes/bytes.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import { FetchedRecords } from "../../src/client/consumer/fetched.ts";
 import type { LogConfig } from "../../src/log/log_config.ts";

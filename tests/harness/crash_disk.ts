@@ -4,7 +4,7 @@
  * nothing about its syncs.
  */
 
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { DiskError, type DiskFile, type DiskSpace } from "../../src/platform/disk.ts";
 import { copyOf } from "../simulator/disk/copies.ts";
 import { type DiskAction, DiskFaults } from "../simulator/disk/disk_faults.ts";

@@ -3,7 +3,7 @@
 import { Heap } from "../../src/core/collections/heap.ts";
 import { DETECTION } from "../../src/core/failure_detection.ts";
 import { type NodeId, nodeId } from "../../src/core/ids.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { Gossip } from "../../src/gossip/gossip.ts";
 import { decodeMessage, encodeMessage } from "../../src/gossip/messages.ts";
 import type { GossipEvent, Standing } from "../../src/gossip/types.ts";

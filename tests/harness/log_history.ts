@@ -5,7 +5,7 @@
 
 import type { Long } from "../../src/core/bytes/long.ts";
 import assert from "node:assert/strict";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
 import type { LogConfig } from "../../src/log/log_config.ts";
 import { LogManager } from "../../src/log/log_manager.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { BytesSource } from "../../src/core/bytes/bytes.ts";
 import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import type { Appended, AppendResult } from "../../src/log/append/append_result.ts";
 import { defaultLogConfig, type LogConfig } from "../../src/log/log_config.ts";
 import { createLogContext, type LogContextOptions, type LogEvent } from "../../src/log/log_context.ts";

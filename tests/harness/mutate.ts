@@ -1,6 +1,6 @@
 /** Corruption of bytes and of decoded messages, drawn from a seed. */
 
-import type { Prng } from "../../src/core/prng.ts";
+import type { Prng } from "../simulator/prng.ts";
 
 /** Byte values that lengths, counts and varints are sensitive to. */
 const sharpBytes = [0, 1, 0x7f, 0x80, 0xfe, 0xff] as const;

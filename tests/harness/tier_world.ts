@@ -3,7 +3,7 @@
 import { BrokerConfig } from "../../src/config/broker_config.ts";
 import type { NodeId, Uuid } from "../../src/core/ids.ts";
 import { silentLogger } from "../../src/core/logger.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import type { LogConfig } from "../../src/log/log_config.ts";
 import { RetentionClock } from "../../src/log/retention/retention_clock.ts";
 import type { PartitionLog } from "../../src/log/partition_log.ts";

@@ -1,6 +1,6 @@
 /** The records that every client sends and every other client must read. */
 
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import type { SentRecord } from "./clients/client.ts";
 
 const encoder = new TextEncoder();

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { abortTransaction } from "../../src/client/admin/transactions.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { TRANSACTIONS_TOPIC } from "../../src/core/topic_names.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { addPartitionsToTxn } from "../../src/protocol/messages/24_add_partitions_to_txn.ts";

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import type { NodeId, Uuid } from "../../src/core/ids.ts";
 import { silentLogger } from "../../src/core/logger.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import type { PartitionLog } from "../../src/log/partition_log.ts";
 import { RetentionClock } from "../../src/log/retention/retention_clock.ts";
 import { StoredRanges } from "../simulator/checks/deletion/stored_ranges.ts";

@@ -1,7 +1,7 @@
 /** Pipelined requests share a write, and otherwise behave as if they had been sent one by one. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { produce } from "../../src/protocol/messages/00_produce.ts";
 import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";

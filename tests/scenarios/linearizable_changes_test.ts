@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { ResourceType } from "../../src/client/admin/configs.ts";
 import { ClientConnection } from "../../src/client/connection/connection.ts";
 import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { type MetadataImage, topicConfigs } from "../../src/metadata/image.ts";
 import { NetworkError } from "../../src/platform/network/network.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";

@@ -9,7 +9,7 @@ import { partitioningOf } from "../../src/client/key_placement.ts";
 import { PARTITIONER_NAMES, PARTITIONERS } from "../../src/client/partitioner.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { OPTION_NAMES } from "../../src/http/rest/records/record_json.ts";
 import { sized, TEST_SEED } from "../harness/sample.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";

@@ -1,7 +1,7 @@
 /** The conformance suite against the simulated platform, in virtual time. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { Machine } from "../simulator/machine.ts";
 import { Fabric } from "../simulator/network/fabric.ts";
 import { Scheduler } from "../simulator/scheduler.ts";

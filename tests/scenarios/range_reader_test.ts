@@ -8,7 +8,7 @@ import { deleteTopics, trimPartitions } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { type RangeOptions, RangeReader } from "../../src/client/consumer/range_reader.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
 import { MirrorLab, recordOf, TRANSACTIONS } from "../simulator/mirror/mirror_lab.ts";
 

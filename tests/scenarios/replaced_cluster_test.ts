@@ -1,7 +1,7 @@
 /** A developer deletes the data directory, and restarts the broker under a running application. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import type { Client, ConsumeOptions, Subscribed } from "../../src/package/client/index.d.cts";
 import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { seeds } from "../harness/sample.ts";

@@ -1,7 +1,7 @@
 /** Jobs while their broker restarts, and what the client reports about them. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "../simulator/prng.ts";
 import { seeds } from "../harness/sample.ts";
 import { SMALL_INTERNAL_TOPICS, startApplication } from "./application.ts";
 import { SmallCluster } from "./small_cluster.ts";

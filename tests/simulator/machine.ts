@@ -1,7 +1,7 @@
 /** A simulated machine: a disk, clocks and a place in the network, and the process that runs on it. */
 
 import { assert } from "../../src/core/assert.ts";
-import type { Prng } from "../../src/core/prng.ts";
+import type { Prng } from "./prng.ts";
 import type { Platform } from "../../src/platform/platform.ts";
 import { DiskFaults } from "./disk/disk_faults.ts";
 import { Medium } from "./disk/medium.ts";

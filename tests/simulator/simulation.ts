@@ -5,7 +5,7 @@
 
 import { invariants } from "../../src/core/assert.ts";
 import { debugging } from "../../src/core/debugging.ts";
-import type { Prng } from "../../src/core/prng.ts";
+import type { Prng } from "./prng.ts";
 import { CalmRun } from "./calm/calm_run.ts";
 import { BacklogCheck } from "./checks/backlog_check.ts";
 import { BoundsCheck } from "./checks/bounds_check.ts";

@@ -1,6 +1,6 @@
 /** The clients of a run, which produce, consume, commit and administer, and their shared knowledge. */
 
-import type { Prng } from "../../src/core/prng.ts";
+import type { Prng } from "./prng.ts";
 import { Admin } from "./clients/operators/admin.ts";
 import { Balancer } from "./clients/operators/balancer.ts";
 import type { Client } from "./clients/client.ts";

@@ -2,7 +2,7 @@
 
 import type { InvariantError } from "../../src/core/assert.ts";
 import { messageOf } from "../../src/core/errors.ts";
-import { Prng } from "../../src/core/prng.ts";
+import { Prng } from "./prng.ts";
 import { CONTROLLER_PORT } from "./cluster/cluster_plan.ts";
 import { Findings } from "./findings.ts";
 import { Machine } from "./machine.ts";

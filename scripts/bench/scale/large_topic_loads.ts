@@ -2,7 +2,7 @@
 
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { sum } from "../../../src/core/collections/lists.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../../tests/simulator/prng.ts";
 import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
 import { BatchView, writeCrc } from "../../../src/records/batch.ts";
 import { BatchBuilder } from "../../../src/records/batch_builder.ts";

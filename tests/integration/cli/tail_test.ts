@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
 import { type CompressionName, compressionNames } from "../../../src/records/compression/codec.ts";
 import { sharedBroker } from "../../harness/broker.ts";

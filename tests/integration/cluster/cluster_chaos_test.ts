@@ -10,7 +10,7 @@
  */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { createTopics } from "../../../src/client/admin/topics.ts";
 import { Administrator } from "../../chaos/administrator.ts";
 import {

@@ -7,7 +7,7 @@
 
 import assert from "node:assert/strict";
 import type { Address } from "../../../src/platform/network/network.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { GroupMember, nameOf } from "../../harness/group_member.ts";
 import { createTopic } from "../../harness/requests.ts";

@@ -9,7 +9,7 @@
  */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
 import { startBroker } from "../../harness/broker.ts";

@@ -1,7 +1,7 @@
 /** Producers that remember what was acknowledged to them, for tests that kill the broker. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
 import { batch } from "../../harness/batches.ts";
 import { type Place, readAll, tryProduce } from "../../harness/requests.ts";

@@ -8,7 +8,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { eventually } from "../../harness/eventually.ts";

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { decodeGroupRecord } from "../../../src/broker/groups/group_records.ts";
 import { decodeAssignment } from "../../../src/client/group/consumer_protocol.ts";
 import { describeGroups } from "../../../src/protocol/messages/15_describe_groups.ts";

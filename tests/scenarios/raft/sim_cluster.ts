@@ -5,7 +5,7 @@
 
 import { type NodeId, nodeId, type Uuid } from "../../../src/core/ids.ts";
 import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import type { RaftRequest, UpgradeKRaftVersionRequest } from "../../../src/raft/messages.ts";
 import type { Raft } from "../../../src/raft/raft.ts";
 import type { RaftConfig, Voter } from "../../../src/raft/types.ts";

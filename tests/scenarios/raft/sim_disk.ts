@@ -15,7 +15,7 @@ import type {
   Voter,
   VotersAt,
 } from "../../../src/raft/types.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../../simulator/prng.ts";
 
 export interface Entry {
   readonly epoch: LeaderEpoch;

@@ -1,6 +1,6 @@
 /** A network that delays, drops, duplicates, reorders and partitions, in each direction on its own. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../../simulator/prng.ts";
 import type { Schedule } from "./schedule.ts";
 
 /** How bad it is. */

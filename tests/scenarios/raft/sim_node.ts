@@ -2,7 +2,7 @@
 
 import type { NodeId, Uuid } from "../../../src/core/ids.ts";
 import { leaderEpoch, offset } from "../../../src/core/ids.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../../simulator/prng.ts";
 import type { ControlRecord, Effect, EffectOf } from "../../../src/raft/effects.ts";
 import type { RaftEvent } from "../../../src/raft/events.ts";
 import type {

@@ -1,6 +1,6 @@
 /** The kinds of files in a data directory, and the ways to corrupt one of them. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../../simulator/prng.ts";
 import type { Directory } from "../../simulator/disk/directory.ts";
 
 /** Returns the new content of a file, null to remove it, or undefined if this corruption does not apply. */

@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { messageOf } from "../../../src/core/errors.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { parentOf } from "../../../src/log/files/paths.ts";
 import { damages, samplesOf } from "./corruptions.ts";
 import { type Changes, outcomeOf, OUTCOMES } from "./outcome.ts";

@@ -4,7 +4,7 @@
  */
 
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { replicasByName, unlevelReplicas } from "../checks/replica_likeness.ts";
 import { tableOf } from "../checks/table_likeness.ts";
 import { HealthCheck } from "../checks/health_check.ts";

@@ -1,6 +1,6 @@
 /** The work of an operator on an ordinary day. Each operation ends when the cluster is whole again. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import type { PartitionImage } from "../../../src/metadata/image.ts";
 import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";

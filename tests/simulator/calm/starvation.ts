@@ -1,7 +1,7 @@
 /** Busy CPUs: each process runs for a moment, and then waits for the operating system to schedule it again. */
 
 import { sum } from "../../../src/core/collections/lists.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 import type { Machine } from "../machine.ts";
 import type { Scheduler } from "../scheduler.ts";

@@ -1,6 +1,6 @@
 /** A service that sends jobs at a steady rate, and its workers. On a calm day each job runs exactly once. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
 import type { ClientAccess } from "../../../src/package/client/access.ts";
 import { connectWith } from "../../../src/package/client/client.ts";

@@ -1,6 +1,6 @@
 /** The state that all clients of a simulation share. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import type { Address } from "../../../src/platform/network/network.ts";
 import type { Platform } from "../../../src/platform/platform.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";

@@ -5,7 +5,7 @@
 
 import { ClientConnection, type SendOptions } from "../../../src/client/connection/connection.ts";
 import { DecodeError, messageOf } from "../../../src/core/errors.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
 import { formatAddress, isSameAddress } from "../../../src/platform/network/address.ts";
 import { type Address, NetworkError } from "../../../src/platform/network/network.ts";

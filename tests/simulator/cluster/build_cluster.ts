@@ -1,6 +1,6 @@
 /** Builds the machines and nodes of a cluster from a plan. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { drawNodeConfig, drawSharedConfig, SHORT_IDLE_MS } from "./node_config.ts";
 import type { FaultKind } from "../faults/fault_kinds.ts";
 import { SimNode } from "./sim_node.ts";

@@ -1,6 +1,6 @@
 /** The structure of a simulated cluster, and its guarantees for clients; both follow from the seed. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import type { Address } from "../../../src/platform/network/network.ts";
 
 /** The roles of a node, as `process.roles` has them. */

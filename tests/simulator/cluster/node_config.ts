@@ -5,7 +5,7 @@
 
 import type { Safeguards } from "../clients/client_context.ts";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { loginSettings } from "./cluster_logins.ts";
 import { type ClusterPlan, clusterSettings, type NodePlan } from "./cluster_plan.ts";
 import type { TopicKind } from "../model/topic_catalog.ts";

@@ -1,6 +1,6 @@
 /** The faults and latencies of a disk. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 
 /** The behaviour of a disk for a while. Times are microseconds. */
 export interface DiskConduct {

@@ -4,7 +4,7 @@
  * order.
  */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { copyOf } from "../byte_copies.ts";
 
 /** The random choices of a power cut. */

@@ -1,6 +1,6 @@
 /** Faults between several nodes. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { SHORT_IDLE_MS } from "../cluster/node_config.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { Death } from "../life.ts";

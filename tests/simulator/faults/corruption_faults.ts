@@ -4,7 +4,7 @@
  */
 
 import type { Partition } from "../../../src/broker/replica/partition.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { CLEAN_SHUTDOWN_MARKER, INVENTORY, LOG_SUFFIX } from "../../../src/log/files/file_names.ts";
 import { baseName, parentOf } from "../../../src/log/files/paths.ts";
 import { BATCH_HEADER_BYTES, LOG_OVERHEAD_BYTES, MAGIC_AT } from "../../../src/records/batch.ts";

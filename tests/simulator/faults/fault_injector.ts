@@ -1,6 +1,6 @@
 /** Causes faults at random times, and ends all of them. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { soundDisk } from "../disk/disk_faults.ts";
 import type { Death } from "../life.ts";

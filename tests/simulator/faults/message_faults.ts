@@ -1,7 +1,7 @@
 /** Faults that are triggered by a message: delayed messages, and voters that end right after their vote. */
 
 import { SHUTDOWN_TIMEOUT_MS } from "../../../src/broker/controller_link/lifecycle.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import type { AlterPartitionRequest } from "../../../src/protocol/messages/56_alter_partition.ts";
 import type { BrokerHeartbeatRequest } from "../../../src/protocol/messages/63_broker_heartbeat.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";

@@ -1,6 +1,6 @@
 /** Objects disappear from the store. One good copy of each batch is left, in the store or on the disks. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { claimKey } from "../../../src/tier/history/claim.ts";
 import { fieldsOfId, newObjectId } from "../../../src/tier/history/history.ts";
 import {

@@ -1,6 +1,6 @@
 /** Restored copies: the disk of one node, and the store's objects from the period that a restore has discarded. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { storeUseOf } from "../../../src/metadata/store_use.ts";
 import { METADATA_LOG } from "../../../src/quorum/files/metadata_log.ts";
 import { claimKey, encodeClaim } from "../../../src/tier/history/claim.ts";

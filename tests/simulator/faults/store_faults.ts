@@ -1,6 +1,6 @@
 /** Temporary faults of the object store of a cluster. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import type { Bucket } from "../store/bucket.ts";
 import { soundStore, type StoreConduct } from "../store/store_conduct.ts";
 import type { FaultInjector } from "./fault_injector.ts";

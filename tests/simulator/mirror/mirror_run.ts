@@ -16,7 +16,7 @@ import { Producer } from "../../../src/client/producer/producer.ts";
 import { storeRecords } from "../../../src/client/producer/store_records.ts";
 import { TransactionalProducer } from "../../../src/client/transactions/transactional_producer.ts";
 import { messageOf } from "../../../src/core/errors.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../prng.ts";
 import type { Host } from "../scheduler.ts";
 import { MIRROR, MirrorLab, type ReadRecord, recordOf, TRANSACTIONS } from "./mirror_lab.ts";
 

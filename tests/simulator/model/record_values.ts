@@ -4,7 +4,7 @@
  */
 
 import { decodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 
 /** A value: the producer's name, an increasing number, and padding derived from both. */
 export function makeValue(producer: string, number: number, prng: Prng): string {

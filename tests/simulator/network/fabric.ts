@@ -1,6 +1,6 @@
 /** The network between all machines of a simulation. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { formatAddress } from "../../../src/platform/network/address.ts";
 import type { Address } from "../../../src/platform/network/network.ts";
 import type { Death, Life } from "../life.ts";

@@ -1,6 +1,6 @@
 /** The link from one machine to another: its latency, and whether anything arrives at all. */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 
 /** How a link behaves for a while. Times are microseconds. */
 export interface LinkConduct {

@@ -3,7 +3,7 @@
  * fault removes them. Its {@link StoreConduct} decides the rest of its behaviour.
  */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { type ObjectStore, type StoredObject, StoreError } from "../../../src/tier/store/object_store.ts";
 import { type Life, never } from "../life.ts";
 import type { Scheduler } from "../scheduler.ts";

@@ -2,7 +2,7 @@
 
 import { concatenate, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import { BatchView } from "../../../src/records/batch.ts";
 import { BatchBuilder } from "../../../src/records/batch_builder.ts";
 import { newObjectId } from "../../../src/tier/history/history.ts";

@@ -3,7 +3,7 @@
  * data, so that it can be printed and shrunk, and be declared with the library as well as with the model.
  */
 
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../prng.ts";
 import {
   hopping,
   session,

@@ -1,7 +1,7 @@
 /** Runs a trial with the real runtime and a real node, under virtual time. */
 
 import { messageOf } from "../../../src/core/errors.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../prng.ts";
 import { orderNotes } from "../../../src/stream/graph/proof/notes.ts";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { Flow } from "../../../src/stream/graph/flow.ts";

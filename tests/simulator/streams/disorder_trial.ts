@@ -1,7 +1,7 @@
 /** A trial whose input is out of order in time. Any two ways to run it must agree, unless one of them warns. */
 
 import { messageOf } from "../../../src/core/errors.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../prng.ts";
 import { BEGINNING_MS } from "../machine_time.ts";
 import type { Host } from "../scheduler.ts";
 import { runInCluster } from "./cluster_trial.ts";

@@ -5,7 +5,7 @@
 
 import { PARTITIONER_NAMES, type PartitionerName } from "../../../src/client/partitioner.ts";
 import type { Assumptions } from "../../../src/stream/graph/proof/notes.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../prng.ts";
 import type { Event } from "./model/events.ts";
 import { type InputRecord, runModel } from "./model/model.ts";
 import {

@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { nodeId, type Uuid } from "../../../src/core/ids.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import type { PartitionImage } from "../../../src/metadata/image.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { parsePolicy } from "../../../src/config/changes/topic_policy.ts";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { ConfigResourceType } from "../../../src/metadata/image.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";

@@ -9,7 +9,7 @@ import { openMetaProperties } from "../../../src/quorum/files/meta_properties.ts
 import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import type { NodeId, Uuid } from "../../../src/core/ids.ts";
 import { type LogFields, type Logger, silentLogger } from "../../../src/core/logger.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { uuidFromRandom } from "../../../src/core/bytes/uuid.ts";
 import type { Network } from "../../../src/platform/network/network.ts";
 import { SUPPORTED_FEATURES } from "../../../src/metadata/features.ts";

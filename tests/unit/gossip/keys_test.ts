@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { GossipKeys, KEY_BYTES } from "../../../src/gossip/keys.ts";
 
 const DAY_MS = 24 * 3_600_000;

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { offsetForTimestamp } from "../../../src/log/read/list_offsets.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import type { Uuid } from "../../../src/core/ids.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../../src/log/files/checkpoint_file.ts";
 import {
   HIGH_WATERMARK_CHECKPOINT,

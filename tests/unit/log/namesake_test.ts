@@ -1,7 +1,7 @@
 /** A log that is created under the name of one that was deleted: the checkpoint files may still speak of that. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import type { Uuid } from "../../../src/core/ids.ts";
 import { LogManager } from "../../../src/log/log_manager.ts";
 import type { PartitionLog } from "../../../src/log/partition_log.ts";

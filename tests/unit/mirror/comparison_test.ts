@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { type ComparedLog, compareLogs, TooManyKeysError } from "../../../src/admin/mirrors/comparison.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { matchesWildcard } from "../../../src/core/text/wildcards.ts";
 import { runSteps } from "../../../src/core/work/runner.ts";
 import { BatchView } from "../../../src/records/batch.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { GossipPart } from "../../../src/node/gossip_part.ts";
 import type { StallSeries } from "../../../src/platform/network/datagrams.ts";
 import { ManualTime } from "../../harness/log_world.ts";

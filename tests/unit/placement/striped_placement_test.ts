@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { type PlacementBroker, placeReplicas } from "../../../src/placement/striped_placement.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 
 function place(brokers: readonly PlacementBroker[], count: number, replicationFactor: number, seed = 1) {
   const random = new Prng(seed);

@@ -9,7 +9,7 @@ import type { QuorumOptions, QuorumTransport } from "../../../src/quorum/options
 import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { NetworkError } from "../../../src/platform/network/network.ts";
 import { codecOf } from "../../../src/protocol/codec.ts";
 import type { Api, Decoded, Encodable, Message } from "../../../src/protocol/schema.ts";

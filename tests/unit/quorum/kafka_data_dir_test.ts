@@ -4,7 +4,7 @@ import { encodeQuorumState, QuorumStateFile } from "../../../src/quorum/files/qu
 import { decodeSnapshot, listSnapshots } from "../../../src/quorum/snapshots/snapshot_files.ts";
 import { UsageError } from "../../../src/core/errors.ts";
 import type { NodeId } from "../../../src/core/ids.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import type { QuorumState } from "../../../src/raft/types.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { DIRECTORY, NODE, World } from "../controller/world.ts";

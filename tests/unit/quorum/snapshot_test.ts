@@ -5,7 +5,7 @@ import { listSnapshots, snapshotName } from "../../../src/quorum/snapshots/snaps
 import { Snapshotter } from "../../../src/quorum/snapshots/snapshotter.ts";
 import type { LeaderEpoch, Offset } from "../../../src/core/ids.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { compareImages } from "../../../src/metadata/replay/compare_images.ts";
 import { emptyImage } from "../../../src/metadata/image.ts";
 import { DiskError } from "../../../src/platform/disk.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { BrokerError } from "../../../src/client/errors.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { register } from "../../../src/registry/changes/register.ts";
 import { decodeRecord, encodeRecord } from "../../../src/registry/records.ts";

@@ -2,7 +2,7 @@
 
 import { ByteWriter } from "../../../src/core/bytes/byte_writer.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
-import type { Prng } from "../../../src/core/prng.ts";
+import type { Prng } from "../../simulator/prng.ts";
 
 const TEXTS = ["", "a", "7", "2", "NaN", "string", "2020-01-01", "__proto__", "grüß 🙂", '"\\\n'];
 const FLOATS = [0, 1.5, 21.3, -1e-40, 3e38, NaN, Infinity, -Infinity];

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { ByteWriter } from "../../../src/core/bytes/byte_writer.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { parseAvro } from "../../../src/schemas/avro/avro.ts";
 import { Decimal } from "../../../src/schemas/decimal.ts";
 import { parseJsonSchema } from "../../../src/schemas/json/json_schema.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { perSecond, WarningLimiter } from "../../../src/core/warning_limiter.ts";
 import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
 import type { Connection } from "../../../src/platform/network/network.ts";

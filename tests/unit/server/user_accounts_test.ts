@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { sum } from "../../../src/core/collections/lists.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { UserAccounts } from "../../../src/server/user_accounts.ts";
 
 Deno.test("between two samples, the series grow by all traffic together, and the sum of the others never falls", () => {

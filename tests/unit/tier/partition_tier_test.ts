@@ -1,7 +1,7 @@
 /** A partition's tier over crashes: whenever a process ends, nothing is lost, comes back, or stays for ever. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import type { PartitionLog } from "../../../src/log/partition_log.ts";
 import { DiskError } from "../../../src/platform/disk.ts";
 import { batches } from "../../../src/records/batch.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../src/core/logger.ts";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 import { MAX_TERMS, withNewTerm, withRecovery } from "../../../src/core/store_terms.ts";
 import { claimKey, encodeClaim, readClaim } from "../../../src/tier/history/claim.ts";
 import { History } from "../../../src/tier/history/history.ts";

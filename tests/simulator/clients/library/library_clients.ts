@@ -2,7 +2,7 @@
  * Applications that are written with `sluice/client`, an operator who troubles them, and the auditor of their topics.
  */
 
-import type { Prng } from "../../../../src/core/prng.ts";
+import type { Prng } from "../../prng.ts";
 import { ConfigResourceType } from "../../../../src/metadata/image.ts";
 import { GroupProgress } from "../../model/group_progress.ts";
 import { SentRecords } from "../../model/sent_records.ts";

@@ -1,6 +1,6 @@
 /** The clients of a stream application: the producer of its input, its instances, and the reader of its results. */
 
-import type { Prng } from "../../../../src/core/prng.ts";
+import type { Prng } from "../../prng.ts";
 import { Counts } from "../../model/counts.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import type { Client } from "../client.ts";

@@ -7,7 +7,7 @@ import { FetchSessions } from "../../../../src/broker/fetch/session.ts";
 import { fetchHandler } from "../../../../src/broker/handlers/01_fetch.ts";
 import { BrokerCounters } from "../../../../src/metrics/traffic.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { DiskError } from "../../../../src/platform/disk.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { FetchRequest, FetchResponse } from "../../../../src/protocol/messages/01_fetch.ts";

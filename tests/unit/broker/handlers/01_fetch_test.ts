@@ -6,7 +6,7 @@ import { BrokerCounters, Traffic } from "../../../../src/metrics/traffic.ts";
 import { FetchSessions } from "../../../../src/broker/fetch/session.ts";
 import { FetchPlace } from "../../../../src/broker/fetch/watch.ts";
 import { fetchHandler } from "../../../../src/broker/handlers/01_fetch.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { STORAGE_ERROR } from "../../../../src/log/read/log_read.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { FetchRequest, FetchResponse } from "../../../../src/protocol/messages/01_fetch.ts";

@@ -9,7 +9,7 @@ import { fetchHandler } from "../../../../src/broker/handlers/01_fetch.ts";
 import { BrokerCounters } from "../../../../src/metrics/traffic.ts";
 import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import type { ReadRecords } from "../../../../src/log/read/log_read.ts";
 import { enforceRetention } from "../../../../src/log/retention/retention.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";

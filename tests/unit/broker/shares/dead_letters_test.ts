@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { DeadLetterWriter } from "../../../../src/broker/shares/dead_letters.ts";
 import { DeadLetterConfig } from "../../../../src/core/dead_letters.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 
 Deno.test("each dead-letter record gets five write attempts, even after an earlier record was dropped", async () => {
   const counters = { deadLetterFailures: 0 };

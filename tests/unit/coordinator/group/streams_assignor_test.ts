@@ -1,7 +1,7 @@
 /** The sticky assignor of streams groups (KIP-1071), on generated groups. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import {
   type Assignee,
   assignTasks as assignInSteps,

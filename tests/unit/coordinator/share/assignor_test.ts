@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { assignShares } from "../../../../src/coordinator/group/share/assignor.ts";
 import type { Assignment } from "../../../../src/coordinator/group/types.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { finish } from "../../../../src/core/work/steps.ts";
 
 const [A, B] = ["a", "b"] as Uuid[] as [Uuid, Uuid];

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { AcknowledgeType } from "../../../../src/coordinator/share/acknowledgements.ts";
 import { StateBatches } from "../../../../src/coordinator/share/state_batches.ts";
 import type { StateBatch } from "../../../../src/coordinator/share/types.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { plain, World } from "./share_world.ts";
 
 const { ACCEPT, RELEASE, REJECT } = AcknowledgeType;

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { StateEvent, StateOperation } from "../../../../src/coordinator/share/state_requests.ts";
 import { StateShard } from "../../../../src/coordinator/share/state_shard.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { LeaderEpochCache } from "../../../../src/log/files/leader_epoch_cache.ts";
 import type { TopicsImage } from "../../../../src/metadata/image.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Producer } from "../../../../src/client/producer/producer.ts";
 import { BrokerConfig } from "../../../../src/config/broker_config.ts";
 import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import type { HttpContext } from "../../../../src/http/context.ts";
 import { anybody } from "../../../../src/http/sender.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";

@@ -5,7 +5,7 @@ import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../../../src/log/re
 import type { Long } from "../../../../src/core/bytes/long.ts";
 import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
 import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { type CompactionResult, compactLog } from "../../../../src/log/compaction/compaction.ts";
 import { planCompaction } from "../../../../src/log/compaction/compaction_plan.ts";
 import type { LogConfig } from "../../../../src/log/log_config.ts";

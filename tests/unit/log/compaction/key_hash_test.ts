@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { KeyHash } from "../../../../src/log/compaction/key_hash.ts";
 import { OffsetMap, SLOT_BYTES } from "../../../../src/log/compaction/offset_map.ts";
 

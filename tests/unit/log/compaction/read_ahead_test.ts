@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { ReadAhead } from "../../../../src/log/compaction/read_ahead.ts";
 import type { DiskFile } from "../../../../src/platform/disk.ts";
 

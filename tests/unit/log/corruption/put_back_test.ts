@@ -1,7 +1,7 @@
 /** Once lost records are back, a log knows of transactions and producers what a log knows that never lost them. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import type { OffsetRange } from "../../../../src/log/offset_range.ts";
 import { placeholderFor } from "../../../../src/log/corruption/placeholder.ts";
 import type { RepairBatches } from "../../../../src/log/corruption/segment_repair.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Uuid } from "../../../../src/core/ids.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { writeOffsetCheckpoint } from "../../../../src/log/files/checkpoint_file.ts";
 import { RECOVERY_POINT_CHECKPOINT } from "../../../../src/log/files/file_names.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../../../src/log/read/list_offsets.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
 import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
 import { type KafkaRecord, recordsOf } from "../../../../src/records/record.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { offsetForTimestamp } from "../../../../src/log/read/list_offsets.ts";
 import type { Uuid } from "../../../../src/core/ids.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { diskShares, fairCap } from "../../../../src/log/retention/disk_share.ts";
 import type { LogConfig } from "../../../../src/log/log_config.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";

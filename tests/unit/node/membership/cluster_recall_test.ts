@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/core/logger.ts";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { recallCluster } from "../../../../src/node/membership/cluster_recall.ts";
 import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
 import { ManualTime } from "../../../harness/log_world.ts";

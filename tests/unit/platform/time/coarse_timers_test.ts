@@ -1,7 +1,7 @@
 /** Timers that share their wake-ups. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { CoarseTimers } from "../../../../src/platform/time/coarse_timers.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 

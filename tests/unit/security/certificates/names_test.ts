@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { DecodeError, UsageError } from "../../../../src/core/errors.ts";
 import { subjectOf } from "../../../../src/security/certificates/distinguished_name.ts";
 import { NameRules } from "../../../../src/security/certificates/name_rules.ts";

@@ -1,7 +1,7 @@
 /** The order of a login as Kafka's SaslServerAuthenticator has it (KIP-43, KIP-152, KIP-368). */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import type { SaslStep } from "../../../../src/security/sasl/exchange.ts";
 import {
   FIRST_LOGIN,

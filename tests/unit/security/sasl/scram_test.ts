@@ -1,7 +1,7 @@
 /** SCRAM (RFC 5802, RFC 7677): the example of the RFC, and both sides of ours against each other. */
 
 import assert from "node:assert/strict";
-import { Prng } from "../../../../src/core/prng.ts";
+import { Prng } from "../../../simulator/prng.ts";
 import { scramKey } from "../../../../src/metadata/image.ts";
 import { emptyImage } from "../../../../src/metadata/image.ts";
 import { Accounts } from "../../../../src/node/login/accounts.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/core/prng.ts";
+import { Prng } from "../../simulator/prng.ts";
 
 Deno.test("seed 42 gives the recorded reference sequence of random numbers", () => {
   // Recorded once: a change here makes every printed simulation seed worthless.
