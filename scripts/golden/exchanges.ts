@@ -1,6 +1,6 @@
 // Chooses among recorded exchanges and writes them as JSON lines.
 
-import { apiByKey } from "../../src/protocol/messages/index.ts";
+import { apiByKey } from "../../tests/harness/all_apis.ts";
 import type { Exchange } from "./proxy.ts";
 
 /** Frames longer than this say nothing that shorter ones do not. */

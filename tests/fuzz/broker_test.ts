@@ -13,7 +13,7 @@ import { requestHeader } from "../../src/protocol/header.ts";
 import { fetch } from "../../src/protocol/messages/01_fetch.ts";
 import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
 import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
-import { apiByKey } from "../../src/protocol/messages/index.ts";
+import { apiByKey } from "../harness/all_apis.ts";
 import {
   ATTRIBUTES_AT,
   BATCH_HEADER_BYTES,

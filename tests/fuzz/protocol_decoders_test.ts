@@ -10,7 +10,7 @@ import { DecodeError } from "../../src/core/errors.ts";
 import { Prng } from "../simulator/prng.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { requestHeader, responseHeader } from "../../src/protocol/header.ts";
-import { apiByKey, apis } from "../../src/protocol/messages/index.ts";
+import { apiByKey, apis } from "../harness/all_apis.ts";
 import type { Message } from "../../src/protocol/schema.ts";
 import { dispatch } from "../../src/server/dispatcher.ts";
 import { type ConnectionInfo, type Handler, HandlerTable, NO_RESPONSE } from "../../src/server/handlers.ts";

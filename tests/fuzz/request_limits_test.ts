@@ -10,7 +10,7 @@ import assert from "node:assert/strict";
 import { MAX_STRING_BYTES } from "../../src/core/bytes/bytes.ts";
 import { Prng } from "../simulator/prng.ts";
 import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
-import { apiByKey } from "../../src/protocol/messages/index.ts";
+import { apiByKey } from "../harness/all_apis.ts";
 import type { Api, Field } from "../../src/protocol/schema.ts";
 import { type BrokerProcess, startBroker } from "../harness/broker.ts";
 import { eventually } from "../harness/eventually.ts";

@@ -6,7 +6,7 @@ import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
 import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { codecOf } from "../../src/protocol/codec.ts";
 import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { apis } from "../../src/protocol/messages/index.ts";
+import { apis } from "../harness/all_apis.ts";
 import { errorVisitorOf } from "../../src/protocol/response_errors.ts";
 import type { Api } from "../../src/protocol/schema.ts";
 import { dispatch } from "../../src/server/dispatcher.ts";

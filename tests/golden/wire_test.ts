@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
 import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
 import { requestHeader, responseHeader } from "../../src/protocol/header.ts";
-import { apiByKey, apis } from "../../src/protocol/messages/index.ts";
+import { apiByKey, apis } from "../harness/all_apis.ts";
 import type { Decoded, Message } from "../../src/protocol/schema.ts";
 
 /** Frames without their length; no response where none came. */

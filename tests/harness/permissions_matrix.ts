@@ -16,7 +16,7 @@ import { createAcls } from "../../src/protocol/messages/30_create_acls.ts";
 import { saslAuthenticate } from "../../src/protocol/messages/36_sasl_authenticate.ts";
 import { createDelegationToken } from "../../src/protocol/messages/38_create_delegation_token.ts";
 import { listTransactions } from "../../src/protocol/messages/66_list_transactions.ts";
-import { apiByKey } from "../../src/protocol/messages/index.ts";
+import { apiByKey } from "./all_apis.ts";
 import type { Api } from "../../src/protocol/schema.ts";
 import {
   AclOperation,

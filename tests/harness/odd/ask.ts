@@ -8,7 +8,7 @@ import type { Address } from "../../../src/platform/network/network.ts";
 import { errorInfo } from "../../../src/protocol/error_codes.ts";
 import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
 import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { apiByKey } from "../../../src/protocol/messages/index.ts";
+import { apiByKey } from "../all_apis.ts";
 import type { Api, Field, Fields } from "../../../src/protocol/schema.ts";
 import { inRange } from "../../../src/protocol/versions.ts";
 import { createTopic, produceTo } from "../requests.ts";

@@ -1,6 +1,6 @@
 /** All APIs, with Sluice's own. */
 
-import { apis } from "../../../src/protocol/messages/index.ts";
+import { apis } from "../all_apis.ts";
 import type { Api } from "../../../src/protocol/schema.ts";
 
 const directory = new URL("../../../src/protocol/own/", import.meta.url);

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { apiByKey } from "../../../src/protocol/messages/index.ts";
+import { apiByKey } from "../../harness/all_apis.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { type GoldenExchange, goldenExchanges } from "../../harness/golden_frames.ts";
 import { decodeResponse, framed, WireClient } from "../../harness/wire.ts";

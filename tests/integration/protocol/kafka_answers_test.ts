@@ -10,7 +10,7 @@ import { METADATA_TOPIC_ID, ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
 import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
 import { requestHeader } from "../../../src/protocol/header.ts";
 import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { apiByKey } from "../../../src/protocol/messages/index.ts";
+import { apiByKey } from "../../harness/all_apis.ts";
 import type { Api } from "../../../src/protocol/schema.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";

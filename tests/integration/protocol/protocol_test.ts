@@ -10,7 +10,7 @@ import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts
 import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
 import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
 import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { apiByKey } from "../../../src/protocol/messages/index.ts";
+import { apiByKey } from "../../harness/all_apis.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { freshTopic } from "../../harness/requests.ts";

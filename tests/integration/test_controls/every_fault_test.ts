@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { errorInfo } from "../../../src/protocol/error_codes.ts";
 import { errorsOf, FAULT_APIS } from "../../../src/protocol/fault_apis.ts";
-import { apiByKey } from "../../../src/protocol/messages/index.ts";
+import { apiByKey } from "../../harness/all_apis.ts";
 import { alterFaults } from "../../../src/protocol/own/test_controls.ts";
 import { errorVisitorOf } from "../../../src/protocol/response_errors.ts";
 import type { Api } from "../../../src/protocol/schema.ts";

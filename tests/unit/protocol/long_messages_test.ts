@@ -5,7 +5,7 @@ import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
 import { codecOf, stepwiseCodecOf } from "../../../src/protocol/codec.ts";
 import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
 import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { apis } from "../../../src/protocol/messages/index.ts";
+import { apis } from "../../harness/all_apis.ts";
 import { lengthCheckOf } from "../../../src/protocol/response_length.ts";
 import type { Field, Fields } from "../../../src/protocol/schema.ts";
 

@@ -8,7 +8,7 @@ import { requestHeader } from "../../../src/protocol/header.ts";
 import { produce } from "../../../src/protocol/messages/00_produce.ts";
 import { heartbeat } from "../../../src/protocol/messages/12_heartbeat.ts";
 import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { apiByKey } from "../../../src/protocol/messages/index.ts";
+import { apiByKey } from "../../harness/all_apis.ts";
 import { type ConnectionInfo, handler, HandlerTable, NO_RESPONSE } from "../../../src/server/handlers.ts";
 import { dispatch } from "../../../src/server/dispatcher.ts";
 import { goldenExchanges } from "../../harness/golden_frames.ts";

@@ -1,7 +1,7 @@
 /** Error codes are found wherever a response has some. */
 
 import assert from "node:assert/strict";
-import { apis } from "../../../src/protocol/messages/index.ts";
+import { apis } from "../../harness/all_apis.ts";
 import { errorVisitorOf } from "../../../src/protocol/response_errors.ts";
 import type { Fields } from "../../../src/protocol/schema.ts";
 

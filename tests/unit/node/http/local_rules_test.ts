@@ -6,7 +6,7 @@ import { silentLogger } from "../../../../src/core/logger.ts";
 import { emptyImage } from "../../../../src/metadata/image.ts";
 import { Permissions } from "../../../../src/node/http/local_authorization/permissions.ts";
 import { ruleFor } from "../../../../src/node/http/local_authorization/rules.ts";
-import { apiByKey } from "../../../../src/protocol/messages/index.ts";
+import { apiByKey } from "../../../harness/all_apis.ts";
 import { PatternType } from "../../../../src/security/acl/names.ts";
 import { Access } from "../../../../src/server/access/access.ts";
 import golden from "../../../golden/rights.json" with { type: "json" };
