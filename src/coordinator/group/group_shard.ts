@@ -104,7 +104,6 @@ import { GroupShardState } from "./shard_state.ts";
 import { stepDescribeStreamsGroup } from "./streams/describe.ts";
 import { removeStreamsMembers, stepStreamsHeartbeat } from "./streams/heartbeat.ts";
 import { stepSyncGroup } from "./classic/sync.ts";
-import { verifyShard } from "./verify.ts";
 import type {
   Effects,
   GroupConfig,
@@ -195,13 +194,9 @@ export class GroupShard {
     return validateCommit(this.#state, commit) === ErrorCode.NONE;
   }
 
-  get offsetCount(): number {
-    return this.#state.offsets.size;
-  }
-
-  /** Throws an InvariantError when the state is inconsistent; checks every member of every group. */
-  verify(): void {
-    verifyShard(this.#state);
+  /** For checks of consistency. Only {@link step} and the replay may change it. */
+  get state(): GroupShardState {
+    return this.#state;
   }
 
   /**

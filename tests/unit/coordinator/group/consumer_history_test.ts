@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { ClassicMember, ConsumerWorld, GROUP, Member, topicsOf } from "./consumer_world.ts";
+import { verifyShard } from "./verify.ts";
 
 const COUNTS = { a: 4, b: 3, c: 2 };
 const SUBSCRIPTIONS = [["a"], ["a", "b"], ["b", "c"], ["a", "b", "c"], []];
@@ -124,7 +125,7 @@ class Story {
 
   /** Members that the group has do not share a partition. */
   #check(): void {
-    this.world.driver.shard.verify();
+    verifyShard(this.world.driver.shard);
     const { members } = this.world.describe();
     const known = new Set(members.map(({ memberId }) => memberId));
     const readers = new Map<string, string>();

@@ -6,6 +6,7 @@ import type { Uuid } from "../../../../src/core/ids.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../../../src/protocol/messages/08_offset_commit.ts";
 import { ClassicMember, ConsumerWorld, GROUP, Member, topicsOf } from "./consumer_world.ts";
+import { verifyShard } from "./verify.ts";
 
 const TOPIC_ID = topicsOf({ a: 1 }).byName.get("a")!.id;
 const nobody = { memberId: "", groupInstanceId: null, generationIdOrMemberEpoch: -1 };
@@ -51,7 +52,7 @@ Deno.test("consumer offsets: an offset committed while its group is being delete
   driver.appendAll();
   assert.equal(errorOf(world, token), ErrorCode.NONE);
   assert.equal(committed(world), 7);
-  driver.shard.verify();
+  verifyShard(driver.shard);
 });
 
 Deno.test("consumer offsets: a recreated topic has none of the old topic's offsets", () => {

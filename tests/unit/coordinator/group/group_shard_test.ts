@@ -26,6 +26,7 @@ import {
 import { Args } from "../../../transcripts/commands.ts";
 import { parseRequest } from "../../../transcripts/group/request.ts";
 import { committedOffsets, ShardDriver } from "./driver.ts";
+import { verifyShard } from "./verify.ts";
 
 /** A driver of a loaded shard, with what it answers by token. */
 function setUp(config: ConstructorParameters<typeof ShardDriver>[0] = {}) {
@@ -101,7 +102,7 @@ Deno.test("a classic group whose assignments do not fit into its record refuses 
   assert.equal(sync("2").assignment.length, 2_000);
   assert.equal(join().errorCode, ErrorCode.GROUP_MAX_SIZE_REACHED);
   assert.deepEqual([...driver.shard.countByState()], [["Stable", 1]]);
-  driver.shard.verify();
+  verifyShard(driver.shard);
 });
 
 /** A stable group whose only member, c-1, takes more than half of the record; then c-2 comes and takes as much. */
@@ -222,7 +223,7 @@ Deno.test("deleting a topic scans the in-flight commits of 100 groups only once,
   assert.equal(appends.length, 2 * groups);
   assert.equal(reads, groups);
   driver.appendAll();
-  assert.equal(driver.shard.offsetCount, 0);
+  assert.equal(driver.shard.state.offsets.size, 0);
 });
 
 Deno.test("expired offsets of 25,000 groups are removed over several ticks, not in a single one", () => {
@@ -238,7 +239,7 @@ Deno.test("expired offsets of 25,000 groups are removed over several ticks, not 
 
   driver.advance(100);
   assert.equal(driver.shard.groupCount, 0);
-  assert.equal(driver.shard.offsetCount, 0);
+  assert.equal(driver.shard.state.offsets.size, 0);
 });
 
 Deno.test("a static member with a rebalance timeout of zero causes fewer than 1,000 timer ticks in a minute", () => {
@@ -272,7 +273,7 @@ Deno.test("commits that timed out with COORDINATOR_NOT_AVAILABLE take effect onl
   driver.appendFailed(2, ErrorCode.NOT_LEADER_OR_FOLLOWER);
   driver.appended(1);
   assert.deepEqual([...committedOffsets(driver.shard)].map(({ partition }) => partition), [0]);
-  driver.shard.verify();
+  verifyShard(driver.shard);
 });
 
 Deno.test("OffsetFetch with requireStable waits for an earlier in-flight commit, even if a later commit fails first (KIP-447)", () => {

@@ -21,6 +21,7 @@ import type { OffsetCommitResponse } from "../../../../src/protocol/messages/08_
 import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";
 import { ClientModel, type Untold } from "./client_model.ts";
 import { committedOffsets, ShardDriver } from "./driver.ts";
+import { verifyShard } from "./verify.ts";
 
 /** One thing that happens: what, to whom, how. */
 export type Happening = readonly [kind: number, who: number, how: number];
@@ -70,7 +71,7 @@ export class History {
   happen([kind, who, how]: Happening): void {
     const client = this.#clients[who % this.#clients.length]!;
     this.#happen(kind % 100, client, how);
-    this.driver.shard.verify();
+    verifyShard(this.driver.shard);
     this.#checkOffsets();
   }
 
@@ -82,7 +83,7 @@ export class History {
     this.driver.advance(400_000);
     this.driver.appendAll();
     assert.deepEqual([...this.#open.values()], [], "every request is answered in the end");
-    this.driver.shard.verify();
+    verifyShard(this.driver.shard);
     this.#checkReplay("Empty");
   }
 
@@ -261,7 +262,7 @@ export class History {
     const fresh = new ShardDriver(this.driver.config);
     fresh.log.push(...this.driver.log);
     fresh.restart();
-    fresh.shard.verify();
+    verifyShard(fresh.shard);
     assert.deepEqual(offsetsOf(fresh.shard), offsetsOf(this.driver.shard));
     for (const groupId of GROUPS) {
       const here = describe(this.driver, groupId);

@@ -17,6 +17,7 @@ import {
   topologyOf,
 } from "../../../harness/streams_groups/thread.ts";
 import { ConsumerWorld, GROUP, topicsOf } from "./consumer_world.ts";
+import { verifyShard } from "./verify.ts";
 
 const topology = topologyOf(
   { sourceTopics: ["in"], repartitionSinkTopics: ["keyed"] },
@@ -129,7 +130,7 @@ Deno.test("streams groups: under random events, no task is active on two members
         if (prng.chance(0.85)) world.deliver(thread, open.get(thread)!);
         open.delete(thread);
       }
-      driver.shard.verify();
+      verifyShard(driver.shard);
       assertExclusive(world, threads, seed);
     }
     driver.autoAppend = true;

@@ -1,14 +1,14 @@
-/** Checks that the state of a shard is consistent. For tests and the simulator, because it checks every member. */
+/** Checks that the state of a shard is consistent. It visits every member, so it is too slow for a broker. */
 
-import { assert } from "../../core/assert.ts";
-import type { ClassicGroup, Member } from "./classic/classic_group.ts";
-import type { ConsumerGroup } from "./consumer/consumer_group.ts";
-import { isOfType } from "./group.ts";
-import type { GroupShardState } from "./shard_state.ts";
-import type { StreamsGroup } from "./streams/streams_group.ts";
+import type { GroupShard } from "../../../../src/coordinator/group/group_shard.ts";
+import { assert } from "../../../../src/core/assert.ts";
+import type { ClassicGroup, Member } from "../../../../src/coordinator/group/classic/classic_group.ts";
+import type { ConsumerGroup } from "../../../../src/coordinator/group/consumer/consumer_group.ts";
+import { isOfType } from "../../../../src/coordinator/group/group.ts";
+import type { StreamsGroup } from "../../../../src/coordinator/group/streams/streams_group.ts";
 
 /** Throws an InvariantError if the shard's state violates an invariant. */
-export function verifyShard(shard: GroupShardState): void {
+export function verifyShard({ state: shard }: GroupShard): void {
   const inFlight = new Map<ClassicGroup | null, number>();
   for (const { group } of shard.inFlight) inFlight.set(group, (inFlight.get(group) ?? 0) + 1);
   for (const [groupId, group] of shard.groups) {
