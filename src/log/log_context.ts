@@ -15,7 +15,6 @@ export type LogEvent =
     readonly log: string;
     readonly scannedBytes: number;
     readonly cutBytes: number;
-    readonly segmentsRemoved: number;
     readonly logEndOffset: number;
     readonly message: string;
   }

@@ -74,15 +74,7 @@ export function addedReplicas({ from, to }: PartitionMove): readonly number[] {
   return to.filter((id) => !from.includes(id));
 }
 
-/** The moves that balance the cluster; empty when it is balanced. */
-export function planBalance(cluster: BalanceInput, options: BalanceOptions = {}): readonly PartitionMove[] {
-  return finish(balanceSteps(cluster, options));
-}
-
-/**
- * Like {@link planBalance}, but in steps, so that callers can do other work in between. The last step returns the
- * moves.
- */
+/** Returns the moves that balance the cluster; none if it is balanced. It yields, so that other work can run. */
 export function* balanceSteps(
   cluster: BalanceInput,
   options: BalanceOptions = {},

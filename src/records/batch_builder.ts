@@ -94,8 +94,6 @@ export class BatchBuilder {
   #lastOffsetDelta = -1;
   #baseTimestamp: Long = NO_TIMESTAMP;
   #maxTimestamp: Long = NO_TIMESTAMP;
-  /** The compression ratio of the last batch: compressed size divided by uncompressed size. */
-  #ratio = 1;
 
   constructor(options: BatchOptions = {}) {
     this.#options = options;
@@ -106,7 +104,6 @@ export class BatchBuilder {
 
   /** Starts another batch, keeping the buffer. */
   reset(options: BatchOptions = this.#options): void {
-    if (options.compression !== this.#options.compression) this.#ratio = 1;
     this.#options = options;
     this.#records.reset();
     this.#records.claim(BATCH_HEADER_BYTES);
@@ -143,14 +140,6 @@ export class BatchBuilder {
   /** The current size of the batch without compression, including the header. */
   get uncompressedBytes(): number {
     return this.#records.position;
-  }
-
-  /**
-   * The estimated size of the batch if it were built now, assuming the compression ratio of this builder's last batch.
-   * Exact without compression.
-   */
-  get estimatedBytes(): number {
-    return BATCH_HEADER_BYTES + Math.ceil((this.uncompressedBytes - BATCH_HEADER_BYTES) * this.#ratio);
   }
 
   /** An upper bound for {@link uncompressedBytes} after `record` is appended. */
@@ -218,7 +207,6 @@ export class BatchBuilder {
       return batch;
     }
     const payload = compressed ?? compress(codec, this.payload, this.#options.compressionLevel);
-    this.#ratio = payload.length / (written.length - BATCH_HEADER_BYTES);
     const batch = new Uint8Array(BATCH_HEADER_BYTES + payload.length);
     batch.set(payload, BATCH_HEADER_BYTES);
     this.#writeHeader(batch, compressionId(codec));

@@ -40,11 +40,7 @@ export interface CompactionRunnerSettings {
 
 /** Totals since the start, for metrics. */
 export interface CompactionTotals {
-  passes: number;
   bytesRead: number;
-  bytesWritten: number;
-  recordsRead: number;
-  recordsKept: number;
   lastPassMs: number;
   /** The dirty ratio of the dirtiest log at the last check; from 0 to 1. */
   maxDirtyRatio: number;
@@ -54,17 +50,6 @@ export interface CompactionTotals {
   lastRecopyRatio: number;
   /** The fraction of `log.cleaner.dedupe.buffer.size` that the keys of the last pass took. */
   lastMapUse: number;
-}
-
-/** How much of a log is compacted. */
-export interface CompactionState {
-  readonly firstDirtyOffset: number;
-  /** The compactable bytes that have not been compacted yet. */
-  readonly cleanableBytes: number;
-  /** The dirty fraction of the compactable data, from 0 to 1. */
-  readonly dirtyRatio: number;
-  /** Compaction failed on corruption or a permanent disk error, and skips the log until a repair or a restart. */
-  readonly isUncleanable: boolean;
 }
 
 interface LogInDirectory {
@@ -86,11 +71,7 @@ const DEFAULT_MAP_BYTES = 128 * 1024 * 1024;
 export class CompactionRunner {
   settings: CompactionRunnerSettings = {};
   readonly totals: CompactionTotals = {
-    passes: 0,
     bytesRead: 0,
-    bytesWritten: 0,
-    recordsRead: 0,
-    recordsKept: 0,
     lastPassMs: 0,
     maxDirtyRatio: 0,
     maxOverdueMs: 0,
@@ -137,17 +118,6 @@ export class CompactionRunner {
       const reason = log.integrity.needsRepair ? "the log awaits a repair" : this.#failures.get(log);
       return log.config.cleanupCompact && reason !== undefined ? [{ log, reason }] : [];
     });
-  }
-
-  /** Returns how much of `log` is compacted. Throws DiskError. */
-  async stateOf(log: PartitionLog): Promise<CompactionState> {
-    const plan = await this.#plan(log);
-    return {
-      firstDirtyOffset: plan.firstDirtyOffset,
-      cleanableBytes: plan.dirtyBytes,
-      dirtyRatio: dirtyRatio(plan),
-      isUncleanable: this.#uncleanable.has(log),
-    };
   }
 
   /** Compacts until no due log makes progress. Concurrent calls share one run. */
@@ -277,11 +247,7 @@ export class CompactionRunner {
 
   #count(result: CompactionResult, tookMs: number): void {
     const { totals } = this;
-    totals.passes++;
     totals.bytesRead += result.bytesRead;
-    totals.bytesWritten += result.bytesWritten;
-    totals.recordsRead += result.recordsRead;
-    totals.recordsKept += result.recordsKept;
     totals.lastPassMs = tookMs;
     totals.lastRecopyRatio = result.bytesAfter / Math.max(1, result.bytesBefore);
     totals.lastMapUse = result.mapUse;

@@ -151,7 +151,6 @@ export function* recoverSegments(
     log,
     scannedBytes,
     cutBytes,
-    segmentsRemoved,
     logEndOffset: nextOffset,
     message,
   });

@@ -2,18 +2,21 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { finish } from "../../../src/core/work/steps.ts";
 import {
   addedReplicas,
   type BalanceBroker,
   type BalanceInput,
   type BalancePartition,
+  balanceSteps,
   type PartitionMove,
-  planBalance,
   planDrain,
   planReplicaCounts,
 } from "../../../src/placement/balance_plan.ts";
 
 const RUNS = { numRuns: 150 };
+
+const planBalance = (...given: Parameters<typeof balanceSteps>) => finish(balanceSteps(...given));
 
 function broker(id: number, more: Partial<BalanceBroker> = {}): BalanceBroker {
   return { id, rack: null, host: "localhost", isAlive: true, ...more };

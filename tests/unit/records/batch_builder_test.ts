@@ -175,19 +175,3 @@ Deno.test("BatchBuilder throws an InvariantError for a record offset that does n
   assert.throws(() => builder.appendAt(12, record), InvariantError);
   assert.throws(() => builder.keepLastOffset(11), InvariantError);
 });
-
-Deno.test("the size estimate is exact without compression, and uses the last batch's ratio with compression", () => {
-  const value = new Uint8Array(50_000);
-  for (const compression of ["none", "zstd"] as const) {
-    const builder = new BatchBuilder({ compression });
-    builder.append({ timestamp: 0, key: null, value });
-    assert.equal(builder.estimatedBytes, builder.uncompressedBytes);
-    const built = builder.build();
-    builder.reset();
-    builder.append({ timestamp: 0, key: null, value });
-    assert.equal(builder.estimatedBytes, built.length);
-    builder.reset({ compression: "gzip" });
-    builder.append({ timestamp: 0, key: null, value });
-    assert.equal(builder.estimatedBytes, builder.uncompressedBytes);
-  }
-});

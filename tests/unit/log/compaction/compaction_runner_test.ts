@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
 import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
+import { dirtyRatio, planCompaction } from "../../../../src/log/compaction/compaction_plan.ts";
 import type { LogConfig } from "../../../../src/log/log_config.ts";
 import type { LogEvent } from "../../../../src/log/log_context.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";
@@ -112,8 +113,9 @@ Deno.test("a log with a read error during compaction is marked uncleanable, and 
   assert.deepEqual(node.events.filter(({ kind }) => kind === "uncleanable").map(({ log }) => log), ["bad-0"]);
   assert.deepEqual([bad.offline, good.offline], [null, null]);
   assert.equal((await readAll(bad)).length, 30);
-  const state = await node.manager.compaction.stateOf(bad);
-  assert.deepEqual([state.isUncleanable, state.dirtyRatio, state.firstDirtyOffset], [true, 1, 0]);
+  const plan = await planCompaction(bad, 0);
+  assert.deepEqual([dirtyRatio(plan), plan.firstDirtyOffset], [1, 0]);
+  assert.deepEqual(node.manager.compaction.stalled.map(({ log }) => log.name), ["bad-0"]);
   assert.equal(node.manager.compaction.uncleanableCount, 1);
 });
 
