@@ -7,8 +7,7 @@
  */
 
 import type { Logger } from "../core/logger.ts";
-import type { Disk } from "../platform/disk.ts";
-import { DiskError } from "../platform/disk.ts";
+import { type Disk, DiskError } from "../platform/disk.ts";
 import { every } from "../platform/time/repeater.ts";
 import type { Clock, Timer, Timers } from "../platform/platform.ts";
 

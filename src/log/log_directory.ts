@@ -35,9 +35,8 @@ import {
 import { namesMarkedAs } from "./files/directory_entries.ts";
 import { DiskLatency } from "./files/disk_latency.ts";
 import { WriteBack } from "./files/write_back.ts";
-import type { LogContext } from "./log_context.ts";
+import type { LogContext, LogEvent } from "./log_context.ts";
 import type { EpochEntry } from "./files/leader_epoch_cache.ts";
-import type { LogEvent } from "./log_context.ts";
 import type { PartitionLog } from "./partition_log.ts";
 import { join } from "./files/paths.ts";
 import type { LastWriter } from "./recovery/last_run.ts";

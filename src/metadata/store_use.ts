@@ -3,6 +3,7 @@
  * preserves such configs but ignores them, and clients cannot change them.
  */
 
+import { memoized } from "../core/collections/maps.ts";
 import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
 import type { MetadataRecordDraft } from "./record_codec.ts";
 
@@ -29,24 +30,20 @@ const NAMES = {
   brokers: "remote.storage.brokers",
 } as const;
 
-const parsed = new WeakMap<ReadonlyMap<string, string>, StoreUse>();
+const parsed = memoized((configs: ReadonlyMap<string, string>): StoreUse => {
+  const list = (name: string) => configs.get(name)?.split(",").filter((one) => one !== "") ?? [];
+  return {
+    terms: list(NAMES.terms),
+    controllerEpoch: Number(configs.get(NAMES.controllerEpoch) ?? -1),
+    brokers: list(NAMES.brokers).map(Number),
+  };
+});
 
 /**
  * Reads the remote storage metadata from `image`. Returns the same cached object as long as that metadata is unchanged.
  */
 export function storeUseOf(image: MetadataImage): StoreUse {
-  const configs = brokerConfigs(image, RESOURCE);
-  let use = parsed.get(configs);
-  if (use === undefined) {
-    const list = (name: string) => configs.get(name)?.split(",").filter((one) => one !== "") ?? [];
-    use = {
-      terms: list(NAMES.terms),
-      controllerEpoch: Number(configs.get(NAMES.controllerEpoch) ?? -1),
-      brokers: list(NAMES.brokers).map(Number),
-    };
-    parsed.set(configs, use);
-  }
-  return use;
+  return parsed(brokerConfigs(image, RESOURCE));
 }
 
 /** Returns the ConfigRecords that store the fields of `use`. */

@@ -1,5 +1,6 @@
 /** Writes metrics in the text format of Prometheus (0.0.4) or in OpenMetrics (1.0.0). */
 
+import { memoized } from "../core/collections/maps.ts";
 import type { LabelValues, Metric, Reading } from "./catalog.ts";
 import type { HistogramSample } from "./samples.ts";
 
@@ -120,13 +121,7 @@ export class MetricsText {
 }
 
 /** A cache of formatted bucket bounds. A metrics page repeats the same few lists of bounds hundreds of times. */
-const knownBounds = new WeakMap<HistogramSample["boundsMs"], readonly string[]>();
-
-function boundTexts(boundsMs: HistogramSample["boundsMs"]): readonly string[] {
-  let texts = knownBounds.get(boundsMs);
-  if (texts === undefined) knownBounds.set(boundsMs, texts = Array.from(boundsMs, secondsText));
-  return texts;
-}
+const boundTexts = memoized((boundsMs: HistogramSample["boundsMs"]) => Array.from(boundsMs, secondsText));
 
 /** OpenMetrics requires floating-point bounds: `1.0`, not `1`. */
 function secondsText(ms: number): string {

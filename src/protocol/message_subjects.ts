@@ -6,6 +6,7 @@
  */
 
 import { ZERO_UUID } from "../core/bytes/uuid.ts";
+import { memoized } from "../core/collections/maps.ts";
 import { isErrorCodeField } from "./response_errors.ts";
 import type { Field, Fields, Message } from "./schema.ts";
 
@@ -57,7 +58,7 @@ interface Layout {
   readonly nested: [name: string, layout: Layout][];
 }
 
-const layouts = new WeakMap<Message, Layout>();
+const layoutOfMessage = memoized((message: Message) => layoutOf(message.fields, ""));
 
 /** Yields the message itself, and then its nested entries in order. The search is lazy, so a caller can stop early. */
 export function entriesOf(
@@ -65,9 +66,7 @@ export function entriesOf(
   body: unknown,
   options: SubjectOptions = {},
 ): Generator<MessageEntry> {
-  let layout = layouts.get(message);
-  if (layout === undefined) layouts.set(message, layout = layoutOf(message.fields, ""));
-  return visit(layout, body as Values, {}, options);
+  return visit(layoutOfMessage(message), body as Values, {}, options);
 }
 
 /** The distinct names and error codes in some entries. */

@@ -72,8 +72,16 @@ import { extendTimeouts } from "./rules/pauses.ts";
 import { describeQuorum } from "./state/progress.ts";
 import { Replica } from "./state/replica.ts";
 import { becomeFollower, becomeResigned, becomeUnattached } from "./rules/transitions.ts";
-import type { Endpoint, LogSummary, OffsetAndEpoch, QuorumDescription, QuorumState } from "./types.ts";
-import type { RaftConfig, Role, Voter } from "./types.ts";
+import type {
+  Endpoint,
+  LogSummary,
+  OffsetAndEpoch,
+  QuorumDescription,
+  QuorumState,
+  RaftConfig,
+  Role,
+  Voter,
+} from "./types.ts";
 
 /** The maximum number of role changes in one step. Exceeding it indicates a bug. */
 const MAX_TRANSITIONS = 8;

@@ -5,6 +5,7 @@
  */
 
 import { addTo } from "../core/collections/lists.ts";
+import { getOrCreate } from "../core/collections/maps.ts";
 
 const COPIERS = "remote.log.manager.copier.thread.pool.size";
 
@@ -63,8 +64,7 @@ export class StoreScheduler {
 
   add(work: StoreWork, job: StoreJob): void {
     const { waiting } = this.#poolOf(work);
-    if (!waiting.has(job.user)) waiting.set(job.user, new Map());
-    addTo(waiting.get(job.user)!, job.party, job);
+    addTo(getOrCreate(waiting, job.user, () => new Map()), job.party, job);
     this.startWaiting(work);
   }
 
@@ -102,8 +102,7 @@ export class StoreScheduler {
   }
 
   #poolOf(work: StoreWork): Pool {
-    if (!this.#pools.has(work)) this.#pools.set(work, { running: 0, waiting: new Map() });
-    return this.#pools.get(work)!;
+    return getOrCreate(this.#pools, work, () => ({ running: 0, waiting: new Map() }));
   }
 }
 

@@ -1,6 +1,6 @@
 /** DescribeClientQuotas (48): the limits of users, client ids and addresses that match a filter (KIP-546, KIP-612). */
 
-import type { QuotaUse } from "../../security/quota/limits.ts";
+import type { QuotaEntity, QuotaUse } from "../../security/quota/limits.ts";
 import { DEFAULT_SLOTS, inMapOrder, javaHash } from "../../core/bytes/java_hash.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
@@ -9,7 +9,6 @@ import {
 } from "../../protocol/messages/48_describe_client_quotas.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
 import { ENTITY_TYPES } from "../../security/quota/entities.ts";
-import type { QuotaEntity } from "../../security/quota/limits.ts";
 import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 

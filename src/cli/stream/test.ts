@@ -39,8 +39,7 @@ import {
   withDefault,
 } from "../shared/values/options.ts";
 import { withoutMark } from "../shared/records/byte_order_mark.ts";
-import type { WithSchemas } from "../../admin/records/input/json_part.ts";
-import { JsonPart } from "../../admin/records/input/json_part.ts";
+import { JsonPart, type WithSchemas } from "../../admin/records/input/json_part.ts";
 import { RECORD_PARTS, SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
 import { callsIn, loadApplication, placed } from "./load_application.ts";

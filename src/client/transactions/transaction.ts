@@ -8,6 +8,7 @@
  *   late batch cannot become part of the next transaction.
  */
 
+import { getOrCreate } from "../../core/collections/maps.ts";
 import { asError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { addPartitionsToTxn } from "../../protocol/messages/24_add_partitions_to_txn.ts";
@@ -133,11 +134,11 @@ export class Transaction {
     try {
       if (this.protocol === 1 && !this.#groups.has(groupId)) await this.#addGroup(groupId);
       this.#groups.add(groupId);
-      let coordinator = this.#groupCoordinators.get(groupId);
-      if (coordinator === undefined) {
-        coordinator = new CoordinatorClient(this.#cluster, groupId, { shared: true });
-        this.#groupCoordinators.set(groupId, coordinator);
-      }
+      const coordinator = getOrCreate(
+        this.#groupCoordinators,
+        groupId,
+        () => new CoordinatorClient(this.#cluster, groupId, { shared: true }),
+      );
       await commitInTransaction(coordinator, this, committer, offsets);
     } catch (error) {
       this.failure ??= asError(error);

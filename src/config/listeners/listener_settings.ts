@@ -1,5 +1,6 @@
 /** Reads the configs that may be set for one listener, or for one SASL mechanism on a listener (KIP-103). */
 
+import { memoized } from "../../core/collections/maps.ts";
 import type { BrokerConfig, StaticSettings } from "../broker_config.ts";
 import type { Definition } from "../definition.ts";
 import { type BrokerConfigName, brokerTable, type BrokerValues } from "../table.ts";
@@ -79,16 +80,13 @@ function settingText(config: BrokerConfig, name: string): string | undefined {
  * have the prefix in upper case.
  */
 function staticText({ statics }: BrokerConfig, name: string): string | undefined {
-  let texts = inLowerCase.get(statics);
-  if (texts === undefined) {
-    texts = new Map([...statics].map(([key, { text }]) => [key.toLowerCase(), text]));
-    inLowerCase.set(statics, texts);
-  }
-  return statics.get(name)?.text ?? texts.get(name);
+  return statics.get(name)?.text ?? inLowerCase(statics).get(name);
 }
 
 /**
  * Caches the static settings with their names converted to lower case. The cache is needed because settings are looked
  * up for every new connection.
  */
-const inLowerCase = new WeakMap<StaticSettings, ReadonlyMap<string, string>>();
+const inLowerCase = memoized((statics: StaticSettings) =>
+  new Map([...statics].map(([key, { text }]) => [key.toLowerCase(), text]))
+);

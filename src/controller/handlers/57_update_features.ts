@@ -18,8 +18,7 @@ import {
   requiredMetadataVersion,
   SUPPORTED_FEATURES,
 } from "../../metadata/features.ts";
-import type { MetadataImage } from "../../metadata/image.ts";
-import { metadataVersionOf } from "../../metadata/image.ts";
+import { type MetadataImage, metadataVersionOf } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { updateFeatures, type UpdateFeaturesRequest } from "../../protocol/messages/57_update_features.ts";

@@ -10,8 +10,7 @@
 import type { NodeId } from "../../core/ids.ts";
 import { isRemoved } from "../../metadata/removed_nodes.ts";
 import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { SUPPORTED_KRAFT_VERSIONS } from "../../raft/types.ts";
-import type { ReplicaProgress } from "../../raft/types.ts";
+import { type ReplicaProgress, SUPPORTED_KRAFT_VERSIONS } from "../../raft/types.ts";
 import type { ControllerContext } from "../context.ts";
 import type { UpkeepTask } from "./task.ts";
 

@@ -4,6 +4,7 @@
  */
 
 import { assert } from "../../core/assert.ts";
+import { getOrCreate } from "../../core/collections/maps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { appendErrorToResponse } from "../append_error.ts";
 import type { PartitionSet } from "./partition_set.ts";
@@ -160,12 +161,11 @@ export class TransactionShardState {
 
   /** Returns the entry for a transactional id, and creates the entry if it is missing. */
   open(id: string): Transaction {
-    let transaction = this.transactions.get(id);
-    if (transaction === undefined) {
-      transaction = { id, state: null, isChanging: false, unmarked: null, waiting: new Set() };
-      this.transactions.set(id, transaction);
-    }
-    return transaction;
+    return getOrCreate(
+      this.transactions,
+      id,
+      () => ({ id, state: null, isChanging: false, unmarked: null, waiting: new Set() }),
+    );
   }
 
   /**

@@ -5,6 +5,7 @@
  * the history endpoint uses `seriesFilter`.
  */
 
+import { getOrCreate } from "../../core/collections/maps.ts";
 import {
   ClusterPermission,
   GroupPermission,
@@ -70,12 +71,8 @@ export class AclFilter {
     };
   }
 
-  readonly #seesTopic = ({ topic }: { readonly topic: string }) => {
-    if (!this.#decisions.has(topic)) {
-      this.#decisions.set(topic, this.#sender.has(TopicPermission.DESCRIBE, topic));
-    }
-    return this.#decisions.get(topic)!;
-  };
+  readonly #seesTopic = ({ topic }: { readonly topic: string }) =>
+    getOrCreate(this.#decisions, topic, () => this.#sender.has(TopicPermission.DESCRIBE, topic));
 
   #group(group: GroupSnapshot): GroupSnapshot {
     const isKept = (_: unknown, index: number) => this.#seesTopic(group.committed[index]!);

@@ -4,6 +4,7 @@
  */
 
 import { sum } from "../../core/collections/lists.ts";
+import { getOrCreate } from "../../core/collections/maps.ts";
 import { totalLag } from "../../core/lag.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { mapSteps, type PlainSteps } from "../../core/work/steps.ts";
@@ -371,11 +372,7 @@ interface PlacedReplicas {
 function* placedReplicas(image: MetadataImage): Generator<void, PlacedReplicas> {
   const byBroker = new Map<number, { leaders: number; replicas: number; outOfSync: number }>();
   let offline = 0;
-  const of = (id: number) => {
-    let count = byBroker.get(id);
-    if (count === undefined) byBroker.set(id, count = { leaders: 0, replicas: 0, outOfSync: 0 });
-    return count;
-  };
+  const of = (id: number) => getOrCreate(byBroker, id, () => ({ leaders: 0, replicas: 0, outOfSync: 0 }));
   for (const topic of image.topics.byId.values()) {
     for (const { leader, replicas, isr } of topic.partitions) {
       if (leader >= 0) of(leader).leaders++;

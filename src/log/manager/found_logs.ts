@@ -7,6 +7,7 @@
  * checkpoints but has no directory is recorded as `vanished`.
  */
 
+import { getOrCreate } from "../../core/collections/maps.ts";
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import type { DirectoryLock, Disk } from "../../platform/disk.ts";
 import { isMarked, namesMarkedAs, partitionIn } from "../files/directory_entries.ts";
@@ -181,11 +182,7 @@ export class LogSearch {
 
   #partition({ topic, partition }: TopicPartition): FoundPartition {
     const name = partitionDirectoryName(topic, partition);
-    let found = this.partitions.get(name);
-    if (found === undefined) {
-      this.partitions.set(name, found = { topic, partition, name, logs: [], copies: [] });
-    }
-    return found;
+    return getOrCreate(this.partitions, name, () => ({ topic, partition, name, logs: [], copies: [] }));
   }
 }
 

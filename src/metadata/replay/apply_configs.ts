@@ -1,12 +1,14 @@
 /** Applies ConfigRecords to the metadata. Each record sets or removes one config of one resource. */
 
+import { getOrCreate } from "../../core/collections/maps.ts";
 import {
   type ConfigResource,
+  type ConfigResourceKey,
   configResourceKey,
   ConfigResourceType,
+  type MetadataImage,
   parseConfigResourceKey,
 } from "../image.ts";
-import type { ConfigResourceKey, MetadataImage } from "../image.ts";
 import type { ConfigRecord } from "../records.ts";
 
 export class ConfigsDelta {
@@ -42,11 +44,6 @@ export class ConfigsDelta {
 
   /** Returns the mutable settings of a resource. They are copied from the base image on first use. */
   #settings(key: ConfigResourceKey): Map<string, string> {
-    let settings = this.#changed.get(key);
-    if (settings === undefined) {
-      settings = new Map(this.#base.get(key));
-      this.#changed.set(key, settings);
-    }
-    return settings;
+    return getOrCreate(this.#changed, key, () => new Map(this.#base.get(key)));
   }
 }

@@ -1,7 +1,12 @@
 /** Converts a metadata image to the records of a snapshot. Replaying these records recreates the image (KIP-630). */
 
-import type { MetadataImage, PartitionImage, TopicImage } from "../image.ts";
-import { metadataVersionOf, parseConfigResourceKey } from "../image.ts";
+import {
+  type MetadataImage,
+  metadataVersionOf,
+  parseConfigResourceKey,
+  type PartitionImage,
+  type TopicImage,
+} from "../image.ts";
 import { type FeatureRange, METADATA_VERSION, MetadataVersion } from "../features.ts";
 import type { MetadataRecordDraft } from "../record_codec.ts";
 

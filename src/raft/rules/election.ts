@@ -10,8 +10,14 @@ import type { Outstanding } from "../state/peers.ts";
 import type { Replica } from "../state/replica.ts";
 import type { CandidateState, ProspectiveState } from "../state/role_state.ts";
 import type { ReplicaKey } from "../types.ts";
-import { becomeCandidate, becomeFollower, becomeLeader, becomeProspective } from "./transitions.ts";
-import { becomeUnattached, becomeVoted } from "./transitions.ts";
+import {
+  becomeCandidate,
+  becomeFollower,
+  becomeLeader,
+  becomeProspective,
+  becomeUnattached,
+  becomeVoted,
+} from "./transitions.ts";
 import { keyOf, sameReplica } from "../state/voters.ts";
 
 /** How long a replica delays its own election so that another candidate can go first, in milliseconds. */

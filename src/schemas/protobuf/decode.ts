@@ -17,6 +17,7 @@ import { AnySchema, FeatureSet_FieldPresence as Presence, isWrapperDesc } from "
 import { toBase64 } from "../../core/bytes/base64.ts";
 import type { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { concatenate } from "../../core/bytes/byte_writer.ts";
+import { memoized } from "../../core/collections/maps.ts";
 import { messageOf } from "../../core/errors.ts";
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
 import { shortestFloat } from "../floats.ts";
@@ -25,10 +26,9 @@ import {
   eachItem,
   EMPTY,
   type Field,
-  fieldOf,
   findFields,
   type Layout,
-  layoutOf,
+  layoutOfMessage,
   type Range,
   type Ranges,
   type Scan,
@@ -45,7 +45,7 @@ function formOf(type: DescMessage): "any" | "library" | "extensible" | "wrapper"
   return isWrapperDesc(type) ? "wrapper" : "fields";
 }
 
-const layouts = new WeakMap<DescMessage, Layout & { readonly form: ReturnType<typeof formOf> }>();
+const layoutWithForm = memoized((type: DescMessage) => ({ ...layoutOfMessage(type), form: formOf(type) }));
 
 /** The decoding state is reused between records, because creating a reader costs more than decoding a record. */
 let bytes: Uint8Array = new Uint8Array(0);
@@ -77,10 +77,7 @@ export function decodeMessage(type: DescMessage, registry: Registry, data: ByteR
 
 /** Writes a message as JSON. If `ranges` holds several occurrences of the message, they are merged. */
 function writeMessage(type: DescMessage, ranges: Ranges): void {
-  let layout = layouts.get(type);
-  if (layout === undefined) {
-    layouts.set(type, layout = { ...layoutOf(type.fields.map((one) => fieldOf(one))), form: formOf(type) });
-  }
+  const layout = layoutWithForm(type);
   const isExtended = layout.form === "extensible" && hasUnknownFields(layout, ranges);
   if (isExtended) output.lose("number", "the 64-bit integers of a message with extensions are read as text");
   if ((layout.form === "library" || isExtended) && writeByLibrary(type, ranges)) return;

@@ -3,6 +3,7 @@
 import type { DescExtension, DescField, DescMessage, JsonValue, Registry } from "@bufbuild/protobuf";
 import { ScalarType } from "@bufbuild/protobuf";
 
+import { memoized } from "../../core/collections/maps.ts";
 import { isFields, plainNumber, setField, WrittenNumber } from "../../core/text/exact_json.ts";
 import { roundingOf } from "../floats.ts";
 import { quoted } from "../json/text.ts";
@@ -75,15 +76,13 @@ function preparedAny(any: Readonly<Record<string, unknown>>, context: Context): 
   });
 }
 
-const fieldsByName = new WeakMap<DescMessage, Map<string, DescField>>();
+const fieldsByName = memoized((type: DescMessage) =>
+  new Map(type.fields.flatMap((one) => [[one.name, one], [one.jsonName, one]]))
+);
 
 function fieldOf(type: DescMessage, name: string, types: Registry): Field | undefined {
-  let fields = fieldsByName.get(type);
-  if (fields === undefined) {
-    fields = new Map(type.fields.flatMap((one) => [[one.name, one], [one.jsonName, one]]));
-    fieldsByName.set(type, fields);
-  }
-  return fields.get(name) ?? (name.startsWith("[") ? types.getExtension(name.slice(1, -1)) : undefined);
+  return fieldsByName(type).get(name) ??
+    (name.startsWith("[") ? types.getExtension(name.slice(1, -1)) : undefined);
 }
 
 /** Applies `convert` to each item of an array or each field of an object. Applies `convertLeaf` to any other value. */

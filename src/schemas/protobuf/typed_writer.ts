@@ -8,6 +8,7 @@ import { type DescField, type DescMessage, ScalarType as Scalar } from "@bufbuil
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
 
+import { memoized } from "../../core/collections/maps.ts";
 import { messageOf } from "../../core/errors.ts";
 import { Decimal } from "../decimal.ts";
 import { roundingOf } from "../floats.ts";
@@ -20,7 +21,9 @@ import { type Field, fieldOf } from "./wire.ts";
 
 type Declared = readonly [declared: DescField, field: Field];
 
-const fieldLists = new WeakMap<DescMessage, readonly Declared[]>();
+const declaredFields = memoized((type: DescMessage): readonly Declared[] =>
+  type.fields.toSorted((a, b) => a.number - b.number).map((one) => [one, fieldOf(one)])
+);
 
 /** The classes that a scalar takes, by the name of its type. All others take a number. */
 const CLASSES: Readonly<Record<string, string>> = { string: "String", bytes: "Uint8Array", bool: "Boolean" };
@@ -36,13 +39,7 @@ export class TypedWriter {
 
   message(type: DescMessage, value: unknown): void {
     if (!isRecord(value)) return this.#refuse(type.typeName, value);
-    if (!fieldLists.has(type)) {
-      fieldLists.set(
-        type,
-        type.fields.toSorted((a, b) => a.number - b.number).map((one) => [one, fieldOf(one)]),
-      );
-    }
-    const fields = fieldLists.get(type)!;
+    const fields = declaredFields(type);
     const valueOf = (name: string) => Object.hasOwn(value, name) ? value[name] : null;
     const unknown = Object.keys(value).find((name) =>
       name !== UNKNOWN && !fields.some(([one]) => one.name === name)

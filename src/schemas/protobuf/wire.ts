@@ -7,6 +7,7 @@ import { type DescField, type DescMessage, ScalarType as Scalar } from "@bufbuil
 import { type BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
 
+import { memoized } from "../../core/collections/maps.ts";
 import type { Path } from "../path.ts";
 
 /** The data that a decoder reads, and what it does about fields that it cannot use. */
@@ -55,12 +56,9 @@ export function layoutOf(fields: Field[]): Layout {
   return { fields, indexByNumber: new Map(fields.map(({ number }, index) => [number, index])) };
 }
 
-const layouts = new WeakMap<DescMessage, Layout>();
-
-export function layoutOfMessage(type: DescMessage): Layout {
-  if (!layouts.has(type)) layouts.set(type, layoutOf(type.fields.map((one) => fieldOf(one))));
-  return layouts.get(type)!;
-}
+export const layoutOfMessage = memoized((type: DescMessage) =>
+  layoutOf(type.fields.map((one) => fieldOf(one)))
+);
 
 export function fieldOf(declared: DescField, part: Partial<Field> = {}): Field {
   const { number, oneof, message, enum: symbols, fieldKind, scalar: own } = { ...declared, ...part };

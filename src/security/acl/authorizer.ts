@@ -5,8 +5,7 @@
  * operations.
  */
 
-import type { Principal } from "../principal.ts";
-import { principalText } from "../principal.ts";
+import { type Principal, principalText } from "../principal.ts";
 import { type Acl, representativeNames } from "./acl.ts";
 import { AclIndex, type AclMap } from "./acl_index.ts";
 import { canonicalHost, matchesHost } from "./hosts.ts";

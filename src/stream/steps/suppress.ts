@@ -1,7 +1,6 @@
 /** Holds back the changes of a table, so that only the last change of each key is passed on. */
 
-import type { View } from "../dsl/parts.ts";
-import { changeStep } from "../dsl/parts.ts";
+import { changeStep, type View } from "../dsl/parts.ts";
 import type { Windowed } from "../dsl/groups/windows.ts";
 import type { MakeStep } from "../graph/node.ts";
 import type { StoreSpec } from "../stores/store.ts";

@@ -1,7 +1,6 @@
 /** The steps that change tables, and the views for looking up table rows. */
 
-import type { View } from "../dsl/parts.ts";
-import { changeStep } from "../dsl/parts.ts";
+import { changeStep, type View } from "../dsl/parts.ts";
 import type { Change, MakeStep } from "../graph/node.ts";
 import { NULL_KEY, OLDER_ROW_KEPT, TRANSFORMED_AGAIN } from "../task/record_problems.ts";
 import { settled } from "../promises.ts";

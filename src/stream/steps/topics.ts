@@ -1,5 +1,6 @@
 /** Steps that read and write topics. */
 
+import { memoized } from "../../core/collections/maps.ts";
 import { UsageError } from "../../core/errors.ts";
 import { topicNameProblem } from "../../core/topic_names.ts";
 import { SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
@@ -7,14 +8,13 @@ import type { MakeStep, Node, Step, TopicName } from "../graph/node.ts";
 import { lossCheckOf } from "../task/record_problems.ts";
 import type { Header, SourceRecord } from "../records.ts";
 import { exactSerdeOf } from "../serdes/exact_serde.ts";
-import { type AnySerde, missingFor, type Serdes } from "../serdes/serde.ts";
+import { type AnySerde, jsonSerde, missingFor, type Serdes } from "../serdes/serde.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 import { typeOf } from "../../schemas/typed.ts";
 import { whenReady } from "./when_ready.ts";
 import { decodeUtf8 } from "../../core/bytes/bytes.ts";
 import { typedValueOf } from "../../schemas/json/values.ts";
 import { type ExactValue, RoundedNumbers } from "../serdes/rounded_numbers.ts";
-import { jsonSerde } from "../serdes/serde.ts";
 
 /**
  * Validates a topic name, and throws if it is invalid. The broker would reject the name too, but its error would arrive
@@ -41,13 +41,8 @@ function checkedTime(time: unknown): number {
   );
 }
 
-const roundedByTask = new WeakMap<TaskParts, RoundedNumbers>();
-
 /** The numbers that were rounded when the task read its current record. */
-function roundedIn(task: TaskParts): RoundedNumbers {
-  if (!roundedByTask.has(task)) roundedByTask.set(task, new RoundedNumbers());
-  return roundedByTask.get(task)!;
-}
+const roundedIn = memoized((_task: TaskParts) => new RoundedNumbers());
 
 function exactJsonOf(bytes: Uint8Array): ExactValue {
   return { value: typedValueOf(decodeUtf8(bytes, 0, bytes.length)), isJson: true };

@@ -5,8 +5,7 @@ import { type Corruption, reportingReader } from "../../../log/inspect/corrupt_b
 import type { SegmentReader } from "../../../log/segments/segment_reader.ts";
 import type { DiskFile } from "../../../platform/disk.ts";
 import type { BatchView } from "../../../records/batch.ts";
-import { recordsOf } from "../../../records/record.ts";
-import type { KafkaRecord } from "../../../records/record.ts";
+import { type KafkaRecord, recordsOf } from "../../../records/record.ts";
 import { decodeControl } from "../decode/control.ts";
 import type { Decoded } from "../decode/coordinator_record.ts";
 import type { Decoder } from "../decode/decoder.ts";

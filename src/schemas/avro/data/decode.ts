@@ -5,6 +5,7 @@
  */
 
 import type { ByteReader } from "../../../core/bytes/byte_reader.ts";
+import { memoized } from "../../../core/collections/maps.ts";
 import { parseExact, printExact, WrittenNumber } from "../../../core/text/exact_json.ts";
 import { latin1Of } from "../../../core/text/text_file.ts";
 import { decodeUtf8 } from "../../../core/bytes/utf8.ts";
@@ -45,7 +46,7 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 
 /** Each record type is compiled once, however many paths lead to it. */
-const recordTranscoders = new WeakMap<RecordType, Transcoder>();
+const cachedRecordTranscoder = memoized(recordTranscoder);
 
 export function decoderOf(type: AvroType): Transcoder {
   let copy: Transcoder | undefined;
@@ -82,8 +83,7 @@ function transcoderOf(type: AvroType): Transcoder {
     case "map":
       return itemsTranscoder(transcoderOf(type.values), { isMap: true });
     case "record":
-      if (!recordTranscoders.has(type)) recordTranscoders.set(type, recordTranscoder(type));
-      return recordTranscoders.get(type)!;
+      return cachedRecordTranscoder(type);
     case "union": {
       const branches = type.branches.map((_, index) => branchTranscoder(type, index));
       return (reader, output) => choose(branches, "branch", reader, output.path)(reader, output);

@@ -5,6 +5,7 @@
 
 import { ByteReader } from "../../../core/bytes/byte_reader.ts";
 import { decodeUtf8, textOf } from "../../../core/bytes/utf8.ts";
+import { memoized } from "../../../core/collections/maps.ts";
 import { setField, WrittenNumber } from "../../../core/text/exact_json.ts";
 import { Decimal } from "../../decimal.ts";
 import { shortestFloat } from "../../floats.ts";
@@ -87,13 +88,7 @@ export class TypedReader {
 type Read = (source: TypedReader) => unknown;
 
 /** Each type is compiled once, however many paths lead to it. */
-const readers = new WeakMap<AvroType, Read>();
-
-function readerOf(type: AvroType): Read {
-  let read = readers.get(type);
-  if (read === undefined) readers.set(type, read = compile(type));
-  return read;
-}
+const readerOf = memoized(compile);
 
 function compile(type: AvroType): Read {
   switch (type.kind) {

@@ -6,6 +6,7 @@
  * For typed values (the lossless JavaScript form, with bigint, Date, Map and so on), the class selects the branch.
  */
 
+import { memoized } from "../../../core/collections/maps.ts";
 import { entriesOf, isRecord, typeOf } from "../../typed.ts";
 import { isValidDefault } from "../defaults.ts";
 import { dateUnitOf, readableBytes } from "./logical.ts";
@@ -117,22 +118,17 @@ const CLASSES = {
   union: "",
 };
 
-const bareClasses = new WeakMap<UnionType, readonly (string | null)[]>();
-
 /**
  * Returns for each branch the class by which its typed values are recognized. It is null if several branches have the
  * class, so that a value is wrapped in the name of its branch. A record is then wrapped, too: it could look like a
  * wrapper.
  */
-export function bareClassesOf(union: UnionType): readonly (string | null)[] {
-  if (!bareClasses.has(union)) {
-    const all = union.branches.map(classOf);
-    const isShared = (name: string) => all.indexOf(name) !== all.lastIndexOf(name);
-    const isWrapped = (name: string) => isShared(name) || (name === "Object" && all.some(isShared));
-    bareClasses.set(union, all.map((name) => isWrapped(name) ? null : name));
-  }
-  return bareClasses.get(union)!;
-}
+export const bareClassesOf = memoized((union: UnionType): readonly (string | null)[] => {
+  const all = union.branches.map(classOf);
+  const isShared = (name: string) => all.indexOf(name) !== all.lastIndexOf(name);
+  const isWrapped = (name: string) => isShared(name) || (name === "Object" && all.some(isShared));
+  return all.map((name) => isWrapped(name) ? null : name);
+});
 
 /** Chooses the branch that the class of a typed value identifies. */
 export function typedChoice(union: UnionType, value: unknown): Choice | undefined {
