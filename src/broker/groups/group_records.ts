@@ -5,11 +5,9 @@
 
 import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { consumerRecordTypes } from "../../coordinator/group/consumer/records/record_types.ts";
-import { shareRecordTypes } from "../../coordinator/group/share/records.ts";
-import { streamsRecordTypes } from "../../coordinator/group/streams/records.ts";
 import type { GroupRecord } from "../../coordinator/group/types.ts";
 import { codecOf } from "../../protocol/codec.ts";
+import { groupRecordTypes, type RecordType } from "../../protocol/records/group_record_types.ts";
 import {
   groupMetadataKey,
   groupMetadataValue,
@@ -43,18 +41,8 @@ function encode<M extends Message>(
   return writer.written;
 }
 
-/**
- * Describes a record type by its type number and the schemas of its key and value. Both schemas have only version 0.
- */
-interface RecordType {
-  readonly prefix: number;
-  readonly key: Message;
-  readonly value: Message;
-}
-
-const recordTypes = { ...consumerRecordTypes, ...shareRecordTypes, ...streamsRecordTypes };
 const typesByPrefix = new Map<number, RecordType & { readonly type: string }>(
-  Object.entries(recordTypes).map(([type, messages]) => [messages.prefix, { ...messages, type }]),
+  Object.entries(groupRecordTypes).map(([type, messages]) => [messages.prefix, { ...messages, type }]),
 );
 
 /**
@@ -90,7 +78,7 @@ export function encodeGroupRecord(record: GroupRecord): KeyValue {
       value: value === null ? null : encode(values, valueVersion, offsetCommitValue, valueVersion, value),
     };
   }
-  if (record.type !== "groupMetadata") return encodeRecord(recordTypes[record.type], record);
+  if (record.type !== "groupMetadata") return encodeRecord(groupRecordTypes[record.type], record);
   const { key, value, valueVersion } = record;
   return {
     key: encode(keys, GROUP_METADATA, groupMetadataKey, 0, key),

@@ -1,19 +1,23 @@
 /** Applies records of `__consumer_offsets` to a shard: while it loads, and when its own appends are committed. */
 
 import type { Long } from "../../core/bytes/long.ts";
+import type {
+  ConsumerGroupRecord,
+  ShareGroupRecord,
+  StreamsGroupRecord,
+} from "../../protocol/records/group_record_types.ts";
 import type { GroupMetadataValue } from "../../protocol/records/groups/offsets.ts";
 import type { ShardMarker } from "../shard.ts";
 import { ClassicGroup, newMember } from "./classic/classic_group.ts";
 import { ConsumerGroup } from "./consumer/consumer_group.ts";
-import type { ConsumerGroupRecord } from "./consumer/records/record_types.ts";
 import { applyToGroup } from "./consumer/records/records.ts";
 import { watchMember } from "./assigned/timers.ts";
 import { prepareRebalance } from "./classic/rebalance.ts";
 import { watchShareMember } from "./share/heartbeat.ts";
-import { isShareRecord, type ShareGroupRecord } from "./share/records.ts";
+import { isShareRecord } from "./share/records.ts";
 import { ShareGroup } from "./share/share_group.ts";
 import type { GroupShardState } from "./shard_state.ts";
-import { isStreamsRecord, type StreamsGroupRecord } from "./streams/records.ts";
+import { isStreamsRecord } from "./streams/records.ts";
 import { StreamsGroup } from "./streams/streams_group.ts";
 import type { GroupRecord } from "./types.ts";
 import { TopicUse } from "./offsets/topic_use.ts";

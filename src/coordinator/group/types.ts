@@ -6,6 +6,11 @@
 
 import type { Uuid } from "../../core/ids.ts";
 import type {
+  ConsumerGroupRecord,
+  ShareGroupRecord,
+  StreamsGroupRecord,
+} from "../../protocol/records/group_record_types.ts";
+import type {
   Moment,
   ShardAppend,
   ShardEffects,
@@ -21,8 +26,6 @@ import type {
   ConsumerGroupHeartbeatResponse,
 } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
 import type { ConsumerGroupDescribeResponse } from "../../protocol/messages/69_consumer_group_describe.ts";
-import type { ConsumerGroupRecord } from "./consumer/records/record_types.ts";
-import type { ShareGroupRecord } from "./share/records.ts";
 import type { ShareRequest, ShareResponse } from "./share/types.ts";
 import type { DeleteGroupsResponse } from "../../protocol/messages/42_delete_groups.ts";
 import type { DescribeGroupsResponse } from "../../protocol/messages/15_describe_groups.ts";
@@ -45,7 +48,6 @@ import type {
   OffsetCommitValue,
 } from "../../protocol/records/groups/offsets.ts";
 import type { AssignedGroupState } from "./assigned/assigned_group.ts";
-import type { StreamsGroupRecord } from "./streams/records.ts";
 import type { StreamsRequest, StreamsResponse, StreamsSettings } from "./streams/types.ts";
 import type { ActivityEvent } from "./activity/types.ts";
 

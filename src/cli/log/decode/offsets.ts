@@ -1,14 +1,13 @@
 /** Records of `__consumer_offsets`: committed offsets, and groups of all kinds. */
 
 import { DecodeError } from "../../../core/errors.ts";
-import * as consumer from "../../../protocol/records/groups/consumer_group.ts";
+import { groupRecordTypes } from "../../../protocol/records/group_record_types.ts";
+import type { ConsumerGroupMemberMetadataValue } from "../../../protocol/records/groups/consumer_group.ts";
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
 } from "../../../protocol/records/groups/consumer_protocol.ts";
 import * as classic from "../../../protocol/records/groups/offsets.ts";
-import * as share from "../../../protocol/records/groups/share_group.ts";
-import * as streams from "../../../protocol/records/groups/streams_group.ts";
 import type { Message } from "../../../protocol/schema.ts";
 import {
   decodeCoordinatorRecord,
@@ -22,25 +21,9 @@ const kinds: Readonly<Record<number, KeyAndValue>> = {
   0: [classic.legacyOffsetCommitKey, classic.legacyOffsetCommitValue],
   1: [classic.offsetCommitKey, classic.offsetCommitValue],
   2: [classic.groupMetadataKey, classic.groupMetadataValue],
-  3: [consumer.consumerGroupMetadataKey, consumer.consumerGroupMetadataValue],
-  4: [consumer.consumerGroupPartitionMetadataKey, consumer.consumerGroupPartitionMetadataValue],
-  5: [consumer.consumerGroupMemberMetadataKey, consumer.consumerGroupMemberMetadataValue],
-  6: [consumer.consumerGroupTargetAssignmentMetadataKey, consumer.consumerGroupTargetAssignmentMetadataValue],
-  7: [consumer.consumerGroupTargetAssignmentMemberKey, consumer.consumerGroupTargetAssignmentMemberValue],
-  8: [consumer.consumerGroupCurrentMemberAssignmentKey, consumer.consumerGroupCurrentMemberAssignmentValue],
-  10: [share.shareGroupMemberMetadataKey, share.shareGroupMemberMetadataValue],
-  11: [share.shareGroupMetadataKey, share.shareGroupMetadataValue],
-  12: [share.shareGroupTargetAssignmentMetadataKey, share.shareGroupTargetAssignmentMetadataValue],
-  13: [share.shareGroupTargetAssignmentMemberKey, share.shareGroupTargetAssignmentMemberValue],
-  14: [share.shareGroupCurrentMemberAssignmentKey, share.shareGroupCurrentMemberAssignmentValue],
-  15: [share.shareGroupStatePartitionMetadataKey, share.shareGroupStatePartitionMetadataValue],
-  16: [consumer.consumerGroupRegularExpressionKey, consumer.consumerGroupRegularExpressionValue],
-  17: [streams.streamsGroupMetadataKey, streams.streamsGroupMetadataValue],
-  19: [streams.streamsGroupMemberMetadataKey, streams.streamsGroupMemberMetadataValue],
-  20: [streams.streamsGroupTargetAssignmentMetadataKey, streams.streamsGroupTargetAssignmentMetadataValue],
-  21: [streams.streamsGroupTargetAssignmentMemberKey, streams.streamsGroupTargetAssignmentMemberValue],
-  22: [streams.streamsGroupCurrentMemberAssignmentKey, streams.streamsGroupCurrentMemberAssignmentValue],
-  23: [streams.streamsGroupTopologyKey, streams.streamsGroupTopologyValue],
+  ...Object.fromEntries(
+    Object.values(groupRecordTypes).map(({ prefix, key, value }) => [prefix, [key, value]]),
+  ),
 };
 
 /** Reads a record of `__consumer_offsets`. Throws {@link DecodeError}. */
@@ -55,7 +38,7 @@ export function decodeOffsetsRecord(key: Uint8Array | null, value: Uint8Array | 
 }
 
 type Group = classic.GroupMetadataValue;
-type ModernMember = consumer.ConsumerGroupMemberMetadataValue;
+type ModernMember = ConsumerGroupMemberMetadataValue;
 
 /**
  * Decodes the subscriptions and assignments of a consumer group's members. They are opaque bytes to the broker, but the

@@ -8,13 +8,14 @@ import type { Uuid } from "../../../core/ids.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import type { TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { ShareGroupRecord } from "../../../protocol/records/group_record_types.ts";
 import { equalNames, sharedNames, SubscribedTopics } from "../assigned/subscriptions.ts";
 import type { GroupTimer } from "../classic/classic_group.ts";
 import { NO_PARTITIONS } from "../assigned/member.ts";
 import type { Deadline } from "../deadlines.ts";
 import type { Group } from "../group.ts";
 import type { Assignment } from "../types.ts";
-import { assignmentOf, memberTombstones, type ShareGroupRecord } from "./records.ts";
+import { assignmentOf, memberTombstones } from "./records.ts";
 
 export interface ShareMember {
   readonly memberId: string;

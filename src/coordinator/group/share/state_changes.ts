@@ -10,13 +10,14 @@ import type { Uuid } from "../../../core/ids.ts";
 import { addTo } from "../../../core/collections/lists.ts";
 import type { TopicImage, TopicsImage } from "../../../metadata/image.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { ShareGroupRecord } from "../../../protocol/records/group_record_types.ts";
 import { NO_PARTITIONS } from "../assigned/member.ts";
 import { isRefusal, type Refusal, refuse } from "../../refusal.ts";
 import { cachedByPair } from "../assigned/subscriptions.ts";
 import type { OnSettled } from "../in_flight.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { Assignment, RequestOf } from "../types.ts";
-import { listOf, type ShareGroupRecord } from "./records.ts";
+import { listOf } from "./records.ts";
 import { ShareGroup, type StatePartitions } from "./share_group.ts";
 import type { StartingPartition, StateChange, StateChangeResponse, StatePartition } from "./types.ts";
 

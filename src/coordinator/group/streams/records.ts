@@ -1,54 +1,9 @@
 /** The `__consumer_offsets` records that store a streams group (KIP-1071), all in version 0. */
 
+import { type StreamsGroupRecord, streamsRecordTypes } from "../../../protocol/records/group_record_types.ts";
 import * as messages from "../../../protocol/records/groups/streams_group.ts";
-import type { Decoded } from "../../../protocol/schema.ts";
 import type { AssignedMember, Owned, Target } from "../assigned/member.ts";
 import { type Role, ROLES, type TaskKey, taskKey, toLists, withoutEpochs } from "./tasks.ts";
-
-/** The key and value schemas of each record type. `prefix` is Kafka's type number, which is written before the key. */
-export const streamsRecordTypes = {
-  streamsGroup: {
-    prefix: 17,
-    key: messages.streamsGroupMetadataKey,
-    value: messages.streamsGroupMetadataValue,
-  },
-  streamsMember: {
-    prefix: 19,
-    key: messages.streamsGroupMemberMetadataKey,
-    value: messages.streamsGroupMemberMetadataValue,
-  },
-  streamsTargets: {
-    prefix: 20,
-    key: messages.streamsGroupTargetAssignmentMetadataKey,
-    value: messages.streamsGroupTargetAssignmentMetadataValue,
-  },
-  streamsTarget: {
-    prefix: 21,
-    key: messages.streamsGroupTargetAssignmentMemberKey,
-    value: messages.streamsGroupTargetAssignmentMemberValue,
-  },
-  streamsCurrent: {
-    prefix: 22,
-    key: messages.streamsGroupCurrentMemberAssignmentKey,
-    value: messages.streamsGroupCurrentMemberAssignmentValue,
-  },
-  streamsTopology: {
-    prefix: 23,
-    key: messages.streamsGroupTopologyKey,
-    value: messages.streamsGroupTopologyValue,
-  },
-} as const;
-
-type Types = typeof streamsRecordTypes;
-
-/** A key with its value; a null value is a tombstone. */
-export type StreamsGroupRecord = {
-  [T in keyof Types]: {
-    readonly type: T;
-    readonly key: Decoded<Types[T]["key"]>;
-    readonly value: Decoded<Types[T]["value"]> | null;
-  };
-}[keyof Types];
 
 export function isStreamsRecord(record: { readonly type: string }): record is StreamsGroupRecord {
   return record.type in streamsRecordTypes;

@@ -7,6 +7,7 @@
 
 import type { PlainSteps } from "../../../core/work/steps.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
+import type { StreamsGroupRecord } from "../../../protocol/records/group_record_types.ts";
 import { type Held, NO_PARTITIONS, sameOwned, type Target } from "../assigned/member.ts";
 import type { FoundMember } from "../assigned/membership.ts";
 import { reconcile } from "../assigned/reconcile.ts";
@@ -19,7 +20,6 @@ import {
   currentRecord,
   memberRecord,
   memberTombstones,
-  type StreamsGroupRecord,
   type StreamsMember,
   targetRecord,
   targetsRecord,

@@ -6,13 +6,14 @@
 
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import type { StreamsGroupHeartbeatRequest } from "../../../protocol/messages/88_streams_group_heartbeat.ts";
+import type { StreamsGroupRecord } from "../../../protocol/records/group_record_types.ts";
 import type { StreamsGroupMetadataValue } from "../../../protocol/records/groups/streams_group.ts";
 import { AssignedGroup, type AssignedGroupState } from "../assigned/assigned_group.ts";
 import { checkCommit, checkOffsetFetch } from "../assigned/commit_check.ts";
 import { holdsExactly, newMember, NOTHING_YET } from "../assigned/member.ts";
 import type { Commit, Group, RetentionStart } from "../group.ts";
 import type { OffsetFetchGroup } from "../types.ts";
-import { memberTombstones, readCurrent, type StreamsGroupRecord, type StreamsMember } from "./records.ts";
+import { memberTombstones, readCurrent, type StreamsMember } from "./records.ts";
 import { fromLists, partsOf, ROLES, type TaskKey, taskKey, withoutEpochs } from "./tasks.ts";
 import { inputsOf, type Topology } from "./topology.ts";
 

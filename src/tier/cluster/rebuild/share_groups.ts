@@ -7,11 +7,11 @@
 import type { KeyValue } from "../../../broker/coordination/shard_writer.ts";
 import { encodeGroupRecord } from "../../../broker/groups/group_records.ts";
 import { decodeStateRecord, encodeStateRecord } from "../../../broker/shares/state_coordinator.ts";
-import type { ShareGroupRecord } from "../../../coordinator/group/share/records.ts";
 import { firstSnapshot, nameOf, type ShareKey } from "../../../coordinator/share/state_requests.ts";
 import { partitionForName } from "../../../core/bytes/java_hash.ts";
 import { DecodeError } from "../../../core/errors.ts";
 import { OFFSETS_TOPIC, SHARE_STATE_TOPIC } from "../../../core/topic_names.ts";
+import type { ShareGroupRecord } from "../../../protocol/records/group_record_types.ts";
 import { batches, verifyBatch } from "../../../records/batch.ts";
 import { BatchBuilder } from "../../../records/batch_builder.ts";
 import { recordsOf } from "../../../records/record.ts";

@@ -2,6 +2,7 @@
 
 import type { Uuid } from "../../../../core/ids.ts";
 import type { Long } from "../../../../core/bytes/long.ts";
+import type { ConsumerGroupRecord } from "../../../../protocol/records/group_record_types.ts";
 import type {
   ConsumerGroupCurrentMemberAssignmentValue,
   ConsumerGroupMemberMetadataValue,
@@ -9,7 +10,6 @@ import type {
 import type { Assignment } from "../../types.ts";
 import { NOTHING_YET, type Owned } from "../../assigned/member.ts";
 import type { ConsumerGroup, ConsumerMember, MatchedPattern } from "../consumer_group.ts";
-import type { ConsumerGroupRecord } from "./record_types.ts";
 
 export function groupRecord(groupId: string, epoch: number, metadataHash: Long): ConsumerGroupRecord {
   return { type: "consumerGroup", key: { groupId }, value: { epoch, metadataHash, unusedTopics: [] } };

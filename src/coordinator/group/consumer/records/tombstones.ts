@@ -1,7 +1,7 @@
 /** The records that delete a consumer group, a member or a pattern. */
 
+import type { ConsumerGroupRecord } from "../../../../protocol/records/group_record_types.ts";
 import type { ConsumerGroup } from "../consumer_group.ts";
-import type { ConsumerGroupRecord } from "./record_types.ts";
 
 export function patternTombstone(groupId: string, pattern: string): ConsumerGroupRecord {
   return { type: "pattern", key: { groupId, regularExpression: pattern }, value: null };
