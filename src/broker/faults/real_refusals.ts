@@ -4,6 +4,7 @@
  */
 
 import type { Commit } from "../../coordinator/group/group.ts";
+import { checkProducer } from "../../coordinator/transaction/add_partitions.ts";
 import { outcomeOf, type Steps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { MessageEntry, Subject } from "../../protocol/message_subjects.ts";
@@ -115,6 +116,6 @@ function isFencedProducer(
   // These requests bump the epoch, and a retry still has the previous one.
   const isRetry = (api === initProducerId || api === endTxn) &&
     producer.producerEpoch === state.lastProducerEpoch;
-  return producer.producerId !== state.producerId ||
-    (producer.producerEpoch !== state.producerEpoch && !isRetry);
+  return checkProducer(state, isRetry ? { ...producer, producerEpoch: state.producerEpoch } : producer) !==
+    ErrorCode.NONE;
 }
