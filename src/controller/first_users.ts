@@ -24,7 +24,7 @@ import {
   type ScramMechanism,
   scramMechanism,
 } from "../security/sasl/scram/scram_keys.ts";
-import { fromBase64 } from "../security/sasl/scram/scram_messages.ts";
+import { decodeAttribute } from "../security/sasl/scram/scram_messages.ts";
 
 /** A user's credential for one mechanism, as configured. */
 export interface FirstUser {
@@ -165,8 +165,8 @@ function parseAddScram(line: string): FirstUser | string {
     mechanism,
     name,
     password,
-    saltedPassword: password || salted === undefined ? null : fromBase64(salted),
-    salt: salt === undefined ? null : fromBase64(salt),
+    saltedPassword: password || salted === undefined ? null : decodeAttribute(salted),
+    salt: salt === undefined ? null : decodeAttribute(salt),
     iterations,
   };
 }

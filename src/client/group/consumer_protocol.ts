@@ -56,15 +56,16 @@ export function encodeSubscription(subscription: Subscription): Uint8Array<Array
 export function decodeSubscription(bytes: Uint8Array): Subscription {
   const claimed = readVersion(bytes);
   for (let version = claimed; version > 0; version--) {
-    const read = tryDecode(bytes, version);
+    const read = tryDecode(() => decodeAt(bytes, version));
     if (read !== null) return subscriptionOf(read);
   }
   return subscriptionOf(decodeAt(bytes, 0));
 }
 
-function tryDecode(bytes: Uint8Array, version: number): ConsumerProtocolSubscription | null {
+/** Members may send any bytes, so an unknown format gives null. */
+export function tryDecode<T>(decode: () => T): T | null {
   try {
-    return decodeAt(bytes, version);
+    return decode();
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;

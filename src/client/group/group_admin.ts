@@ -3,7 +3,6 @@
  * KIP-848, KIP-932.
  */
 
-import { DecodeError } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeGroups as describeGroupsApi } from "../../protocol/messages/15_describe_groups.ts";
 import { listGroups as listGroupsApi } from "../../protocol/messages/16_list_groups.ts";
@@ -22,6 +21,7 @@ import {
   decodeSubscription,
   NO_GENERATION,
   type TopicPartitions,
+  tryDecode,
 } from "./consumer_protocol.ts";
 import { CoordinatorClient } from "./coordinator_client.ts";
 import {
@@ -325,7 +325,7 @@ function classicGroupOf(
     coordinator,
     members: members.map((member) => memberOf(member, protocolType)),
     subscriptions: protocolType !== CONSUMER_PROTOCOL ? [] : members.flatMap(({ memberMetadata }) => {
-      const subscription = tryDecode(memberMetadata, decodeSubscription);
+      const subscription = tryDecode(() => decodeSubscription(memberMetadata));
       return subscription === null ? [] : [[...subscription.topics]];
     }),
     topology: protocolType === CONSUMER_PROTOCOL
@@ -377,16 +377,6 @@ function memberOf(
     groupInstanceId,
     clientId,
     host: clientHost.replace(/^\//, ""),
-    assigned: protocolType === CONSUMER_PROTOCOL ? tryDecode(memberAssignment, decodeAssignment) : null,
+    assigned: protocolType === CONSUMER_PROTOCOL ? tryDecode(() => decodeAssignment(memberAssignment)) : null,
   };
-}
-
-/** Members may send any bytes, so an unknown format gives null. */
-function tryDecode<T>(bytes: Uint8Array, decode: (bytes: Uint8Array) => T): T | null {
-  try {
-    return decode(bytes);
-  } catch (error) {
-    if (error instanceof DecodeError) return null;
-    throw error;
-  }
 }

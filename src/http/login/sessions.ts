@@ -8,7 +8,7 @@ import { FairMap } from "../../core/collections/fair_map.ts";
 import type { Clock, Random } from "../../platform/platform.ts";
 import type { HttpRequest } from "../../platform/http_messages.ts";
 import type { Principal } from "../../security/principal.ts";
-import { toBase64 } from "../../security/sasl/scram/scram_messages.ts";
+import { toBase64 } from "../../core/bytes/base64.ts";
 
 const SESSION_MS = 12 * 3_600_000;
 /** The limit on sessions; a new session evicts the oldest of the user who has the most. */

@@ -22,7 +22,7 @@ import {
   type ScramMechanism,
   storedKeyOf,
 } from "../../security/sasl/scram/scram_keys.ts";
-import { toBase64 } from "../../security/sasl/scram/scram_messages.ts";
+import { toBase64 } from "../../core/bytes/base64.ts";
 import type { PasswordLogin } from "../../security/sasl/client_login.ts";
 import type { ScramAccount } from "../../security/sasl/scram/scram_server.ts";
 

@@ -3,6 +3,7 @@
  * implementations for PLAIN and SCRAM.
  */
 
+import { toBase64 } from "../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Address } from "../../platform/network/network.ts";
 import {
@@ -17,7 +18,7 @@ import {
   storedKeyOf,
   xor,
 } from "./scram/scram_keys.ts";
-import { fromBase64, parseServerFirst, saslName, toBase64 } from "./scram/scram_messages.ts";
+import { decodeAttribute, parseServerFirst, saslName } from "./scram/scram_messages.ts";
 
 /** The client's side of one SASL exchange in progress. */
 export interface ClientExchange {
@@ -124,7 +125,7 @@ export function scramLogin(
         const text = utf8.decode(serverToken);
         if (signature !== null) {
           const theirs = /^v=([^,]+)/.exec(text)?.[1];
-          if (theirs !== undefined && isSameKey(fromBase64(theirs), signature)) return null;
+          if (theirs !== undefined && isSameKey(decodeAttribute(theirs), signature)) return null;
           throw new Error("cannot authenticate with SCRAM: invalid server signature");
         }
         const first = parseServerFirst(text);

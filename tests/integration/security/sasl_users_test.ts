@@ -14,7 +14,7 @@ import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incre
 import { alterUserScramCredentials } from "../../../src/protocol/messages/51_alter_user_scram_credentials.ts";
 import type { PasswordLogin } from "../../../src/security/sasl/client_login.ts";
 import { passwordLogin } from "../../../src/security/sasl/login_choice.ts";
-import { toBase64 } from "../../../src/security/sasl/scram/scram_messages.ts";
+import { toBase64 } from "../../../src/core/bytes/base64.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 

@@ -11,7 +11,7 @@ import {
 import { emptyImage } from "../../../src/metadata/image.ts";
 import type { UserScramCredentialRecord } from "../../../src/metadata/records.ts";
 import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { toBase64 } from "../../../src/security/sasl/scram/scram_messages.ts";
+import { toBase64 } from "../../../src/core/bytes/base64.ts";
 
 Deno.test("initial users are read from separate lines, and in the syntax of kafka-storage format (KIP-900)", () => {
   const users = parseFirstUsers(

@@ -3,6 +3,7 @@
  * file. For tests, an unsigned token can be generated. Options and configs have Kafka's names (KIP-255, KIP-768).
  */
 
+import { toBase64 } from "../../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { pathOfFileUrl } from "../../../core/text/file_url.ts";
@@ -13,7 +14,6 @@ import { within } from "../../../platform/time/within.ts";
 import type { ClientLogin } from "../client_login.ts";
 import { askProvider, ProviderOutage, REFRESH_WAIT_MS } from "./identity_provider.ts";
 import type { JaasEntry } from "../jaas.ts";
-import { toBase64 } from "../scram/scram_messages.ts";
 
 /** The settings that tell a client where to get OAuth tokens. */
 export interface TokenSettings {

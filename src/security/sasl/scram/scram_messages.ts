@@ -1,5 +1,7 @@
 /** The messages of SCRAM as text (RFC 5802, section 7). Names and values may be any UTF-8 without a comma. */
 
+import { fromBase64 } from "../../../core/bytes/base64.ts";
+
 const NONCE = "[\\x21-\\x2b\\x2d-\\x7e]+";
 const BASE64 = "[A-Za-z0-9+/]*={0,2}";
 const EXTENSIONS = "((?:,[A-Za-z]+=[^,\\0]*)*)";
@@ -43,7 +45,7 @@ export interface ClientFinal {
 export function parseClientFinal(text: string): ClientFinal | null {
   const match = text.length > MAX_LENGTH ? null : CLIENT_FINAL.exec(text);
   if (match === null) return null;
-  return { withoutProof: match[1]!, nonce: match[2]!, proof: fromBase64(match[4]!) };
+  return { withoutProof: match[1]!, nonce: match[2]!, proof: decodeAttribute(match[4]!) };
 }
 
 export interface ServerFirst {
@@ -54,20 +56,12 @@ export interface ServerFirst {
 
 export function parseServerFirst(text: string): ServerFirst | null {
   const match = text.length > MAX_LENGTH ? null : SERVER_FIRST.exec(text);
-  return match && { nonce: match[1]!, salt: fromBase64(match[2]!), iterations: Number(match[3]) };
-}
-
-export function toBase64(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes));
+  return match && { nonce: match[1]!, salt: decodeAttribute(match[2]!), iterations: Number(match[3]) };
 }
 
 /** Returns an empty array for invalid base64. */
-export function fromBase64(text: string): Uint8Array {
-  try {
-    return Uint8Array.from(atob(text), (sign) => sign.charCodeAt(0));
-  } catch {
-    return new Uint8Array(0);
-  }
+export function decodeAttribute(text: string): Uint8Array {
+  return fromBase64(text) ?? new Uint8Array(0);
 }
 
 /** Escapes commas and equals signs in a name. */

@@ -1,5 +1,6 @@
 /** The server side of SCRAM-SHA-256 and -512 (RFC 5802), with Kafka's extension for delegation tokens (KIP-48). */
 
+import { toBase64 } from "../../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import type { Principal } from "../../principal.ts";
 import { refused, type SaslExchange, type SaslStep } from "../exchange.ts";
@@ -11,7 +12,7 @@ import {
   storedKeyOf,
   xor,
 } from "./scram_keys.ts";
-import { type ClientFirst, parseClientFinal, parseClientFirst, toBase64 } from "./scram_messages.ts";
+import { type ClientFirst, parseClientFinal, parseClientFirst } from "./scram_messages.ts";
 
 /** The user account as which a SCRAM client authenticates. */
 export interface ScramAccount {

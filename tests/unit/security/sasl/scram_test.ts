@@ -13,7 +13,7 @@ import {
   SCRAM_MECHANISMS,
   type ScramMechanism,
 } from "../../../../src/security/sasl/scram/scram_keys.ts";
-import { fromBase64 } from "../../../../src/security/sasl/scram/scram_messages.ts";
+import { decodeAttribute } from "../../../../src/security/sasl/scram/scram_messages.ts";
 import { scramExchange } from "../../../../src/security/sasl/scram/scram_server.ts";
 import { corruptBytes } from "../../../harness/mutate.ts";
 
@@ -26,7 +26,7 @@ Deno.test("scram: the client sends the messages of the RFC 7677 example and acce
   const login = scramLogin(
     "SCRAM-SHA-256",
     { user: "user", password: "pencil" },
-    () => fromBase64("rOprNGfwEbeRWgbNEkqO"),
+    () => decodeAttribute("rOprNGfwEbeRWgbNEkqO"),
   );
   const exchange = login.begin();
   assert.equal(text(await exchange.step(null)), "n,,n=user,r=rOprNGfwEbeRWgbNEkqO");
@@ -107,7 +107,8 @@ Deno.test("scram: a corrupt proof is refused", async () => {
     if (text(corrupt) === text(final)) continue;
     const last = await server.step(corrupt);
     // Base64 has several ways to say the same proof.
-    const meaning = (said: Uint8Array) => text(said).replace(/p=(.*)$/, (_, proof) => `${fromBase64(proof)}`);
+    const meaning = (said: Uint8Array) =>
+      text(said).replace(/p=(.*)$/, (_, proof) => `${decodeAttribute(proof)}`);
     const isSame = meaning(corrupt) === meaning(final);
     assert.equal(last.type, isSame ? last.type : "refused", text(corrupt));
     decided++;
