@@ -16,7 +16,7 @@ import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Database } from "../../platform/database.ts";
 import type { Timer } from "../../platform/platform.ts";
-import { every } from "../../platform/time/repeater.ts";
+import { every, Repeater } from "../../platform/time/repeater.ts";
 import { within } from "../../platform/time/within.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { GlobalTables } from "../task/global_tables.ts";
@@ -122,7 +122,6 @@ export class Session {
    * Resolves when all queued work is done. It acts as a lock, so that tasks, commits and rebalances run one at a time.
    */
   #lock: Promise<unknown> = Promise.resolve();
-  #timer: Timer | null = null;
   readonly #periodicJobs: Timer[] = [];
   #globalReader: GlobalReader | null = null;
   #failure: { readonly reason: unknown } | null = null;
@@ -279,7 +278,6 @@ export class Session {
   }
 
   async #close(): Promise<void> {
-    this.#timer?.cancel();
     for (const watch of this.#periodicJobs) watch.cancel();
     this.#waiting.close();
     this.#globalReader?.close();
@@ -503,7 +501,7 @@ export class Session {
 
   #startTimers(): void {
     const { options } = this.#clusters.writes;
-    this.#setTimer();
+    this.#periodicJobs.push(this.#startTicks());
     // Commits and rebalances wait for asynchronous steps.
     const stuck = "the application is waiting for an asynchronous step that does not finish";
     this.#periodicJobs.push(every(options, STUCK_INTERVAL_MS, () => {
@@ -535,13 +533,11 @@ export class Session {
    * Schedules the periodic work: processing buffered records, running timers and committing. It runs even when no new
    * records arrive.
    */
-  #setTimer(isBusy = false): void {
-    if (this.#isOver) return;
-    const { timers } = this.#clusters.reads.options;
-    const delayMs = isBusy ? 0 : Math.min(TICK_MS, this.#options.commitIntervalMs);
-    this.#timer = timers.after(delayMs, () => {
-      this.#workOnAll().then((hasMore) => this.#setTimer(hasMore), (error) => this.#fail(error));
-    });
+  #startTicks(): Timer {
+    const pauseMs = Math.min(TICK_MS, this.#options.commitIntervalMs);
+    const tick = () =>
+      this.#workOnAll().then((hasMore) => hasMore ? 0 : pauseMs, (error) => (this.#fail(error), null));
+    return new Repeater(this.#clusters.reads.options.timers, tick).runAfter(pauseMs);
   }
 
   /** Gives each task a turn; resolves with whether there is more to do. */
