@@ -140,10 +140,9 @@ class DenoListener implements Listener {
         return this.#tls === undefined ? connection : acceptSecurely(connection, this.#tls());
       } catch (error) {
         if (this.#closed) return null;
-        // The peer closed the connection before it was accepted.
-        if (!(error instanceof Deno.errors.ConnectionAborted)) {
-          throw networkError("accept on", this.address, error);
-        }
+        const failure = networkError("accept on", this.address, error);
+        // A peer that leaves before it is accepted, as many health checks do, is no failure of the listener.
+        if (failure.code !== "reset") throw failure;
       }
     }
   }
