@@ -69,6 +69,7 @@ export const KEYWORDS: Readonly<Record<string, string>> = {
   "managing-topics#add-partitions": "increase partitions, partition count, reduce partitions",
   "managing-topics#compression": "compression, gzip, snappy, lz4, zstd",
   "managing-topics#create-a-topic": "auto create, topic creation",
+  "managing-topics#list-and-describe-topics": "topic size, big topic",
   "managing-topics#purge-a-topic": "delete records, delete messages, truncate topic, empty topic",
   "managing-topics#recover-a-topic-that-was-deleted-by-mistake":
     "undelete, restore topic, topic by mistake, accidentally deleted",
