@@ -5,7 +5,7 @@
 
 import { configReference } from "./config_reference.ts";
 import { metricsReference } from "./metrics_reference.ts";
-import { metricAreas } from "../../src/node/http/metric_areas.ts";
+import { metricAreas } from "./metric_areas.ts";
 import { readmeWithFigures } from "../bench/peers/published.ts";
 import { adminReference } from "./admin_reference.ts";
 import { apiReference } from "./api_reference.ts";

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { callController } from "../../../src/client/admin/call.ts";
 import { alterReassignments } from "../../../src/client/admin/moves/reassignments.ts";
 import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { allMetrics } from "../../../src/node/http/metric_areas.ts";
+import { allMetrics } from "../../../scripts/generate/metric_areas.ts";
 import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { produce } from "../../../src/protocol/messages/00_produce.ts";
 import { fetch as fetchRecords } from "../../../src/protocol/messages/01_fetch.ts";

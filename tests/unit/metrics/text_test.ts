@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Histogram } from "../../../src/metrics/histogram.ts";
 import type { Metric } from "../../../src/metrics/catalog.ts";
-import { allMetrics } from "../../../src/node/http/metric_areas.ts";
+import { allMetrics } from "../../../scripts/generate/metric_areas.ts";
 import { formatFor, labelsText, MetricsText } from "../../../src/metrics/text.ts";
 
 const counter: Metric = { name: "a_total", type: "counter", help: "Counts.", labels: ["x"], jmx: null };

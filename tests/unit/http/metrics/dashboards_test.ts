@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { parse } from "yaml";
 import { monitoringFiles } from "../../../../scripts/monitoring/files.ts";
-import { allMetrics } from "../../../../src/node/http/metric_areas.ts";
+import { allMetrics } from "../../../../scripts/generate/metric_areas.ts";
 
 const byName = new Map(allMetrics.flatMap((metric) => {
   if (metric.type !== "histogram") return [[metric.name, metric] as const];
