@@ -13,6 +13,7 @@ import { catalog } from "./catalog.ts";
 import { type Group, type Leaf, type Route, route } from "./command_tree.ts";
 import { type CliContext, ExitCode, type JsonReport, print, say } from "./context.ts";
 import { exitCodeOf } from "./exit.ts";
+import { loadOptique } from "./load_optique.ts";
 
 /** Runs the command and resolves with its exit code. Rejects only if `loadPlatform` or the schema helper fails. */
 export async function main(process: Process, loadPlatform: () => Promise<Platform>): Promise<number> {
@@ -32,6 +33,7 @@ export async function main(process: Process, loadPlatform: () => Promise<Platfor
 }
 
 async function runLeaf(leaf: Leaf, { rest }: Route, context: CliContext): Promise<number> {
+  await loadOptique();
   const command = await leaf.load();
   const { parseOptions, wantsHelp } = await import("./parse.ts");
   if (wantsHelp(rest)) {

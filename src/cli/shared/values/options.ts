@@ -6,10 +6,11 @@
 import { type Message, message, text as textTerm } from "@optique/core/message";
 import { withDefault } from "@optique/core/modifiers";
 import type { NonEmptyString } from "@optique/core/nonempty";
-import { argument, flag } from "@optique/core/primitives";
+import { argument, flag, option as plainOption } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
 import { parseDuration } from "../../../config/units.ts";
+import { assert } from "../../../core/assert.ts";
 import { messageOf, UsageError } from "../../../core/errors.ts";
 import { parseAddress } from "../../../platform/network/address.ts";
 import { multiple } from "./multiple.ts";
@@ -17,8 +18,21 @@ import { multiple } from "./multiple.ts";
 export { type Message, message } from "@optique/core/message";
 export { multiple };
 export { optional, withDefault } from "@optique/core/modifiers";
-export { argument, option } from "@optique/core/primitives";
+export { argument };
 export { choice, integer, string } from "@optique/core/valueparser";
+
+/**
+ * The parser offers each word to all options. Without a fixed message, every option that declines it would search for
+ * similar names, which takes milliseconds. The user sees only the message of the whole command.
+ */
+const errors = { noMatch: message`another option` };
+
+/** The library's `option`. Its last argument must be the settings, which hold the description. */
+export const option = ((...args: unknown[]) => {
+  const settings = args.at(-1) as object;
+  assert("description" in settings, "every option has a description");
+  return Reflect.apply(plainOption, undefined, args.with(-1, { ...settings, errors }));
+}) as typeof plainOption;
 
 /**
  * Wraps the function `parse` as a value parser for an option or argument. `parse` must throw {@link UsageError} for
@@ -76,5 +90,5 @@ export function someArguments<T>(parser: ValueParser<"sync", T>, tooFew: Message
 /** A boolean flag: true if it is given. */
 export function toggle(names: OptionName | readonly [OptionName, OptionName], description: Message) {
   const [name, ...others] = [names].flat();
-  return withDefault(flag(name!, ...others, { description }), false);
+  return withDefault(flag(name!, ...others, { description, errors }), false);
 }

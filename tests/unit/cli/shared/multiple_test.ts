@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { object } from "@optique/core/constructs";
 import { multiple as oneAtATime } from "@optique/core/modifiers";
 import { parseSync } from "@optique/core/parser";
+import { option } from "@optique/core/primitives";
 import fc from "fast-check";
-import { argument, integer, multiple, option, string } from "../../../../src/cli/shared/values/options.ts";
+import { argument, integer, multiple, string } from "../../../../src/cli/shared/values/options.ts";
 
 function parserWith(repeated: typeof multiple, yes = option("-y")) {
   return object({
