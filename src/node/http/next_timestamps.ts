@@ -4,7 +4,7 @@
  * for a metrics scrape.
  */
 
-import { type NextTimestamp, nextTimestamp } from "../../admin/groups/next_timestamp.ts";
+import type { NextTimestamp } from "../../admin/groups/next_timestamp.ts";
 import type { UnreadRange } from "../../broker/metrics/broker_metrics.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
@@ -108,6 +108,7 @@ export class NextTimestamps {
     const same = entries.filter((one) => one.place.offset === offset);
     let found: NextTimestamp = { timestamp: null, isFinal: false };
     try {
+      const { nextTimestamp } = await import("../../admin/groups/next_timestamp.ts");
       found = await nextTimestamp(this.#parts.cluster(), place, place);
     } catch (error) {
       this.#parts.logger.debug("failed to read the timestamp of a record", { reason: messageOf(error) });

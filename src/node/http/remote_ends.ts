@@ -6,7 +6,6 @@
 import { EndOffsetHistory, type Followed } from "../../broker/metrics/end_offset_history.ts";
 import type { RemoteEnd } from "../../broker/metrics/broker_metrics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { boundsOf } from "../../client/group/lag.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { Clock } from "../../platform/platform.ts";
@@ -98,6 +97,7 @@ export class RemoteEnds {
 
   async #refreshAll(): Promise<void> {
     const wanted = [...this.#wanted.values()];
+    const { boundsOf } = await import("../../client/group/lag.ts");
     const boundsAt = await boundsOf(this.#parts.cluster(), wanted).catch((error) => {
       this.#parts.logger.debug("failed to list the end offsets of partitions", { reason: messageOf(error) });
       return () => undefined;
