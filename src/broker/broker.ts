@@ -3,7 +3,6 @@
  * provides its platform, config, log manager and controller connection, and passes it each committed metadata image.
  */
 
-import { CoarseTimers } from "../platform/time/coarse_timers.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { decidingConfigs } from "../config/changes/losses.ts";
 import type { Logger } from "../core/logger.ts";
@@ -416,7 +415,6 @@ export class Broker {
       connections: options.connections,
       schemaChecks: new SchemaChecks(options.schemas, platform),
       descriptions: new TopicDescriptions(metadata),
-      idleFetchTimers: new CoarseTimers(platform),
       fetchSessions: new FetchSessions(
         platform.random,
         () => config.get("max.incremental.fetch.session.cache.slots"),

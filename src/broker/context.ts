@@ -3,7 +3,6 @@
  * and tested without the rest.
  */
 
-import type { CoarseTimers } from "../platform/time/coarse_timers.ts";
 import type { BrokerConfig } from "../config/broker_config.ts";
 import type { Logger } from "../core/logger.ts";
 import type { NodeId } from "../core/ids.ts";
@@ -66,7 +65,6 @@ export interface BrokerContext {
   readonly schemas: () => Promise<RegisteredSchemas>;
   readonly schemaChecks: SchemaChecks;
   readonly fetchSessions: FetchSessions;
-  readonly idleFetchTimers: CoarseTimers;
   /** Only a test broker accepts rules. */
   readonly faults: FaultRules;
   /** The open connections of clients and of other brokers. */

@@ -86,12 +86,7 @@ export class FetchWatch implements FetchWaiter {
   readonly isWaiting = true;
 
   /** Waits in the wait lists `places` until one of the conditions in `wait` is met. Then calls `finish` once. */
-  constructor(
-    places: readonly FetchPlace[],
-    wait: FetchWait,
-    timers: Pick<Timers, "after">,
-    finish: () => void,
-  ) {
+  constructor(places: readonly FetchPlace[], wait: FetchWait, timers: Timers, finish: () => void) {
     this.#places = places;
     this.#wait = wait;
     this.#missingBytes = wait.missingBytes;

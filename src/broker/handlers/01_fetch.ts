@@ -152,9 +152,7 @@ function waitThenRespond(broker: BrokerContext, fetch: Fetch, first: Round): Pro
       unwatchMemory?.();
       if (links?.waiting === watch) links.waiting = null;
     };
-    // If any record ends the wait, a late timeout delays no record.
-    const timers = wait.missingBytes <= 1 ? broker.idleFetchTimers : broker.platform.timers;
-    const watch = new FetchWatch(places, wait, timers, () => {
+    const watch = new FetchWatch(places, wait, broker.platform.timers, () => {
       unwatchConnection();
       leave();
       // This callback may run inside another request's append, so it must not throw.

@@ -61,7 +61,6 @@ class World {
       access: { ...openAccess, ...access },
       quotas: noQuotas,
       hasLease: () => true,
-      idleFetchTimers: this.time,
       fetchSessions: new FetchSessions(new Prng(1), () => 1_000),
       groups: { readers: { onRequest() {}, onRecords() {} } },
       replicas: {

@@ -38,7 +38,6 @@ function brokerWithEmptyPartition() {
   };
   const broker = {
     platform: { clock: { monotonicMs: () => 0 }, timers },
-    idleFetchTimers: timers,
     access: openAccess,
     quotas: noQuotas,
     fetchSessions: new FetchSessions(new Prng(1), () => 1_000),

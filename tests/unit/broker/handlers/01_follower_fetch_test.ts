@@ -53,7 +53,6 @@ class World {
       metadata: { topicById: () => undefined, topic: () => undefined, image: { brokers: new Map() } },
       access: openAccess,
       quotas: noQuotas,
-      idleFetchTimers: this.time,
       fetchSessions: new FetchSessions(new Prng(1), () => 1_000),
       groups: { readers: { onRequest() {}, onRecords() {} } },
       replicas: {
