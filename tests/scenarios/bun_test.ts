@@ -1,4 +1,4 @@
-/** A seed gives the same run, byte for byte, on Deno and on Bun: a failure can be replayed on either. */
+/** A run with many kinds of faults has the same trace on Deno and on Bun. */
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
