@@ -2,6 +2,7 @@
 
 import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
 import { printExact } from "../../../src/core/text/exact_json.ts";
+import { ErrorCode } from "../../../src/protocol/error_codes.ts";
 import { impersonate } from "../../../src/protocol/own/impersonate.ts";
 import {
   ClusterPermission,
@@ -117,6 +118,8 @@ export async function kafkaCases(nodes: SecuredNodes): Promise<Cases> {
     ...await topicCases(nodes),
     ...configCases(nodes),
     ...await ownApiCases(nodes),
+    ...await ownFieldCases(nodes),
+    ...faultCases(nodes),
   };
 }
 
@@ -309,6 +312,108 @@ async function ownApiCases(nodes: SecuredNodes): Promise<Cases> {
         return await ask(nodes, "DescribeMirrors", 0, { synchronize: true, sourceTimeoutMs: 10_000 });
       },
       shows: "Consumer",
+    },
+    "the name of a topic's mirror": {
+      denied: [[ClusterPermission.DESCRIBE]],
+      send: () => ask(nodes, "DescribeMirrors", 0, { ownersOf: ["mirrored"] }),
+      shows: '"mirror":"m"',
+    },
+    "the partitions that the members of a group read": {
+      denied: SECRET_TOPIC,
+      async send() {
+        using member = await WireClient.connect(nodes.address);
+        const groupId = newName();
+        const join = { ...JOINING, groupId, subscribedTopicNames: [SECRET] };
+        await member.send(apiNamed("ConsumerGroupHeartbeat"), 1, join);
+        const topics = [{
+          topic: SECRET,
+          partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 }],
+        }];
+        await member.send(apiNamed("Fetch"), 12, { maxWaitMs: 0, minBytes: 0, topics });
+        return await ask(nodes, "DescribeGroupActivity", 0, { groupIds: [groupId], maxAgeMs: 0 });
+      },
+      shows: `"topic":"${SECRET}"`,
+    },
+  };
+}
+
+/** Sluice adds these tagged fields to Kafka's requests. */
+async function ownFieldCases(nodes: SecuredNodes): Promise<Cases> {
+  const { admin } = nodes;
+  await admin.done("PATCH", `/consumer-groups/${SECRET}/configs`, {
+    configs: { "share.isolation.level": "read_committed" },
+  });
+  const listConfigs = () =>
+    ask(nodes, "ListConfigResources", 1, { resourceTypes: [], onlyVisibleGroups: true });
+  // An old record gives its group a lag.
+  const timestamp = Date.now() - 3_600_000;
+  await nodes.createResources("late");
+  await admin.done("POST", "/topics/late/produce", { value: "job", timestamp });
+  await admin.done("POST", "/consumer-groups/lagging/topics/late/partitions/0/commit", { offset: 1 });
+  const findings = () => ask(nodes, "DescribeLogDirs", 2, { topics: [], wantsFindings: true });
+  return {
+    "whether all topics are visible": {
+      denied: [[ClusterPermission.DESCRIBE]],
+      send: () => ask(nodes, "Metadata", 9, { topics: [], wantsVisibility: true }),
+      shows: '"visibleTopics":"all"',
+    },
+    "the comparison of a password": {
+      denied: [[ClusterPermission.ALTER]],
+      send: () =>
+        ask(nodes, "DescribeUserScramCredentials", 0, {
+          users: [{ name: "admin" }],
+          storedKey: Uint8Array.of(1),
+        }),
+      refusal: /"salt":null/,
+    },
+    "the list of all resources with configs": {
+      denied: [[ClusterPermission.DESCRIBE_CONFIGS]],
+      send: listConfigs,
+      refusal: new RegExp(`"errorCode":0,(?!.*"resourceType":${ConfigResourceType.TOPIC}})`),
+    },
+    "the list of groups with configs": {
+      denied: [[ClusterPermission.DESCRIBE_CONFIGS], [GroupPermission.DESCRIBE_CONFIGS, SECRET]],
+      send: listConfigs,
+      shows: SECRET,
+    },
+    "the findings about a group": {
+      denied: [[GroupPermission.DESCRIBE, "lagging"]],
+      send: findings,
+      shows: "lagging",
+    },
+  };
+}
+
+function faultCases(nodes: SecuredNodes): Cases {
+  async function listOffsetsUnderFault(skipsFaults: boolean): Promise<string> {
+    const alter = (body: object) => nodes.wire.send(apiNamed("AlterFaults"), 0, body as never);
+    await alter({
+      action: "add",
+      rule: { id: "denied", api: "list-offsets", topic: SECRET, error: "KAFKA_STORAGE_ERROR" },
+    });
+    using client = await connectAsUser(nodes);
+    await client.send(apiNamed("ApiVersions"), 3, {
+      clientSoftwareName: "test",
+      clientSoftwareVersion: "1",
+      skipsFaults,
+    });
+    const topics = [{ name: SECRET, partitions: [{ partitionIndex: 0, timestamp: -1 }] }];
+    const response = printExact(
+      await client.send(apiNamed("ListOffsets"), 6, { replicaId: -1, isolationLevel: 0, topics }),
+    );
+    await alter({ action: "clear" });
+    return response;
+  }
+  return {
+    "the exemption from fault rules": {
+      denied: [[ClusterPermission.ALTER]],
+      send: () => listOffsetsUnderFault(true),
+      shows: '"errorCode":0,',
+    },
+    "a fault rule for a hidden topic": {
+      denied: SECRET_TOPIC,
+      send: () => listOffsetsUnderFault(false),
+      shows: `"errorCode":${ErrorCode.KAFKA_STORAGE_ERROR},`,
     },
   };
 }
