@@ -38,7 +38,13 @@ import type { RequestContext } from "../server/handlers.ts";
 import type { ClusterView } from "./partitions/cluster_view.ts";
 import type { ControllerContext, PlanPoint } from "./context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "./outcome.ts";
-import { hasMark, markRecords, MIN_ISR, namedTopicConfigs } from "../metadata/replication_marks.ts";
+import {
+  hasAutomaticMinIsr,
+  hasMark,
+  markRecords,
+  MIN_ISR,
+  namedTopicConfigs,
+} from "../metadata/replication_marks.ts";
 import {
   type ClusterSettings,
   settledReplicas,
@@ -219,7 +225,11 @@ export function topicSettingRecords(
   },
   { configs = namedTopicConfigs(view.image, name), defaults = view.replicationDefaults() } = {},
 ): MetadataRecordDraft[] {
-  const stored = withAutomaticMinIsr(configs, settledReplicas(partitions), defaults);
+  // A topic gains the minimum when all its partitions can meet it, and keeps it while any of them has the replicas.
+  const replicas = hasAutomaticMinIsr(view.image, name)
+    ? partitions.reduce((most, one) => Math.max(most, settledReplicas([one])), 0)
+    : settledReplicas(partitions);
+  const stored = withAutomaticMinIsr(configs, replicas, defaults);
   return [
     ...settingRecords({ type: ConfigResourceType.TOPIC, name }, topicConfigs(view.image, name), stored, view),
     ...markRecords(view.image, ["automaticMinIsr", id], stored !== configs),

@@ -1,30 +1,54 @@
 /**
  * The metadata about automatic replication: whether the cluster was formed with it, and which values of a topic the
- * controller has chosen. The metadata log stores these marks as configs of the nonexistent broker -3, which Kafka and
- * earlier releases preserve but ignore. Each topic has a resource of its own, so that a change copies no other marks.
+ * controller has chosen. The metadata log stores these marks as configs of brokers that do not exist, which Kafka
+ * preserves but ignores. Kafka parses the name of such a resource as an integer, and exits if that fails.
  */
 
 import type { Uuid } from "../core/ids.ts";
-import { ConfigResourceType, configsOf, type MetadataImage, topicConfigs } from "./image.ts";
+import {
+  type ConfigResource,
+  ConfigResourceType,
+  configsOf,
+  type MetadataImage,
+  parseConfigResourceKey,
+  topicConfigs,
+} from "./image.ts";
 import type { MetadataRecordDraft } from "./record_codec.ts";
 
-const RESOURCE = "-3";
+const CLUSTER_RESOURCE = "-3";
+/** The marks of topics are spread over many resources, because a change copies all configs of its resource. */
+const FIRST_TOPIC_RESOURCE = -1000;
+const TOPIC_RESOURCES = 1000;
+/** Release 0.2.0 stored the marks of a topic in a resource with this prefix and the topic's id. */
+const UNPARSABLE_PREFIX = "-3/";
 
-const NAMES = {
-  /** Of the cluster: it was formed with automatic replication. */
+const CLUSTER_MARKS = {
+  /** The cluster was formed with automatic replication. */
   formedAutomatic: "replication.formed.automatic",
-  /** Of the cluster: a user has set the cluster-wide `min.insync.replicas`, which always has a value. */
+  /** A user has set the cluster-wide `min.insync.replicas`, which always has a value. */
   namedMinIsr: "replication.named.min.isr",
-  /** Of a topic: it gains replicas as the cluster grows. */
-  automaticFactor: "replication.automatic.factor",
-  /** Of a topic: the controller has set its `min.insync.replicas`. */
-  automaticMinIsr: "replication.automatic.min.isr",
 } as const;
 
+const TOPIC_MARKS = {
+  /** Nobody has named the replication factor, so the topic gains replicas as the cluster grows. */
+  automaticFactor: "replication.automatic.factor",
+  /** The controller has set the topic's `min.insync.replicas`. */
+  automaticMinIsr: "replication.automatic.min.isr",
+  /** The number of replicas that the topic had before a recovery, until it has them again. */
+  formerFactor: "replication.former.factor",
+} as const;
+
+type TopicMarkName = keyof typeof TOPIC_MARKS;
+const TOPIC_MARK_NAMES = Object.keys(TOPIC_MARKS) as TopicMarkName[];
+
 /** A mark of the cluster, or of the topic with the given id. */
-type Mark =
-  | readonly ["formedAutomatic" | "namedMinIsr"]
-  | readonly ["automaticFactor" | "automaticMinIsr", topicId: Uuid];
+type Mark = readonly [keyof typeof CLUSTER_MARKS] | readonly [TopicMarkName, topicId: Uuid];
+
+/** The broker config that stores a mark. */
+interface MarkConfig {
+  readonly resourceName: string;
+  readonly name: string;
+}
 
 export const MIN_ISR = "min.insync.replicas";
 /** The most replicas that a topic gets automatically, and the `min.insync.replicas` of a topic with that many. */
@@ -36,28 +60,73 @@ export function automaticFactor(machines: number): number {
   return Math.max(1, Math.min(AUTOMATIC_REPLICAS, machines));
 }
 
-function resourceOf([, topicId]: Mark): string {
-  return topicId === undefined ? RESOURCE : `${RESOURCE}/${topicId}`;
+function configOf(mark: Mark): MarkConfig {
+  if (mark.length === 1) return { resourceName: CLUSTER_RESOURCE, name: CLUSTER_MARKS[mark[0]] };
+  const [name, topicId] = mark;
+  let codeSum = 0;
+  for (let at = 0; at < topicId.length; at++) codeSum += topicId.charCodeAt(at) * (at + 1);
+  const resourceName = String(FIRST_TOPIC_RESOURCE - codeSum % TOPIC_RESOURCES);
+  return { resourceName, name: `${TOPIC_MARKS[name]}/${topicId}` };
+}
+
+function unparsableConfigOf(mark: Mark): MarkConfig | null {
+  return mark.length === 1 ? null : { resourceName: UNPARSABLE_PREFIX + mark[1], name: TOPIC_MARKS[mark[0]] };
+}
+
+function valueOf(image: MetadataImage, config: MarkConfig | null): string | null {
+  return config &&
+    (configsOf(image, ConfigResourceType.BROKER, config.resourceName).get(config.name) ?? null);
+}
+
+/** The value of a mark; null if it is not set. */
+export function markValue(image: MetadataImage, mark: Mark): string | null {
+  return valueOf(image, configOf(mark)) ?? valueOf(image, unparsableConfigOf(mark));
 }
 
 export function hasMark(image: MetadataImage, mark: Mark): boolean {
-  return configsOf(image, ConfigResourceType.BROKER, resourceOf(mark)).has(NAMES[mark[0]]);
+  return markValue(image, mark) !== null;
 }
 
-/** Returns the record that sets or removes a mark, or none if the image already has it that way. */
-export function markRecords(image: MetadataImage, mark: Mark, isSet: boolean): MetadataRecordDraft[] {
-  if (hasMark(image, mark) === isSet) return [];
-  const resource = { resourceType: ConfigResourceType.BROKER, resourceName: resourceOf(mark) };
-  return [{
-    type: "ConfigRecord",
-    data: { ...resource, name: NAMES[mark[0]], value: isSet ? "true" : null },
-  }];
+/** Returns the records that set a mark, or with `false` remove it. There are none if the image has it that way. */
+export function markRecords(
+  image: MetadataImage,
+  mark: Mark,
+  value: boolean | string,
+): MetadataRecordDraft[] {
+  const change = (config: MarkConfig | null, value: string | null): MetadataRecordDraft[] =>
+    config === null || valueOf(image, config) === value
+      ? []
+      : [{ type: "ConfigRecord", data: { resourceType: ConfigResourceType.BROKER, ...config, value } }];
+  return [
+    ...change(unparsableConfigOf(mark), null),
+    ...change(configOf(mark), value === false ? null : String(value)),
+  ];
 }
 
 /** Returns the records that remove the marks of a deleted topic. */
 export function unmarkRecords(image: MetadataImage, topicId: Uuid): MetadataRecordDraft[] {
-  return (["automaticFactor", "automaticMinIsr"] as const)
-    .flatMap((name) => markRecords(image, [name, topicId], false));
+  return TOPIC_MARK_NAMES.flatMap((name) => markRecords(image, [name, topicId], false));
+}
+
+/** Whether Kafka exits when it replays a record of this resource, even one that removes a config. */
+export function isUnparsable({ type, name }: ConfigResource): boolean {
+  return type === ConfigResourceType.BROKER && name.startsWith(UNPARSABLE_PREFIX);
+}
+
+/** Yields the ids of the topics that have marks in a resource that Kafka cannot parse. */
+export function* topicsWithUnparsableMarks(image: MetadataImage): Generator<Uuid> {
+  for (const key of image.configs.keys()) {
+    const resource = parseConfigResourceKey(key);
+    if (isUnparsable(resource)) yield resource.name.slice(UNPARSABLE_PREFIX.length) as Uuid;
+  }
+}
+
+/** Returns the records that move the marks of a topic to a resource that Kafka can parse. */
+export function migrationRecords(image: MetadataImage, topicId: Uuid): MetadataRecordDraft[] {
+  if (!image.topics.byId.has(topicId)) return unmarkRecords(image, topicId);
+  return TOPIC_MARK_NAMES.flatMap((name) =>
+    markRecords(image, [name, topicId], markValue(image, [name, topicId]) ?? false)
+  );
 }
 
 /**

@@ -185,6 +185,7 @@ export class MetadataQuorum {
     this.#pauseWatch?.cancel();
     this.#setLeadership({ ...this.#leadership, isActive: false });
     this.#commits.close();
+    await this.#snapshotter.idle();
     await this.#mark.save();
     await this.#log.close();
   }
@@ -404,11 +405,12 @@ export class MetadataQuorum {
     const offset = (batch.lastOffset + 1) as Offset;
     this.#mark.advance({ offset, epoch: batch.epoch, voters: this.voters.length });
     this.#activateIfReady();
-    if (!this.#snapshotter.isDue || this.#loader.isInTransaction) return;
+    if (!this.#snapshotter.isDue(this.#loader.image) || this.#loader.isInTransaction) return;
     this.#snapshotter.write(this.#loader.image, (id, start) => this.#driver.snapshotCreated(id, start));
   }
 
   #publish({ image, change }: ImageUpdate): void {
+    this.#snapshotter.onImage(image, change);
     for (const listener of this.#imageListeners) listener(image, change);
   }
 

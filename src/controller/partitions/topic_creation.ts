@@ -15,12 +15,7 @@ import {
 } from "../../core/topic_names.ts";
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
-import {
-  AUTOMATIC_MIN_ISR,
-  AUTOMATIC_REPLICAS,
-  automaticFactor,
-  markRecords,
-} from "../../metadata/replication_marks.ts";
+import { AUTOMATIC_MIN_ISR, automaticFactor, markRecords } from "../../metadata/replication_marks.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { CreateTopicsRequest, CreateTopicsResponse } from "../../protocol/messages/19_create_topics.ts";
 import type { ClusterView } from "./cluster_view.ts";
@@ -104,12 +99,11 @@ export class TopicCreations {
     this.#take(topic.name);
     const defaults = view.replicationDefaults();
     const isNamed = topic.replicationFactor !== -1 || topic.assignments.length > 0;
-    const mayGrow = defaults.choosesFactor && !isNamed && factor < AUTOMATIC_REPLICAS;
     return {
       records: [
         { type: "TopicRecord", data: { name: topic.name, topicId } },
         ...topicSettingRecords(view, created, { configs: own, defaults }),
-        ...markRecords(view.image, ["automaticFactor", topicId], mayGrow),
+        ...markRecords(view.image, ["automaticFactor", topicId], defaults.choosesFactor && !isNamed),
         ...partitions,
       ],
       partitionCount: partitions.length,

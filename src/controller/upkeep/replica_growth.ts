@@ -3,7 +3,8 @@
  *
  * An internal topic, or a topic for which nobody has named a replication factor, is created with at most as many
  * replicas as there are machines. So a cluster that starts with one broker has a single replica of
- * `__consumer_offsets`. Without more replicas, losing that broker would lose all groups.
+ * `__consumer_offsets`. Without more replicas, losing that broker would lose all groups. A topic
+ * also gets back the replicas that "sluice cluster recover" has dropped.
  *
  * The active controller runs this task shortly after its activation, after an internal topic is created, after a broker is
  * unfenced, and after a reassignment. It starts ordinary reassignments, and keeps the automatic `min.insync.replicas`
@@ -14,7 +15,7 @@ import { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import { ConfigResourceType, isAlive, type MetadataImage, type TopicImage } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
-import { AUTOMATIC_REPLICAS, hasMark, markRecords } from "../../metadata/replication_marks.ts";
+import { AUTOMATIC_REPLICAS, hasMark, markRecords, markValue } from "../../metadata/replication_marks.ts";
 import { APPLICATION_LOGS_TOPIC, APPLICATIONS_TOPIC } from "../../protocol/records/stream_applications.ts";
 import { type PartitionMove, planReplicaCounts } from "../../placement/balance_plan.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
@@ -86,10 +87,11 @@ export class ReplicaGrowth implements UpkeepTask {
     for (const topic of image.topics.byId.values()) {
       if (records.length >= MAX_RECORDS_PER_WRITE) return { records, result: { hasMore: true } };
       records.push(...topicSettingRecords(view, topic, { defaults }));
-      if (settledReplicas(topic.partitions) >= AUTOMATIC_REPLICAS) {
-        records.push(...markRecords(image, ["automaticFactor", topic.id], false));
+      if (settledReplicas(topic.partitions) >= formerFactor(image, topic)) {
+        records.push(...markRecords(image, ["formerFactor", topic.id], false));
       }
-      const factor = Math.min(this.#wantedFactor(image, topic, defaults.choosesFactor), replicaPlaces);
+      const wanted = this.#wantedFactor(image, topic, defaults.choosesFactor);
+      const factor = Math.min(Math.max(wanted, formerFactor(image, topic)), replicaPlaces);
       if (topic.partitions.some((one) => targetReplicas(one).length < factor)) {
         factors.set(topic.name, factor);
       }
@@ -126,4 +128,9 @@ export class ReplicaGrowth implements UpkeepTask {
     }, { key: move.topic });
     return true;
   }
+}
+
+/** The number of replicas that a topic had before a recovery dropped some; otherwise 0. */
+function formerFactor(image: MetadataImage, { id }: TopicImage): number {
+  return Number(markValue(image, ["formerFactor", id]));
 }

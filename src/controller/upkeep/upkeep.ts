@@ -8,6 +8,7 @@ import type { MetadataChange } from "../../metadata/change.ts";
 import type { ControllerContext } from "../context.ts";
 import { expiredTokens } from "./expired_tokens.ts";
 import { idleRecords } from "./idle_records.ts";
+import { markMigration } from "./mark_migration.ts";
 import { ReplicaGrowth } from "./replica_growth.ts";
 import { kraftUpgrade } from "./kraft_upgrade.ts";
 import { leaderBalance } from "./leader_balance.ts";
@@ -26,6 +27,7 @@ export class Upkeep {
   constructor(controller: ControllerContext) {
     this.#before = controller.quorum.image;
     this.#runners = [
+      markMigration(controller),
       leaderBalance(controller),
       uncleanElections(controller),
       new ReplicaGrowth(controller),

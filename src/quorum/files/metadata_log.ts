@@ -255,24 +255,29 @@ export class MetadataLog {
     return this.#log.truncateFullyAndStartAt(id.offset);
   }
 
+  /** Begins a new segment, so that the records so far can be deleted without later ones. */
+  roll(): void {
+    if (!this.#log.isBusy) this.#log.tryRoll();
+  }
+
   /** Deletes the records that a snapshot covers, and keeps the later ones. */
   startAt({ offset }: OffsetAndEpoch): void {
     this.#log.raiseLogStartOffset(offset);
   }
 
   /**
-   * Keeps the two newest snapshots and deletes the others. Also deletes the log records before the older kept snapshot.
-   * The later records stay, so that a slightly lagging follower can catch up without a snapshot.
+   * Keeps the `kept` newest snapshots and deletes the others. Also deletes the log records before the oldest kept
+   * snapshot. The later records stay, so that a slightly lagging follower can catch up without a snapshot.
    *
    * Returns the new log start offset, or null if it has not changed.
    */
-  removeOld(): Offset | null {
+  removeOld(kept = 2): Offset | null {
     const { disk } = this.#log.context;
-    while (this.snapshots.length > 2) {
+    while (this.snapshots.length > kept) {
       disk.remove(`${this.directory}/${snapshotName(this.snapshots.shift()!)}`);
     }
     const start = this.snapshots[0]?.offset ?? 0;
-    if (this.snapshots.length < 2 || start <= this.startOffset) return null;
+    if (this.snapshots.length < kept || start <= this.startOffset) return null;
     this.#log.raiseLogStartOffset(start);
     return this.startOffset;
   }

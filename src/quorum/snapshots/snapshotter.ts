@@ -3,12 +3,17 @@
  * and the snapshot interval has passed. There is no timer: the quorum checks `isDue` after each committed batch. A
  * restart then reads little, and the start of the log can be removed. Snapshots are written one at a time, in steps
  * that do not block the event loop.
+ *
+ * A snapshot also replaces the part of the log that has records which Kafka cannot replay, so that Kafka can take over
+ * the directory, or fetch the log from this node.
  */
 
 import { messageOf } from "../../core/errors.ts";
 import type { Offset } from "../../core/ids.ts";
+import type { MetadataChange } from "../../metadata/change.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
 import { snapshotRecords } from "../../metadata/replay/image_snapshot.ts";
+import { isUnparsable, topicsWithUnparsableMarks } from "../../metadata/replication_marks.ts";
 import { DiskError } from "../../platform/disk.ts";
 import type { OffsetAndEpoch, Voter } from "../../raft/types.ts";
 import {
@@ -29,7 +34,9 @@ export class Snapshotter {
   readonly #options: SnapshotterOptions;
   #bytesSince = 0;
   #lastMs: number;
-  #isWriting = false;
+  #writing: Promise<void> | null = null;
+  /** All records that Kafka cannot replay are in the segments below this offset; null if the log has none. */
+  #unreadableTo: Offset | null = null;
   /** The committed voter set. It is written into snapshots, together with kraft.version. */
   #voters: readonly Voter[] | null = null;
   #kraftVersion: number | null = null;
@@ -49,8 +56,26 @@ export class Snapshotter {
     this.#kraftVersion = control?.kraftVersions.at(-1)?.version ?? this.#kraftVersion;
   }
 
-  get isDue(): boolean {
-    if (this.#isWriting || this.#bytesSince === 0) return false;
+  /** Called for each committed change. The record that removes the last unparsable mark is the last unreadable one. */
+  onImage(image: MetadataImage, { configs }: MetadataChange): void {
+    if (!configs.some(isUnparsable)) return;
+    const isLast = topicsWithUnparsableMarks(image).next().done === true;
+    this.#unreadableTo = isLast ? this.#options.log.endOffset : null;
+    if (isLast) this.#options.log.roll();
+  }
+
+  /** Resolves when no snapshot is being written. */
+  async idle(): Promise<void> {
+    await this.#writing;
+  }
+
+  #coversUnreadable(image: MetadataImage): boolean {
+    return this.#unreadableTo !== null && image.offset + 1 >= this.#unreadableTo;
+  }
+
+  isDue(image: MetadataImage): boolean {
+    if (this.#writing !== null || this.#bytesSince === 0) return false;
+    if (this.#coversUnreadable(image)) return true;
     const { config, platform: { clock } } = this.#options;
     if (this.#bytesSince >= config.get("metadata.log.max.record.bytes.between.snapshots")) return true;
     const intervalMs = config.get("metadata.log.max.snapshot.interval.ms");
@@ -62,22 +87,25 @@ export class Snapshotter {
    * start offset if that offset has changed.
    */
   write(image: MetadataImage, created: (id: OffsetAndEpoch, logStart: Offset | null) => void): void {
-    this.#isWriting = true;
+    const keepsOlder = !this.#coversUnreadable(image);
+    if (!keepsOlder) this.#unreadableTo = null;
     this.#bytesSince = 0;
     this.#lastMs = this.#options.platform.clock.monotonicMs();
-    this.#write(image).then((id) => created(id, this.#removeOld())).catch((error) => {
-      // A failed snapshot only needs a warning: the log still has all records, and a later snapshot will cover them.
-      this.#options.logger.warn("could not write a metadata snapshot", { reason: messageOf(error) });
-    }).finally(() => this.#isWriting = false);
+    this.#writing = this.#write(image).then((id) => created(id, this.#removeOld(keepsOlder ? 2 : 1))).catch(
+      (error) => {
+        // A failed snapshot only needs a warning: the log still has all records, and a later snapshot will cover them.
+        this.#options.logger.warn("could not write a metadata snapshot", { reason: messageOf(error) });
+      },
+    ).finally(() => this.#writing = null);
   }
 
   /**
    * Removes old snapshots and log records, and returns the new log start offset or null. If they cannot be deleted,
    * they are kept for now.
    */
-  #removeOld(): Offset | null {
+  #removeOld(keptSnapshots: number): Offset | null {
     try {
-      return this.#options.log.removeOld();
+      return this.#options.log.removeOld(keptSnapshots);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#options.logger.warn("could not remove an old metadata snapshot", { reason: error.message });
