@@ -1,5 +1,6 @@
 /** The first records of a new cluster: its initial feature levels, as Kafka's format step writes them. */
 
+import { BOOTSTRAP_SNAPSHOT } from "../log/files/file_names.ts";
 import { BOOTSTRAP_FEATURES, ELIGIBLE_LEADER_REPLICAS_VERSION } from "../metadata/features.ts";
 import { ConfigResourceType, emptyImage } from "../metadata/image.ts";
 import { decodeMetadataRecord, type MetadataRecordDraft } from "../metadata/record_codec.ts";
@@ -8,16 +9,13 @@ import type { Disk } from "../platform/disk.ts";
 import { decodeSnapshot } from "../quorum/snapshots/snapshot_files.ts";
 import { markRecords } from "../metadata/replication_marks.ts";
 
-/** The name of the file that `kafka-storage format` writes into the directory of the metadata log. */
-const BOOTSTRAP_CHECKPOINT = "bootstrap.checkpoint";
-
 /**
  * Returns the first metadata records of a new cluster. They come from `bootstrap.checkpoint` if it exists; otherwise
  * they set the latest production feature levels and turn automatic replication on. If they enable eligible leader
  * replicas, a cluster-wide `min.insync.replicas` is added. Throws `DecodeError` if that file is corrupt.
  */
 export function bootstrapRecords(disk: Disk, directory: string, config: BrokerConfig): MetadataRecordDraft[] {
-  const path = `${directory}/${BOOTSTRAP_CHECKPOINT}`;
+  const path = `${directory}/${BOOTSTRAP_SNAPSHOT}`;
   const records: MetadataRecordDraft[] = disk.exists(path)
     ? decodeSnapshot(disk.readFile(path)).values.map(decodeMetadataRecord)
     : [

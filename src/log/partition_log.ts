@@ -382,6 +382,17 @@ export class PartitionLog {
     this.#appender.roll();
   }
 
+  /** Like {@link roll}, but returns false after a disk error. A permanent error takes the log offline. */
+  tryRoll(): boolean {
+    try {
+      this.roll();
+      return true;
+    } catch (error) {
+      refuseFailure(this, error);
+      return false;
+    }
+  }
+
   /**
    * Reads whole batches from one segment, up to `maxBytes` in total, starting with the batch that holds `fetchOffset`.
    */
@@ -537,7 +548,7 @@ export class PartitionLog {
     this.#parts.producers.expire(nowMs, expirationMs);
   }
 
-  /** Removes the expired segments. `offset` is the end of the last one. */
+  /** Deletes the expired records before `offset`. */
   expireTo(offset: number, deleteDelayMs: number): void {
     if (offset <= this.logStartOffset || this.#isClosing) return;
     let end = offset;
@@ -573,21 +584,21 @@ export class PartitionLog {
       this.context.report({ kind: "repaired", log: this.name, message });
     }
     this.#parts.integrity.onDeleted(target);
-    this.#startRemoval(options.deleteDelayMs);
+    void this.removeDeletedSegments(options.deleteDelayMs);
   }
 
   /** Removes a segment whose records were all deleted while it was still the active one. */
   removeEmptiedSegment(): void {
     if (!this.isBusy && !this.#isClosing && this.segments.indexOf(this.logStartOffset) > 0) {
-      this.#startRemoval();
+      void this.removeDeletedSegments();
     }
   }
 
-  #startRemoval(deleteDelayMs = this.#config.fileDeleteDelayMs): void {
-    void runSteps(this.#removeOld(deleteDelayMs), { loop: this.context, what: "log: remove segments" });
+  /** Removes the segments before the log start offset. Their files are deleted after the delay. */
+  async removeDeletedSegments(deleteDelayMs = this.#config.fileDeleteDelayMs): Promise<void> {
+    await runSteps(this.#removeOld(deleteDelayMs), { loop: this.context, what: "log: remove segments" });
   }
 
-  /** Removes the segments before the log start offset. */
   *#removeOld(deleteDelayMs: number): Steps<void> {
     // Yields before the removals, which can be slow. The scheduler limits how long a generator blocks the event loop,
     // but its measurement starts only at the first `yield`.

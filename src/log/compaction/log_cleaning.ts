@@ -37,6 +37,19 @@ export class LogCleaning {
     this.#parts.tail.dropSegments(old);
   }
 
+  /** Replaces the first segment with two that have its batches. */
+  splitSegment(old: Segment, head: Segment, piece: Segment): void {
+    this.#parts.segments.split(old, head, piece);
+    this.#parts.tail.dropSegments([old]);
+  }
+
+  /** Resolves when the closed segments and their indexes are durable, or the attempt has failed. */
+  async settle(): Promise<void> {
+    const { flusher, state } = this.#parts;
+    await flusher.flushedTo(state.logEndOffset);
+    await flusher.idle();
+  }
+
   /** Queries the offset up to which all other replicas are compacted; -1 if one does not respond. */
   compactedElsewhere(): Promise<number> {
     return this.#parts.hooks.compactedElsewhere();

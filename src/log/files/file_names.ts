@@ -40,6 +40,8 @@ export const CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
  * A data directory's copy of the last leader epochs of its logs. Each line has a log, an epoch and its start offset.
  */
 export const EPOCHS_CHECKPOINT = ".sluice_epochs";
+/** The file that Kafka writes when storage is formatted. It has the format of a metadata snapshot. */
+export const BOOTSTRAP_SNAPSHOT = "bootstrap.checkpoint";
 export const CLEAN_SHUTDOWN_MARKER = ".kafka_cleanshutdown";
 /** Contains the epoch of the broker that uses the directory, and the boot id of the operating system. */
 export const RUNNING_MARKER = ".sluice_running";
@@ -47,6 +49,8 @@ export const RUNNING_MARKER = ".sluice_running";
 export const INVENTORY = ".sluice_inventory";
 /** The file in a log's directory that names the log's topic id and partition. */
 export const OWNER = ".sluice_owner";
+/** Says that the file of the first segment may still have the batches that were moved to the next segments. */
+export const SPLIT_MARKER = ".sluice_split";
 /** The file that records which segment of a data directory was scrubbed last. */
 export const SCRUB_POSITION = ".sluice_scrubbed";
 /**

@@ -2,6 +2,7 @@
 
 import { entryOf } from "../../core/collections/tables.ts";
 import {
+  BOOTSTRAP_SNAPSHOT,
   CLEAN_SHUTDOWN_MARKER,
   CLEANED_SUFFIX,
   CLEANER_CHECKPOINT,
@@ -22,9 +23,6 @@ import {
   TXN_INDEX_SUFFIX,
 } from "../files/file_names.ts";
 import { baseName, parentOf } from "../files/paths.ts";
-
-/** The file that Kafka writes when storage is formatted. It has the format of a metadata snapshot. */
-export const BOOTSTRAP_SNAPSHOT = "bootstrap.checkpoint";
 
 export type FileKind =
   | "segment"

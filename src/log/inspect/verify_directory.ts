@@ -4,6 +4,7 @@ import type { DirectoryEntry, Disk } from "../../platform/disk.ts";
 import { type OffsetsByPartition, readOffsetCheckpoint } from "../files/checkpoint_file.ts";
 import { isMarked, namesMarkedAs, partitionIn } from "../files/directory_entries.ts";
 import {
+  BOOTSTRAP_SNAPSHOT,
   CLEAN_SHUTDOWN_MARKER,
   CLEANER_CHECKPOINT,
   FUTURE_DIRECTORY_SUFFIX,
@@ -15,7 +16,7 @@ import {
   STRAY_DIRECTORY_SUFFIX,
 } from "../files/file_names.ts";
 import { baseName, join, parentOf } from "../files/paths.ts";
-import { BOOTSTRAP_SNAPSHOT, knownFile } from "./file_kind.ts";
+import { knownFile } from "./file_kind.ts";
 import type { VerifyReport } from "./finding.ts";
 import { reportConfirmed } from "./live_findings.ts";
 import { textEntries } from "./text_files.ts";

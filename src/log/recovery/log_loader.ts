@@ -1,6 +1,6 @@
 /**
  * Opens one partition log, and recovers it if necessary:
- * 1. Finishes an interrupted segment swap of compaction.
+ * 1. Finishes an interrupted segment swap of compaction, or segment split of retention.
  * 2. Compares the segment files with the checkpoints and the inventory, the file that lists the expected segments.
  * 3. Decides what to do about each difference (recovery_table.ts), and applies that plan.
  * 4. Scans the end of the log after an unclean shutdown, and restores the leader epochs and the producer state.
@@ -17,6 +17,7 @@ import { join } from "../files/paths.ts";
 import type { LogContext } from "../log_context.ts";
 import { createLog } from "../new_log.ts";
 import { PartitionLog } from "../partition_log.ts";
+import { finishSplit } from "../retention/segment_split.ts";
 import { LogFiles } from "./log_files.ts";
 import { decideStart } from "./log_start.ts";
 import type { OpenedSegments } from "./open_segments.ts";
@@ -43,6 +44,8 @@ export function* loadLog(context: LogContext, options: OpenLogOptions): Steps<Pa
   let names = listNames();
   // Compaction decided on its swap before the crash. The facts are read from the completed result.
   if (yield* finishSwaps(context, directory, names)) names = listNames();
+  const { indexIntervalBytes } = options.config;
+  if (yield* finishSplit(context, directory, { names, indexIntervalBytes })) names = listNames();
   const files = new LogFiles(context, directory, names);
   try {
     return yield* recoverLog(files, options);

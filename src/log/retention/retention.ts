@@ -1,21 +1,26 @@
 /**
- * Retention finds the oldest segments of a log that exceed the log's time or size limit (`cleanup.policy=delete`) or
- * its share of the disk. It removes only whole segments that lie below the high watermark, and so are replicated. With
- * remote storage, this module handles the local retention.
+ * Retention finds the oldest records of a log that exceed the log's time or size limit (`cleanup.policy=delete`) or its
+ * share of the disk. It deletes only records below the high watermark, which are replicated. It removes whole segments,
+ * unless that would free much less or much more than a limit asks for. With remote storage, this module handles the
+ * local retention.
  */
 
 import { assert } from "../../core/assert.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { type Steps, waitFor } from "../../core/work/steps.ts";
 import { DiskError } from "../../platform/disk.ts";
+import type { BatchView } from "../../records/batch.ts";
 import { isReported } from "../corruption/integrity.ts";
 import { type OffsetRange, overlaps, rangeText } from "../offset_range.ts";
 import { refuseFailure } from "../append/log_appender.ts";
 import { largestTimestamp } from "../read/list_offsets.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { firstTimestampOf } from "../append/roll_policy.ts";
+import { type Boundary, lastBoundary } from "../segments/batch_boundary.ts";
 import { isAboutRemoved, type Segment } from "../segments/segment.ts";
+import { positionBefore } from "../segments/time_checks.ts";
 import type { RetentionClock } from "./retention_clock.ts";
+import { isWorthSplitting, splitAtStart } from "./segment_split.ts";
 
 export interface RetentionOptions {
   /** The log's share of the disk, in bytes. This size limit applies in addition to the log's configuration. */
@@ -41,7 +46,14 @@ export async function enforceRetention(
   if (log.isBusy) return 0;
   const before = log.sizeBytes;
   try {
-    if (log.config.cleanupDelete || isTiered(log)) await removeOld(log, clock, options);
+    if (log.config.cleanupDelete || isTiered(log)) await removeOld(log, clock);
+    const isUrgent = log.sizeBytes > (options.maxBytes ?? Infinity);
+    const deleteDelayMs = Math.min(
+      log.config.fileDeleteDelayMs,
+      isUrgent ? URGENT_DELETE_DELAY_MS : Infinity,
+    );
+    if (isUrgent) await expire(log, endOfExcess(log, log.sizeBytes - options.maxBytes!), deleteDelayMs);
+    if (!log.isBusy) await splitAtStart(log, { isUrgent, deleteDelayMs });
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     // Ignores the error if a segment was removed meanwhile or the error is temporary. The next retention run finishes
@@ -51,20 +63,25 @@ export async function enforceRetention(
   return before - log.sizeBytes;
 }
 
-async function removeOld(
-  log: PartitionLog,
-  clock: Pick<RetentionClock, "limitMs">,
-  options: RetentionOptions,
-): Promise<void> {
+/** Runs a search for an offset. Returns 0 if the log was or is being truncated, because the offset may be outdated. */
+async function search(log: PartitionLog, steps: Steps<number>): Promise<number> {
+  const { truncations } = log;
+  const offset = await runSteps(steps, { loop: log.context, what: "log: retention" });
+  return log.isBusy || log.truncations !== truncations ? 0 : offset;
+}
+
+async function expire(log: PartitionLog, end: Steps<number>, deleteDelayMs: number): Promise<void> {
+  if (!log.isBusy) log.expireTo(await search(log, end), deleteDelayMs);
+}
+
+async function removeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs">): Promise<void> {
   const { retentionMs, retentionBytes, fileDeleteDelayMs } = log.config;
   const { truncations } = log;
-  const tooOld = retentionMs < 0 ? 0 : await runSteps(endOfExpired(log, clock.limitMs(retentionMs)), {
-    loop: log.context,
-    what: "log: retention",
-  });
-  // Stops if the log was or is being truncated, because the offset computed above may be out of date.
+  const tooOld = retentionMs < 0 ? 0 : await search(log, endOfExpired(log, clock.limitMs(retentionMs)));
+  const tooMuch = retentionBytes < 0
+    ? 0
+    : await search(log, endOfSurplus(log, log.sizeBytes - retentionBytes));
   if (log.isBusy || log.truncations !== truncations) return;
-  const tooMuch = retentionBytes < 0 ? 0 : endOfSurplus(log, log.sizeBytes - retentionBytes);
   const end = Math.max(tooOld, tooMuch);
   const from = log.logStartOffset;
   if (log.expireTieredTo === null || !isTiered(log)) log.expireTo(end, fileDeleteDelayMs);
@@ -72,17 +89,11 @@ async function removeOld(
   if (log.expireTieredTo !== null && isTiered(log)) {
     assert(log.logStartOffset <= Math.max(from, log.copiedTo), "a leader offloads only uploaded segments");
   }
-  if (isTiered(log)) await rollExpiredActive(log, clock);
-  else {reportExpired(
-      log,
-      { from, to: log.logStartOffset },
-      tooOld >= tooMuch ? { retentionMs } : { retentionBytes },
-    );}
-  const share = options.maxBytes ?? Infinity;
-  if (log.sizeBytes <= share) return;
-  log.expireTo(
-    endOfExcess(log, log.sizeBytes - share),
-    Math.min(fileDeleteDelayMs, URGENT_DELETE_DELAY_MS),
+  if (isTiered(log)) return await rollExpiredActive(log, clock);
+  reportExpired(
+    log,
+    { from, to: log.logStartOffset },
+    tooOld >= tooMuch ? { retentionMs } : { retentionBytes },
   );
 }
 
@@ -121,43 +132,87 @@ async function rollExpiredActive(log: PartitionLog, clock: Pick<RetentionClock, 
 function* endOfExpired(log: PartitionLog, limitMs: number): Steps<number> {
   let end = 0;
   for (const segment of [...log.segments.list]) {
-    if (!mayGo(log, segment)) break;
     // Skips a corrupt segment: the age of its missing records is unknown, and a backup may still restore them. The
     // segment is deleted only when a later segment expires.
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;
-    if ((yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs) break;
+    if (
+      !mayGo(log, segment) ||
+      (yield* waitFor((isTiered(log) ? writtenMs : newestMs)(log, segment))) >= limitMs
+    ) {
+      return Math.max(end, yield* endOfExpiredIn(log, segment, limitMs));
+    }
     end = log.endOf(segment);
     yield;
   }
   return end;
 }
 
+/** Returns the end of the expired batches in a segment that has others too, if they are worth deleting; otherwise 0. */
+function* endOfExpiredIn(log: PartitionLog, segment: Segment, limitMs: number): Steps<number> {
+  if (!isWorthSplitting(log, segment.sizeBytes) || isTiered(log)) return 0;
+  const firstMs = firstTimestampOf(segment);
+  if (firstMs < 0 || firstMs >= limitMs) return 0;
+  const from = yield* positionBefore(log, segment, limitMs);
+  const end = yield* endIn(
+    log,
+    segment,
+    from,
+    ({ maxTimestamp }) => maxTimestamp >= 0 && maxTimestamp < limitMs,
+  );
+  return end !== null && isWorthSplitting(log, end.position) ? end.offset : 0;
+}
+
 /**
- * Returns the offset up to which size-based retention may delete the log. The deleted segments total at most
+ * Returns the offset up to which size-based retention may delete the log. The deleted batches total at most
  * `surplusBytes`, so the log never shrinks below `retention.bytes`, as in Kafka.
  */
-function endOfSurplus(log: PartitionLog, surplusBytes: number): number {
+function* endOfSurplus(log: PartitionLog, surplusBytes: number): Steps<number> {
   let end = 0;
   let left = surplusBytes;
   for (const segment of log.segments.list) {
+    if (left < segment.sizeBytes || !mayGo(log, segment)) {
+      if (!isWorthSplitting(log, left) || isTiered(log)) break;
+      const inside = yield* endIn(log, segment, 0, ({ sizeBytes }, position) => position + sizeBytes <= left);
+      return inside?.offset ?? end;
+    }
     left -= segment.sizeBytes;
-    if (left < 0 || !mayGo(log, segment)) break;
     end = log.endOf(segment);
   }
   return end;
 }
 
-/** Returns the offset up to which the oldest segments must be removed to free at least `excessBytes`. */
-function endOfExcess(log: PartitionLog, excessBytes: number): number {
+/**
+ * Returns the offset up to which the oldest records must be deleted to free at least `excessBytes`. A segment goes as a
+ * whole only if it is about as small as the segments of a log under that limit.
+ */
+function* endOfExcess(log: PartitionLog, excessBytes: number): Steps<number> {
   let end = 0;
   let left = excessBytes;
   for (const segment of log.segments.list) {
-    if (left <= 0 || !mayGo(log, segment)) break;
+    if (left <= 0) break;
+    if (segment.sizeBytes - left > log.segmentBytesLimit && !isTiered(log)) {
+      return (yield* endIn(log, segment, 0, (_, position) => position < left))?.offset ?? end;
+    }
+    if (!mayGo(log, segment)) break;
     left -= segment.sizeBytes;
     end = log.endOf(segment);
   }
   return end;
+}
+
+/** Returns the end of the replicated batches of `segment`, from the file position `from` on, that `goes` accepts. */
+function endIn(
+  log: PartitionLog,
+  segment: Segment,
+  from: number,
+  goes: (batch: BatchView, position: number) => boolean,
+): Steps<Boundary | null> {
+  return lastBoundary(
+    segment,
+    from,
+    (batch, position) => batch.nextOffset <= log.highWatermark && goes(batch, position),
+  );
 }
 
 /**

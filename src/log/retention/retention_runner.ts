@@ -9,6 +9,7 @@ import type { Steps } from "../../core/work/steps.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
 import { rangeText } from "../offset_range.ts";
 import { parsePartitionDirectoryName } from "../files/file_names.ts";
+import type { PartitionLog } from "../partition_log.ts";
 import { diskShares } from "./disk_share.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";
@@ -17,8 +18,8 @@ import { enforceRetention } from "./retention.ts";
 import { RetentionClock } from "./retention_clock.ts";
 
 /**
- * The segment size is reduced so that at least this many segments fit into a log's disk space limit. Retention removes
- * only whole segments, so with larger segments it would remove too much at once.
+ * The segment size is reduced so that at least this many segments fit into a log's disk space limit. Retention can then
+ * remove whole segments, and need not copy any.
  */
 const SEGMENTS_PER_SHARE = 8;
 const MIN_SEGMENT_BYTES = 64 * 1024;
@@ -74,32 +75,55 @@ export class RetentionRunner {
     for (const directory of this.#directories) await this.#shareDisk(directory);
   }
 
-  async #shareDisk(directory: LogDirectory): Promise<void> {
-    const logs = [...directory.logs.values()].filter((log) =>
-      log.offline === null && log.config.cleanupDelete && !log.isFuture
-    );
-    const nodePercent = this.diskPercent();
-    // A topic inherits the broker's percentage, so only another value is its own.
-    const percents = logs.map(({ config }) =>
-      config.keepsDeadLetters && config.retentionDiskPercent === nodePercent
-        ? null
-        : config.retentionDiskPercent
-    );
-    if (nodePercent === null && percents.every((percent) => percent === null)) {
-      for (const log of logs) log.segmentBytesLimit = Infinity;
-      return;
-    }
-    this.#unlimitedAt = null;
-    const { totalBytes } = this.#context.disk.space(directory.path);
+  /**
+   * Returns the bytes that each log could keep if a percentage were changed: that of `topic`, or with "" that of the
+   * node.
+   */
+  plannedShares(
+    { topic, percent }: { readonly topic: string; readonly percent: number },
+  ): Map<PartitionLog, number> {
+    const nodePercent = topic === "" ? percent : this.diskPercent();
+    return new Map(this.#directories.flatMap((directory) => {
+      const logs = sharingLogs(directory);
+      const percents = logs.map((log) =>
+        topicOf(log) === topic ? percent : this.#ownPercent(log, topic === "")
+      );
+      const { shares } = this.#sharesOf(directory, { logs, percents, nodePercent });
+      return logs.map((log, index) => [log, shares[index]!] as const);
+    }));
+  }
+
+  /** A topic inherits the broker's percentage, so only another value is its own. */
+  #ownPercent({ config }: PartitionLog, omitsInherited: boolean): number | null {
+    return omitsInherited && config.retentionDiskPercent === this.diskPercent()
+      ? null
+      : config.retentionDiskPercent;
+  }
+
+  #sharesOf({ path }: LogDirectory, { logs, percents, nodePercent }: DiskLimits) {
+    const { totalBytes } = this.#context.disk.space(path);
     const shares = diskShares(
       logs.map((log, index) => ({
         sizeBytes: log.sizeBytes,
-        topic: parsePartitionDirectoryName(log.name)?.topic ?? log.name,
+        topic: topicOf(log),
         topicPercent: percents[index]!,
         isExempt: log.config.keepsDeadLetters,
       })),
       { totalBytes, percent: nodePercent },
     );
+    return { totalBytes, shares };
+  }
+
+  async #shareDisk(directory: LogDirectory): Promise<void> {
+    const logs = sharingLogs(directory);
+    const nodePercent = this.diskPercent();
+    const percents = logs.map((log) => this.#ownPercent(log, log.config.keepsDeadLetters));
+    if (nodePercent === null && percents.every((percent) => percent === null)) {
+      for (const log of logs) log.segmentBytesLimit = Infinity;
+      return;
+    }
+    this.#unlimitedAt = null;
+    const { totalBytes, shares } = this.#sharesOf(directory, { logs, percents, nodePercent });
     for (const [index, log] of logs.entries()) {
       const maxBytes = shares[index]!;
       const ofNode = log.config.keepsDeadLetters ? null : nodePercent;
@@ -122,6 +146,23 @@ export class RetentionRunner {
       this.#context.report({ kind: "limited", log: log.name, message });
     }
   }
+}
+
+/** The logs of a directory, with the percentage of each one's topic. */
+interface DiskLimits {
+  readonly logs: readonly PartitionLog[];
+  readonly percents: readonly (number | null)[];
+  readonly nodePercent: number | null;
+}
+
+function sharingLogs({ logs }: LogDirectory): PartitionLog[] {
+  return [...logs.values()].filter((log) =>
+    log.offline === null && log.config.cleanupDelete && !log.isFuture
+  );
+}
+
+function topicOf({ name }: PartitionLog): string {
+  return parsePartitionDirectoryName(name)?.topic ?? name;
 }
 
 function describeJump(byMs: number): string {

@@ -19,6 +19,7 @@ import { MAX_SEGMENT_BYTES } from "./offset_index.ts";
 
 /** The maximum number of segments that are removed in one step. Other work can run between two steps. */
 export const REMOVED_AT_ONCE = 32;
+const SUPERSEDED_CHECK_MS = 1_000;
 
 /** The view of a log's segments for code outside the log. It allows only reading segments and loading their indexes. */
 export type SegmentList = Omit<
@@ -29,6 +30,7 @@ export type SegmentList = Omit<
   | "cutActive"
   | "remove"
   | "replace"
+  | "split"
   | "removeBefore"
   | "close"
   | "beforeRemoval"
@@ -45,6 +47,7 @@ export class LogSegments {
   readonly #building = new Map<Segment, Promise<SegmentIndexes>>();
   /** Segments whose files are still to be removed. */
   readonly #removed = new Set<Segment>();
+  readonly #superseded = new Set<Segment>();
   /**
    * Maps a base offset to the most recently removed segment with that base offset. Two removed segments with the same
    * base offset have the same `.deleted` file names, and the files belong to the segment in this map.
@@ -285,6 +288,33 @@ export class LogSegments {
     this.#removeLater(old, delayMs);
   }
 
+  /** Replaces the first segment with `head`, which has its files, and `piece`, which has its last batches. */
+  split(old: Segment, head: Segment, piece: Segment): void {
+    assert(
+      old === this.first && old.sizeBytes === head.sizeBytes + piece.sizeBytes,
+      "a split keeps all batches",
+    );
+    old.supersede();
+    this.#list = [head, piece, ...this.#list.slice(1)];
+    this.#superseded.add(old);
+    this.#closeSuperseded();
+  }
+
+  /** Closes the files of superseded segments as soon as no read uses them. */
+  #closeSuperseded(): void {
+    for (const segment of this.#superseded) {
+      if (segment.pins > 0) continue;
+      segment.close();
+      this.#superseded.delete(segment);
+    }
+    if (this.#superseded.size === 0) return;
+    const timer = this.#context.timers.after(SUPERSEDED_CHECK_MS, () => {
+      this.#removalTimers.delete(timer);
+      this.#closeSuperseded();
+    });
+    this.#removalTimers.add(timer);
+  }
+
   /**
    * Removes the segments that end at or before `offset()`, and their producer snapshots. Throws DiskError.
    *
@@ -319,7 +349,7 @@ export class LogSegments {
   /** Closes all files. The files of removed segments are deleted when the log is next opened. */
   close(): void {
     for (const segment of this.#list) segment.close();
-    for (const segment of this.#removed) segment.close();
+    for (const segment of [...this.#removed, ...this.#superseded]) segment.close();
     // A timer would keep the process alive. The files are removed when the log is next opened.
     for (const timer of this.#removalTimers) timer.cancel();
     this.#removalTimers.clear();

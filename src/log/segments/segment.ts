@@ -113,6 +113,7 @@ export class Segment implements Poolable, GrowingFile {
   #suffix = "";
   #file: DiskFile | null = null;
   #closed = false;
+  #isSuperseded = false;
   #bytesSinceIndexEntry = 0;
 
   constructor(
@@ -183,6 +184,7 @@ export class Segment implements Poolable, GrowingFile {
         `cannot open ${this.path(LOG_SUFFIX)}: the segment is closed`,
       );
     }
+    if (this.#isSuperseded) throw new SegmentRemovedError(this.path(LOG_SUFFIX));
     this.#file = this.#disk.open(this.path(LOG_SUFFIX), { create: this.sizeBytes === 0 });
     this.#pool.hold(this, this.#loadedIndexBytes());
     return this.#file;
@@ -456,9 +458,14 @@ export class Segment implements Poolable, GrowingFile {
     this.sizeBytes = sizeBytes;
   }
 
-  /** True once the files are named `.deleted`: they are not part of the log any more, and are removed soon. */
+  /** True once the segment is not part of the log any more. Its file shrinks or is removed soon. */
   get deleted(): boolean {
-    return this.#suffix === DELETED_SUFFIX;
+    return this.#suffix === DELETED_SUFFIX || this.#isSuperseded;
+  }
+
+  /** Leaves the files to a shorter segment. Running reads may still use them. */
+  supersede(): void {
+    this.#isSuperseded = true;
   }
 
   /** Renames the files with another suffix. Throws DiskError; then the files have their old names again. */
