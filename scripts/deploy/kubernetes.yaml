@@ -1,4 +1,4 @@
-# Generated from scripts/deploy/helm/sluice by scripts/generate/kubernetes.ts (7f340fcf4075).
+# Generated from scripts/deploy/helm/sluice by scripts/generate/kubernetes.ts (2ce6fa8664b1).
 #
 # Three nodes, each broker and controller, behind the name "sluice": kubectl apply -f scripts/deploy/kubernetes.yaml
 # Build the image as sluice:0.2.0 and load it into the cluster, or push it to your registry and name that below.
@@ -92,9 +92,6 @@ spec:
               value: ":9093"
             - name: SLUICE_CONTROLLER_QUORUM_VOTERS
               value: 0@sluice-0.sluice:9093,1@sluice-1.sluice:9093,2@sluice-2.sluice:9093
-            # Only all controllers together begin a cluster: two on empty volumes never replace the one with the data.
-            - name: SLUICE_CONTROLLER_QUORUM_FIRST_ELECTION_WAIT_MS
-              value: "31536000000"
             - name: SLUICE_LOG_DIRS
               value: /data/logs
             - name: SLUICE_DEFAULT_REPLICATION_FACTOR

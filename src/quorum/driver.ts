@@ -32,7 +32,7 @@ import { checkFetched, type FetchedBatches, type MetadataLog } from "./files/met
 import type { QuorumStateFile } from "./files/quorum_state_file.ts";
 import type { SnapshotDownload } from "./snapshots/snapshot_download.ts";
 import type { SnapshotContent } from "./snapshots/snapshot_files.ts";
-import { OtherHistoryError } from "./files/commit_mark.ts";
+import { lostCommitsError, OtherHistoryError } from "./files/commit_mark.ts";
 import { HistoryCheck } from "./peers/history_check.ts";
 import type { PeerResponse } from "./peers/wire.ts";
 
@@ -300,6 +300,8 @@ export class Driver {
         return stateFile.write(effect.state);
       case "truncate":
         return this.#truncate(effect.endOffset);
+      case "leaderLacksCommitted":
+        throw lostCommitsError(this.#options.log.directory, effect);
       case "appendControl":
         return this.#appendControl(effect);
       case "appendProposal":

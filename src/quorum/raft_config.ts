@@ -40,7 +40,6 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     bootstrapVoters: isAlone ? [{ ...localKey, endpoints, ...SUPPORTED_KRAFT_VERSIONS }] : named,
     bootstrapKRaftVersion: named.length > 0 ? 0 : 1,
     writesVoterDirectoryIds: named.length > 0,
-    firstElectionWaitMs: config.get("controller.quorum.first.election.wait.ms"),
     // By default, a controller in the configured voter list joins the quorum automatically. This lets it become a voter
     // again after it has lost its disk.
     autoJoin: config.get("controller.quorum.auto.join.enable") ||

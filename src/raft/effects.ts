@@ -20,6 +20,8 @@ export type Effect =
   | { readonly type: "persist"; readonly state: QuorumState }
   /** Truncate the log to `endOffset`, which is never below the high watermark. */
   | { readonly type: "truncate"; readonly endOffset: Offset }
+  /** The leader lacks the committed offsets [`from`, `to`), because a majority of the voters was restored. Stop. */
+  | { readonly type: "leaderLacksCommitted"; readonly from: Offset; readonly to: Offset }
   /** Append one control batch of `leaderEpoch` at `baseOffset`, with one record for each entry of `records`. */
   | {
     readonly type: "appendControl";

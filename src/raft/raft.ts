@@ -280,7 +280,6 @@ export class Raft {
   #start(): void {
     const replica = this.#replica;
     this.#isStarted = true;
-    replica.refusedMs = replica.nowMs;
     const { id } = replica.localKey;
     const leader = replica.voters.voter(replica.leaderId);
     if (replica.leaderId !== NO_NODE && replica.leaderId !== id && leader !== undefined) {
@@ -320,9 +319,6 @@ export class Raft {
     if (sent === null || sent.request.type !== response.type) return;
     // Ignores a response from an earlier epoch and backs off, so that the peer has time to catch up.
     if (response.leaderEpoch < replica.epoch) return replica.peers.backOff(sent.to, replica.nowMs);
-    if (response.type === "vote" && !response.voteGranted && response.leaderEpoch > 0) {
-      replica.refusedMs = replica.nowMs;
-    }
     const hasSameRole = observeLeader(replica, response);
     if (!hasSameRole && !(response.errorCode === NONE && replica.stillAwaits(sent))) return;
     switch (response.type) {

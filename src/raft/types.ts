@@ -135,11 +135,6 @@ export interface RaftConfig {
    */
   readonly writesVoterDirectoryIds?: boolean;
   /**
-   * How long a replica with an empty log waits for a voter that does not respond, before a majority is enough to elect
-   * it (controller.quorum.first.election.wait.ms). Default: 0.
-   */
-  readonly firstElectionWaitMs?: number;
-  /**
    * Whether an observer automatically requests to become a voter, if it can be one (controller.quorum.auto.join.enable,
    * KIP-1186).
    */

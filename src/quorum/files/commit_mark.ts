@@ -155,10 +155,15 @@ export class OtherHistoryError extends UsageError {
  */
 export function checkTruncation(endOffset: Offset, { found }: CommitMark, logDirectory: string): void {
   if (found === null || endOffset >= found.offset) return;
-  throw new OtherHistoryError(
-    logDirectory,
-    `they were committed (offsets ${endOffset} to ${found.offset - 1})`,
-  );
+  throw lostCommitsError(logDirectory, { from: endOffset, to: found.offset });
+}
+
+/** The error for a leader that lacks the committed offsets [`from`, `to`). */
+export function lostCommitsError(
+  logDirectory: string,
+  { from, to }: { readonly from: Offset; readonly to: Offset },
+): OtherHistoryError {
+  return new OtherHistoryError(logDirectory, `they were committed (offsets ${from} to ${to - 1})`);
 }
 
 /** Formats the line of the commit mark file: offset, epoch, number of voters, and a checksum of these three. */

@@ -126,11 +126,10 @@ function pollUnattached(replica: Replica, electionDeadlineMs: number): boolean {
  *
  * An empty log cannot tell a new cluster from lost disks. A majority of empty replicas would begin a new history, and
  * push out the voter that has the old one. So an empty replica becomes a candidate only if every voter granted the
- * pre-vote, or if `firstElectionWaitMs` has passed since its start and since the last rejection.
+ * pre-vote.
  */
 function standsAtMs(replica: Replica, { standsAtMs, tally }: ProspectiveState): number {
-  if (replica.log.logEndOffset > 0 || tally.isUnanimous) return standsAtMs;
-  return Math.max(standsAtMs, replica.refusedMs + (replica.config.firstElectionWaitMs ?? 0));
+  return replica.log.logEndOffset > 0 || tally.isUnanimous ? standsAtMs : Infinity;
 }
 
 function pollProspective(replica: Replica, state: ProspectiveState): boolean {

@@ -108,7 +108,10 @@ export function handleFetchResponse(replica: Replica, sent: Outstanding, respons
     return;
   }
   if (response.divergingEpoch !== null) {
-    return replica.truncateTo(replica.log.truncationOffset(response.divergingEpoch));
+    const endOffset = replica.log.truncationOffset(response.divergingEpoch);
+    if (endOffset >= replica.highWatermark) return replica.truncateTo(endOffset);
+    replica.peers.backOff(sent.to, replica.nowMs);
+    return replica.emit({ type: "leaderLacksCommitted", from: endOffset, to: replica.highWatermark });
   }
   const records = response.records;
   if (records === null || records.endOffset === records.baseOffset) {

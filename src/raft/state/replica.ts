@@ -77,9 +77,6 @@ export class Replica {
   pausedMs = 0;
   /** The earliest time at which a follower may start another pre-vote because its leader seems unreachable. */
   nextSuspicionMs = 0;
-  /** When this replica was started, or when a voter with an epoch above 0 last refused it a vote. */
-  refusedMs = 0;
-
   nowMs = 0;
   effects: Effect[] = [];
   /** The log end offset at the time when this replica was started. */

@@ -260,6 +260,8 @@ export class SimNode {
       case "truncate":
         this.disk.truncate(effect.endOffset);
         return this.#trace(`truncates to ${effect.endOffset}`);
+      case "leaderLacksCommitted":
+        throw new Error(`the leader lacks the committed offsets ${effect.from} to ${effect.to - 1}`);
       case "appendControl":
         return this.#append(
           effect.records.map((record, index) => controlEntry(effect.leaderEpoch, record, index > 0)),

@@ -24,14 +24,13 @@ Deno.test("two controllers with wiped disks do not form a new cluster while the 
   }
 });
 
-Deno.test("two empty controllers elect no leader while the third voter is down, until controller.quorum.first.election.wait.ms passes", async () => {
-  const staged = new StagedCluster([BOTH, BOTH, BOTH], {
-    "controller.quorum.first.election.wait.ms": 20_000,
-  });
+Deno.test("two empty controllers elect no leader until the third voter runs", async () => {
+  const staged = new StagedCluster([BOTH, BOTH, BOTH]);
   for (const id of [1, 2]) staged.node(id).start();
-  await staged.wait(19_000);
+  await staged.wait(120_000);
   assert.equal(staged.cluster.activeController, undefined);
-  await staged.reach(() => staged.cluster.activeController !== undefined);
+  await staged.start();
+  assert.notEqual(staged.cluster.activeController, undefined);
 });
 
 Deno.test("a controller that has lost all its metadata snapshots recovers the metadata from the other controllers", async () => {

@@ -51,6 +51,8 @@ export function effectText(effect: Effect): string {
     }
     case "truncate":
       return `truncates to ${effect.endOffset}`;
+    case "leaderLacksCommitted":
+      return `stops, because the leader lacks the committed offsets ${effect.from} to ${effect.to - 1}`;
     case "appendControl":
       return `appends at ${effect.baseOffset} in ${effect.leaderEpoch}: ${
         effect.records.map(recordText).join("; ")

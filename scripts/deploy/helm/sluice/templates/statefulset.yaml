@@ -104,9 +104,6 @@ spec:
               value: ":9093"
             - name: SLUICE_CONTROLLER_QUORUM_VOTERS
               value: {{ include "sluice.voters" . }}
-            # Only all controllers together begin a cluster: two on empty volumes never replace the one with the data.
-            - name: SLUICE_CONTROLLER_QUORUM_FIRST_ELECTION_WAIT_MS
-              value: "31536000000"
             - name: SLUICE_LOG_DIRS
               value: /data/logs
             - name: SLUICE_DEFAULT_REPLICATION_FACTOR
