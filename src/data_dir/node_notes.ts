@@ -3,6 +3,7 @@
  * has no place in Kafka's files. Without it, problems such as these could occur:
  * - A node restarts on a new port that its peers do not know.
  * - A node joins a cluster and crashes before it learns the voters. When it restarts, it creates a new cluster.
+ * - A copy of a node starts beside the original, and takes its place in the cluster.
  */
 
 import { DecodeError, messageOf, UsageError } from "../core/errors.ts";
@@ -32,6 +33,8 @@ export interface NodeNotes {
   readonly logDirs?: ReadonlyMap<string, Uuid>;
   /** Whether the node advertises derived hosts, and so has no earlier addresses to keep. */
   readonly derivesHosts?: boolean;
+  /** The address at which the other nodes last reached this one; absent until the cluster has other nodes. */
+  readonly address?: Address;
   /** A backup of the content of `meta.properties`, in case that file is deleted. */
   readonly meta?: MetaProperties;
 }
@@ -63,12 +66,14 @@ export function readNotes(disk: Disk, directory: string): NodeNotes {
   const [id, clusterId, directoryId] = ["node.id", "cluster.id", "directory.id"].map((one) =>
     entries.get(one)
   );
+  const address = entries.get("address");
   const isWhole = id !== undefined && clusterId !== undefined && directoryId !== undefined;
   return {
     controllerPort,
     controllers: controllers.map((one) => parsePeerAddress(one, `${path}: controllers`)),
     ...(logDirs.length === 0 ? {} : { logDirs: new Map(logDirs) }),
     ...(entries.get("derives.hosts") === "true" ? { derivesHosts: true } : {}),
+    ...(address === undefined ? {} : { address: parsePeerAddress(address, `${path}: address`) }),
     ...(isWhole
       ? { meta: { nodeId: nodeId(Number(id)), clusterId, directoryId: parseUuid(directoryId) } }
       : {}),
@@ -98,12 +103,13 @@ export async function writeNotes(disk: Disk, directory: string, notes: NodeNotes
 }
 
 function encodeNotes(
-  { controllerPort, controllers, logDirs = new Map(), meta, derivesHosts }: NodeNotes,
+  { controllerPort, controllers, logDirs = new Map(), meta, derivesHosts, address }: NodeNotes,
 ): string {
   const identity = meta === undefined
     ? ""
     : `node.id=${meta.nodeId}\ncluster.id=${meta.clusterId}\ndirectory.id=${meta.directoryId}\n`;
   return `controller.port=${controllerPort}\ncontrollers=${controllers.map(formatAddress).join()}\n` +
     [...logDirs].map(([path, id]) => `${LOG_DIR}${id}=${path}\n`).join("") + identity +
-    (derivesHosts ? "derives.hosts=true\n" : "");
+    (derivesHosts ? "derives.hosts=true\n" : "") +
+    (address === undefined ? "" : `address=${formatAddress(address)}\n`);
 }

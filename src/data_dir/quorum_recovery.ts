@@ -2,13 +2,15 @@
  * Recovers a quorum that has permanently lost most of its voters, by making one controller the only voter. An operator
  * must start this, because Raft cannot know that a loss is permanent.
  *
- * The recovery appends a new epoch and the new voter set to the metadata log, with the same record types that a leader
- * uses.
+ * The recovery appends a new epoch, the changes for the lost brokers and the new voter set to the metadata log, with the
+ * same record types that a leader uses.
  */
 
 import { UsageError } from "../core/errors.ts";
 import { type LeaderEpoch, NO_NODE, type Offset } from "../core/ids.ts";
 import type { Logger } from "../core/logger.ts";
+import { metadataVersionOf } from "../metadata/image.ts";
+import { encodeMetadataRecord } from "../metadata/record_codec.ts";
 import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../raft/types.ts";
 import { keyOf, majorityOf, sameReplica } from "../raft/state/voters.ts";
 import { BatchBuilder } from "../records/batch_builder.ts";
@@ -17,7 +19,8 @@ import { encodeControlRecord } from "../quorum/files/control_records.ts";
 import { type MetaProperties, readMetaProperties } from "../quorum/files/meta_properties.ts";
 import { METADATA_LOG } from "../quorum/files/metadata_log.ts";
 import { QuorumStateFile } from "../quorum/files/quorum_state_file.ts";
-import { type Machine, withMetadataLog } from "./stopped_metadata.ts";
+import { type LostBrokers, planLostBrokers } from "./lost_brokers.ts";
+import { type Machine, readStoppedImage, withMetadataLog } from "./stopped_metadata.ts";
 
 /** The quorum state found on the disk of a stopped controller. */
 export interface Remains {
@@ -76,9 +79,18 @@ export function isMajorityLost({ isVoter, others }: Remains, lost: readonly numb
   return left < majorityOf(others.length + Number(isVoter));
 }
 
-/** Records that this controller is the only voter from now on. Throws `DiskError`. */
-export async function voteAlone(machine: Machine, directory: string, logger: Logger): Promise<void> {
+/**
+ * Records that this controller is the only voter from now on, and that the `lost` nodes have no replicas. Throws
+ * `DiskError`.
+ */
+export async function voteAlone(
+  machine: Machine,
+  directory: string,
+  { lost, logger }: { readonly lost: readonly number[]; readonly logger: Logger },
+): Promise<LostBrokers> {
   const { own, meta, endEpoch } = await readRemains(machine, directory, logger);
+  const image = await readStoppedImage(machine, [directory]);
+  const brokers = planLostBrokers(image, lost);
   const voter = { ...own, directoryId: meta.directoryId };
   await withMetadataLog(machine, { directory, logger }, async (log) => {
     // Removes the file with the quorum's committed offset, because this controller's log may end before that offset.
@@ -89,8 +101,14 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
     if (typeof saved === "string") logger.warn("taking the epoch from the metadata log", { reason: saved });
     const epoch = (typeof saved === "string" ? endEpoch : saved.leaderEpoch) + 1 as LeaderEpoch;
     await stateFile.write({ leaderId: NO_NODE, leaderEpoch: epoch, votedKey: null });
-    const batch = new BatchBuilder({ isControl: true, partitionLeaderEpoch: epoch });
     const timestamp = machine.clock.wallMs();
+    // The voters come last, so that a recovery that is interrupted can be repeated.
+    const batches = brokers.records.map((record) => {
+      const one = new BatchBuilder({ partitionLeaderEpoch: epoch });
+      one.append({ timestamp, key: null, value: encodeMetadataRecord(record, metadataVersionOf(image)) });
+      return one;
+    });
+    const batch = new BatchBuilder({ isControl: true, partitionLeaderEpoch: epoch });
     const key = keyOf(voter);
     for (
       const record of [
@@ -99,8 +117,10 @@ export async function voteAlone(machine: Machine, directory: string, logger: Log
         { type: "voters", voters: [voter] },
       ] as const
     ) batch.append({ timestamp, ...encodeControlRecord(record) });
-    if (!log.append(batch.build(), epoch) || !await log.flushedTo(log.endOffset)) {
+    const isWritten = [...batches, batch].every((one) => log.append(one.build(), epoch));
+    if (!isWritten || !await log.flushedTo(log.endOffset)) {
       throw new UsageError(`"${directory}" cannot be written: its disk is full, or has failed`);
     }
   });
+  return brokers;
 }

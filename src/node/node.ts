@@ -17,17 +17,13 @@ import type { MetadataImage } from "../metadata/image.ts";
 import { METADATA_TOPIC } from "../quorum/files/metadata_log.ts";
 import { BrokerPart } from "./broker_part.ts";
 import { ClientListeners } from "./listeners/client_listeners.ts";
-import {
-  clusterIdOfVoters,
-  findMembership,
-  nodeIdOf,
-  notesOf,
-  settledConfig,
-} from "./membership/membership.ts";
+import { checkFormation, derivedClusterId } from "./membership/formation.ts";
+import { findMembership, nodeIdOf, settledConfig } from "./membership/membership.ts";
 import { withoutItself } from "./membership/bootstrap_self.ts";
 import {
   checkMetadataPlace,
   directoriesToNote,
+  hasLogs,
   lockDirectories,
   nodeDirectories,
   openMetas,
@@ -36,6 +32,8 @@ import { DiskBallast } from "../data_dir/disk_ballast.ts";
 import { type GossipPart, startGossip } from "./gossip_part.ts";
 import { NodeHttp } from "./http/node_http.ts";
 import { logIneffectiveConfigs, warnOfUnknownNames } from "./idle_configs.ts";
+import { MembershipMemory } from "./membership/membership_memory.ts";
+import { checkOriginalStopped, checkRoles, unregisterFormerRole } from "./membership/start_checks.ts";
 import { NodeContext, type NodeOptions, type Undo } from "./node_context.ts";
 import { PeerListener, QuorumPart } from "./quorum_part.ts";
 import { writeNotes } from "../data_dir/node_notes.ts";
@@ -69,6 +67,7 @@ interface NodeParts {
   readonly tls: NodeTls;
   readonly tokens: TokenChecks;
   readonly ballast: DiskBallast;
+  readonly memory: MembershipMemory;
   readonly locks: readonly DirectoryLock[];
 }
 
@@ -153,14 +152,16 @@ export class Node {
     };
     const brokers = { network: context.towards.brokers, login: context.logins.brokers };
     const search = { ...platform, ...link, logger, brokers };
-    const membership = await findMembership(options.config, directories.metadata, search);
-    const { roles, joining, joins, existing } = membership;
+    const directory = directories.metadata;
+    const isAdditional = options.neighbours?.others === null;
+    const membership = await findMembership(options.config, { directory, isAdditional }, search);
+    const { roles, joining, joins, existing, clusterId } = membership;
+    await checkOriginalStopped(membership, { directory, search });
     // Validates the configs of the initial users now, so that an invalid config stops the startup. The controller reads
     // these configs only later, when it creates the cluster.
     if (joining === null && existing === null) firstUserRecords(options.config, platform);
     const isBroker = roles.includes("broker");
 
-    const directory = directories.metadata;
     const { derivesHosts } = context.hosts = await chooseHosts(context, { membership, directory });
     const listeners = new ClientListeners(context, options.config, isBroker);
     const id = nodeId(await nodeIdOf(options.config, membership, listeners, search));
@@ -178,21 +179,23 @@ export class Node {
       platform,
       logger,
       plans: context.plans.now,
+      isContained: options.isContained === true,
     });
+    checkFormation(context, membership, { directory, isLocal });
     const peers = new PeerListener(context, config, { ...membership, isLocal });
     warnOfOpenListeners(
       peers.open === null ? listeners.listeners : [...listeners.listeners, peers.open],
       options,
     );
-    const known = joining?.clusterId ?? existing?.clusterId ?? clusterIdOfVoters(config);
-    const clusterId = config.get("cluster.id") ?? known;
     // Saves the controller addresses before the cluster id. Otherwise a crash could leave a saved cluster id but no
     // addresses, and the next start would create a new cluster instead of joining.
-    const notes = { ...notesOf(membership, peers.chosenPort), derivesHosts };
-    await writeNotes(platform.disk, directories.metadata, notes);
-    const metas = await openMetas(directories, platform, { nodeId: id, clusterId });
-    const logDirs = directoriesToNote(directories, metas);
-    await writeNotes(platform.disk, directories.metadata, { ...notes, logDirs, meta: metas.metadata });
+    const { controllers } = membership;
+    const firstNotes = { ...membership.notes, controllerPort: peers.chosenPort, controllers, derivesHosts };
+    await writeNotes(platform.disk, directory, firstNotes);
+    const provisionalId = membership.isEmpty ? derivedClusterId(config) : undefined;
+    const metas = await openMetas(directories, platform, { nodeId: id, clusterId, provisionalId });
+    const notes = { ...firstNotes, logDirs: directoriesToNote(directories, metas), meta: metas.metadata };
+    await writeNotes(platform.disk, directory, notes);
 
     const place = { config, meta: metas.metadata, directory, joins };
     const quorum = await QuorumPart.open(context, place, peers, search);
@@ -217,8 +220,14 @@ export class Node {
       logs: broker?.logs ?? null,
       gossip,
     });
+    const memory = new MembershipMemory(context, quorum.member.quorum, { id, directory, notes });
+    context.onFailure(() => memory.stop());
     quorum.start();
+    const hadLogs = directories.logs.some((path) => hasLogs(platform.disk, path));
+    const roleCheck = { id, membership, hadLogs, search };
+    await checkRoles(quorum.member.quorum, roleCheck);
     await broker?.start();
+    await unregisterFormerRole(quorum, roleCheck);
     await context.tokens.whenFetched();
     await http?.serve({
       id,
@@ -252,6 +261,7 @@ export class Node {
       tls: context.tls,
       tokens: context.tokens,
       ballast,
+      memory,
       locks,
     });
   }
@@ -301,7 +311,7 @@ export class Node {
   }
 
   async #stop(): Promise<void> {
-    const { broker, quorum, gossip, http, schemas, tls, tokens, ballast, locks } = this.#parts;
+    const { broker, quorum, gossip, http, schemas, tls, tokens, ballast, memory, locks } = this.#parts;
     if (http) await http.retire();
     schemas.close();
     await broker?.stop();
@@ -311,6 +321,7 @@ export class Node {
     tls.close();
     tokens.close();
     ballast.stop();
+    await memory.stop();
     for (const lock of locks) lock.release();
   }
 }

@@ -4,6 +4,7 @@
 
 import type { BrokerConfig } from "../config/broker_config.ts";
 import { GossipKeys } from "../gossip/keys.ts";
+import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
 import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { QuorumOptions } from "../quorum/options.ts";
 import { PeerTransport } from "../quorum/peers/peer_transport.ts";
@@ -22,7 +23,6 @@ import { watchRemoval } from "./membership/removal_watch.ts";
 import { bindController, type ConfiguredListener, controllerListener } from "./listeners/listeners.ts";
 import { endpointOf } from "./listeners/advertised.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
-import { interBrokerListener } from "./login/peer_login.ts";
 import type { ListenerPlan } from "./plans/plan.ts";
 import { withControllerConfigs } from "./plans/stored_configs.ts";
 import { QuorumMember } from "./quorum_member.ts";
@@ -31,6 +31,7 @@ import { QuorumMember } from "./quorum_member.ts";
 const IN_PROCESS_LISTENER = "IN_PROCESS";
 /** How long the quorum may take to hand over leadership when the node stops, in milliseconds. */
 const HANDOVER_MS = 5_000;
+const LEADER_REQUEST_MS = 5_000;
 
 /** The controller listeners, bound but not yet serving. Peers use the first one. */
 export class PeerListener {
@@ -164,8 +165,7 @@ export class QuorumPart {
       clock: platform.clock,
       timers: platform.timers,
       logger,
-      recall: () =>
-        recallCluster({ quorum: member.quorum, nodeId, search, listener: interBrokerListener(config) }),
+      recall: () => recallCluster({ quorum: member.quorum, nodeId, search, config }),
     });
     context.onFailure(() => watch.stop());
     const unwatchRemoval = watchRemoval(member.quorum, { ...platform, id: nodeId, logger });
@@ -190,6 +190,11 @@ export class QuorumPart {
     this.watch.start();
     const { controller } = this.member;
     if (controller !== null) this.#listener.serve(handlerTable(controller.handlers, this.features));
+  }
+
+  /** Sends a request to the leader of the quorum, which may be this node. */
+  sendToLeader<A extends Api>(api: A, request: Encodable<A["request"]>): Promise<Decoded<A["response"]>> {
+    return this.#transport.send(this.member.quorum.leaderEndpoints, api, request, LEADER_REQUEST_MS);
   }
 
   /**

@@ -38,7 +38,7 @@ export interface QuorumOptions {
   /** Whether the node has the controller role. A node that is only a broker observes and never votes. */
   readonly canBeVoter: boolean;
   /**
-   * True if the node is new or was started with `--join`. Such a node may join the cluster even if an earlier node with
+   * True if the node is new. Such a node may join the cluster even if an earlier node with
    * the same id was removed.
    */
   readonly joins?: boolean;

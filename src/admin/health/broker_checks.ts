@@ -8,6 +8,7 @@ import { ClientConnection } from "../../client/connection/connection.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { messageOf } from "../../core/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
+import { metadata } from "../../protocol/messages/03_metadata.ts";
 import { describeLogDirs } from "../../protocol/messages/35_describe_log_dirs.ts";
 import { type Finding, shortened } from "./finding.ts";
 
@@ -17,14 +18,14 @@ const FENCED_WAIT_MS = 2_000;
 
 export async function brokerFindings(
   cluster: Cluster,
-  { brokers, quorum }: ClusterOverview,
+  { brokers, quorum, clusterId }: ClusterOverview,
   unreachable: readonly number[] = [],
 ): Promise<Finding[]> {
   const addresses = await Promise.all(
     brokers.map(async (broker) =>
       broker.state === "fenced"
-        ? await fencedFindings(cluster, broker, quorum?.leaderId)
-        : [await checkAddress(cluster, broker, { brokers, unreachable })]
+        ? await fencedFindings(cluster, broker, { controllerId: quorum?.leaderId, clusterId })
+        : [await checkAddress(cluster, broker, { brokers, unreachable, clusterId })]
     ),
   );
   const alive = brokers.filter(({ state }) => state !== "fenced");
@@ -62,7 +63,7 @@ async function ownFindings(cluster: Pick<Cluster, "send">, brokerId: number): Pr
 async function fencedFindings(
   cluster: Cluster,
   { id, host, port }: BrokerOverview,
-  controllerId: number | undefined,
+  { controllerId, clusterId }: { readonly controllerId: number | undefined; readonly clusterId: string },
 ): Promise<Finding[]> {
   const wrong = (detail: string): Finding => ({ status: "wrong", check: `broker ${id}`, detail });
   const down = wrong(
@@ -75,6 +76,8 @@ async function fencedFindings(
   if (connection === null) return [down];
   try {
     const direct: Pick<Cluster, "send"> = { send: (_, api, request) => connection.send(api, request) };
+    const stranger = await otherCluster(direct, { id, host, port }, clusterId).catch(() => null);
+    if (stranger !== null) return [wrong(stranger)];
     if (!await isItself(direct, id).catch(() => false)) return [down];
     const controller = controllerId === undefined ? "the controller" : `controller ${controllerId}`;
     const detail =
@@ -83,6 +86,21 @@ async function fencedFindings(
   } finally {
     connection.close();
   }
+}
+
+/** Describes the problem if a node of another cluster responds at a broker's address; otherwise returns null. */
+async function otherCluster(
+  cluster: Pick<Cluster, "send">,
+  { id, host, port }: Pick<BrokerOverview, "id" | "host" | "port">,
+  ownId: string,
+): Promise<string | null> {
+  const { clusterId } = await cluster.send(id, metadata, { topics: [], allowAutoTopicCreation: false });
+  if (clusterId === null || clusterId === ownId) return null;
+  return `a node of another cluster (${clusterId}) responds at its address ${
+    formatAddress({ host, port })
+  }; if ` +
+    "that node has started with an empty directory, stop it, and mount its disk, or empty the directory and " +
+    "start it with --join";
 }
 
 /** Names the build of each broker. Different builds work together, but should be left only during an upgrade. */
@@ -101,11 +119,15 @@ function builds(brokers: readonly BrokerOverview[]): Finding {
 async function checkAddress(
   cluster: Cluster,
   { id, host, port }: BrokerOverview,
-  { brokers, unreachable }: { brokers: readonly BrokerOverview[]; unreachable: readonly number[] },
+  { brokers, unreachable, clusterId }: Pick<ClusterOverview, "brokers" | "clusterId"> & {
+    readonly unreachable: readonly number[];
+  },
 ): Promise<Finding> {
   const address = formatAddress({ host, port });
   const finding = (status: Finding["status"], detail: string) => ({ status, check: `broker ${id}`, detail });
   try {
+    const stranger = await otherCluster(cluster, { id, host, port }, clusterId);
+    if (stranger !== null) return finding("wrong", stranger);
     const isThere = await isItself(cluster, id);
     if (isThere && unreachable.includes(id)) {
       return finding(

@@ -8,7 +8,7 @@
  * right after kill -9.
  *
  * A restart also updates the broker's partitions, depending on whether the broker shut down cleanly and so still has
- * all its records. A decommissioned node is rejected unless it was started with `--join`.
+ * all its records. A decommissioned node is rejected, but a new node may take its id.
  */
 
 import { assert } from "../../core/assert.ts";
@@ -253,7 +253,7 @@ function registrationRecords(
   const problem = requestProblem(controller, request) ?? featureProblem(image.features, request);
   if (problem !== null) return problem;
   if (before === undefined && !request.joins && isRemoved(image, request.brokerId)) {
-    const message = `Node ${request.brokerId} was removed from the cluster and was not started with --join.`;
+    const message = `Node ${request.brokerId} was removed from the cluster.`;
     return refuse(ErrorCode.BROKER_ID_NOT_REGISTERED, message);
   }
   const isHeard = before !== undefined && !isSameProcess && !before.inControlledShutdown &&

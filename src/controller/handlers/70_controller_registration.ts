@@ -1,6 +1,6 @@
 /**
- * ControllerRegistration (70), version 0: a controller registers its endpoints and features (KIP-919). A decommissioned
- * node that was started with `--join` is readmitted.
+ * ControllerRegistration (70), version 0: a controller registers its endpoints and features (KIP-919). A new node may
+ * take the id of a decommissioned one.
  */
 
 import { MetadataVersion } from "../../metadata/features.ts";

@@ -20,8 +20,7 @@ export function addRaftVoterHandler(controller: ControllerContext): Handler {
       // A node that was removed from the cluster may not rejoin automatically; an administrator must add it. An
       // automatic join has `ackWhenCommitted` set to false (KIP-1186).
       if (!request.ackWhenCommitted) {
-        const errorMessage =
-          `Node ${request.voterId} was removed from the cluster and was not started with --join.`;
+        const errorMessage = `Node ${request.voterId} was removed from the cluster.`;
         return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
       }
       await controller.write(({ image }) => ({ records: letIn(image, request.voterId), result: null }));

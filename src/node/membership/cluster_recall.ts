@@ -3,19 +3,20 @@
  * while this node was down. This node then asks the other nodes that it knows.
  */
 
+import type { BrokerConfig } from "../../config/broker_config.ts";
 import { peerEndpoint } from "../../metadata/machines.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
-import { formatAddress } from "../../platform/network/address.ts";
+import { formatAddress, parsePeerAddress } from "../../platform/network/address.ts";
 import type { Address } from "../../platform/network/network.ts";
 import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+import { interBrokerListener } from "../login/peer_login.ts";
 import { type ClusterSearchOptions, findCluster } from "./cluster_search.ts";
 
 export interface ClusterRecallOptions {
   readonly quorum: MetadataQuorum;
   readonly nodeId: number;
-  /** The name of the inter-broker listener; null means the first listener. */
-  readonly listener: string | null;
+  readonly config: BrokerConfig;
   readonly search: ClusterSearchOptions;
 }
 
@@ -25,14 +26,18 @@ export interface ClusterRecallOptions {
  */
 const MAX_ASKED_BROKERS = 4;
 
-/** Queries some brokers in the local metadata for the current controllers, and passes those to the quorum. */
+/**
+ * Queries some brokers in the local metadata, and then the nodes in `cluster.join`, for the current controllers. Passes
+ * those to the quorum if they belong to this node's cluster.
+ */
 export async function recallCluster(options: ClusterRecallOptions): Promise<void> {
   const { quorum, search } = options;
   try {
     const image = await quorum.readAll();
     const met = othersIn(image, options);
-    if (met.length === 0) return;
     while (met.length > MAX_ASKED_BROKERS) met.splice(search.random.below(met.length), 1);
+    met.push(...options.config.get("cluster.join").map((one) => parsePeerAddress(one)));
+    if (met.length === 0) return;
     const { clusterId, controllers, leader } = await findCluster(met, 0, search);
     if (clusterId !== image.clusterId || leader === null || quorum.leadership.leaderId >= 0) return;
     search.logger.info("received the addresses of the controllers from another node", {
@@ -44,7 +49,8 @@ export async function recallCluster(options: ClusterRecallOptions): Promise<void
   }
 }
 
-function othersIn({ brokers }: MetadataImage, { nodeId, listener }: ClusterRecallOptions): Address[] {
+function othersIn({ brokers }: MetadataImage, { nodeId, config }: ClusterRecallOptions): Address[] {
+  const listener = interBrokerListener(config);
   return [...brokers.values()].flatMap((broker) => {
     const endpoint = broker.id === nodeId ? undefined : peerEndpoint(broker, listener);
     return endpoint === undefined ? [] : [{ host: endpoint.host, port: endpoint.port }];

@@ -3,11 +3,13 @@
  * the brokers and the voters of the quorum (DescribeCluster, DescribeQuorum).
  */
 
+import { isItself } from "../../client/admin/brokers.ts";
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
 import { BrokerError, UnreachableError } from "../../client/errors.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import { Retries } from "../../platform/time/retries.ts";
+import { within } from "../../platform/time/within.ts";
 import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 import type { ClientLogin } from "../../security/sasl/client_login.ts";
 import { formatAddress, isLoopback } from "../../platform/network/address.ts";
@@ -31,6 +33,9 @@ export interface ClusterFacts {
    * controller's own DescribeQuorum response.
    */
   readonly leaderId: number;
+  readonly voterIds: ReadonlySet<number>;
+  /** The end of the committed metadata. */
+  readonly highWatermark: number;
   /** Every known node id in use. */
   readonly takenIds: ReadonlySet<number>;
 }
@@ -105,16 +110,45 @@ export async function findCluster(
   }
 }
 
+/** How long a starting node waits for a node that it can do without. */
+const IDENTIFY_MS = 1_000;
+
+/** Returns the cluster id of the node `id` if that node responds at `address`; otherwise null. */
+export function identify(
+  address: Address,
+  id: number,
+  options: ClusterSearchOptions,
+): Promise<string | null> {
+  const query = async () => {
+    const connection = await openAny(address, { ...options, connectTimeoutMs: IDENTIFY_MS });
+    try {
+      const { clusterId } = await clusterOf(connection);
+      return await isItself({ send: (_, api, request) => connection.send(api, request) }, id)
+        ? clusterId
+        : null;
+    } finally {
+      connection.close();
+    }
+  };
+  // Whatever else is at that address, it is not the node.
+  return within(options.timers, 2 * IDENTIFY_MS, query().catch(() => null));
+}
+
+async function clusterOf(connection: ClientConnection) {
+  const isBroker = connection.versionsOf(metadata) !== undefined;
+  const cluster = await connection.send(describeCluster, {
+    includeClusterAuthorizedOperations: false,
+    endpointType: isBroker ? 1 : 2,
+    includeFencedBrokers: isBroker,
+  });
+  checkError("describe the cluster", cluster.errorCode);
+  return cluster;
+}
+
 async function queryNode(member: Address, options: ClusterSearchOptions): Promise<ClusterFacts> {
   const connection = await openAny(member, options);
   try {
-    const isBroker = connection.versionsOf(metadata) !== undefined;
-    const cluster = await connection.send(describeCluster, {
-      includeClusterAuthorizedOperations: false,
-      endpointType: isBroker ? 1 : 2,
-      includeFencedBrokers: isBroker,
-    });
-    checkError("describe the cluster", cluster.errorCode);
+    const cluster = await clusterOf(connection);
     const quorum = await connection.send(describeQuorum, {
       topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
     });
@@ -139,6 +173,8 @@ async function queryNode(member: Address, options: ClusterSearchOptions): Promis
       controllers: controllers.map(({ host, port }) => ({ host, port })),
       leader: endpoints.get(partition?.leaderId ?? -1) ?? null,
       leaderId: partition?.leaderId ?? -1,
+      voterIds: new Set(partition?.currentVoters.map(({ replicaId }) => replicaId)),
+      highWatermark: partition?.highWatermark ?? 0,
       takenIds: new Set([
         ...cluster.brokers.map(({ brokerId }) => brokerId),
         ...known.map(({ replicaId }) => replicaId),

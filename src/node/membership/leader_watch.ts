@@ -17,7 +17,7 @@ const FIRST_MISSES = 2;
 const WARNING_MISSES = 4;
 
 const EMPTY_HELP =
-  "this node has no metadata, and will not create a new cluster while another controller has metadata; if most " +
+  "this node has no metadata; a new cluster is formed only when all its voters run and none has metadata. If most " +
   'controllers have lost their disks, see "sluice help troubleshooting"';
 
 const DENIED = "this node is not authorized to use the controllers";

@@ -7,6 +7,7 @@ import { type Registrant, registrationRequest } from "../../broker/controller_li
 import { BrokerConfig } from "../../config/broker_config.ts";
 import { ClientConnection } from "../../client/connection/connection.ts";
 import { UnreachableError } from "../../client/errors.ts";
+import { hasFormatMark, hasMetadata } from "../../data_dir/format_mark.ts";
 import { type MetaProperties, readMetaProperties } from "../../quorum/files/meta_properties.ts";
 import { quorumVoters } from "../../quorum/raft_config.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
@@ -19,13 +20,18 @@ import { brokerRegistration } from "../../protocol/messages/62_broker_registrati
 import { type ClusterFacts, type ClusterSearchOptions, findCluster, waitingLog } from "./cluster_search.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import { type NodeNotes, readNotes } from "../../data_dir/node_notes.ts";
-import { createHash } from "node:crypto";
-import type { Uuid } from "../../core/ids.ts";
+import { clusterIdOfVoters, derivedClusterId } from "./formation.ts";
 
 /** What a node knows about its cluster and its roles before it opens its listeners. */
 export interface Membership {
   /** The `meta.properties` of the data directory; null on the first start. */
   readonly existing: MetaProperties | null;
+  /** Whether the metadata log has no records. */
+  readonly isEmpty: boolean;
+  /** Whether the node forms a new cluster, because its empty directory was formatted. */
+  readonly isFormatted: boolean;
+  /** The id of the node's cluster; undefined if the node chooses one. */
+  readonly clusterId: string | undefined;
   /**
    * The cluster that the node joins on its first start. Null if the node creates a cluster, or if this is not its first
    * start.
@@ -33,7 +39,7 @@ export interface Membership {
   readonly joining: ClusterFacts | null;
   readonly roles: readonly string[];
   readonly notes: NodeNotes;
-  /** Whether the node is new or was started with `--join`. Such a node may join even if it was removed earlier. */
+  /** Whether the node is new. It may then take the id of a removed node. */
   readonly joins: boolean;
   /** The addresses at which the node looks for controllers until it learns a controller from its metadata log. */
   readonly controllers: readonly Address[];
@@ -49,20 +55,28 @@ const MAX_AUTOMATIC_VOTERS = 5;
 /**
  * Determines the node's cluster, roles and controllers. Throws `UsageError` if its directory or `cluster.id` belongs to
  * another cluster than the one it joins.
+ *
+ * A node with metadata starts from its own log, and ignores `cluster.join`. The exception is an additional broker of a
+ * machine (`isAdditional`), because the controller of the first broker may have got another port.
  */
 export async function findMembership(
   config: BrokerConfig,
-  directory: string,
+  { directory, isAdditional }: { readonly directory: string; readonly isAdditional: boolean },
   search: MembershipSearch,
 ): Promise<Membership> {
   const existing = readMetaProperties(search, directory);
+  const isEmpty = !hasMetadata(search.disk, directory);
+  const isFormatted = isEmpty && hasFormatMark(search.disk, directory);
   const written = readNotes(search.disk, directory);
   // Ignores the saved controllers if there is no `meta.properties`. A missing file means that the first start failed
   // before the node joined.
-  const notes = existing === null ? { ...written, controllers: [] } : written;
+  const notes = existing === null || isFormatted ? { ...written, controllers: [] } : written;
   const setting = memberSetting(config, existing);
   const members = config.get(setting).map((one) => parsePeerAddress(one, setting));
-  const found = members.length === 0 ? null : await lookFor(members, existing, { ...search, setting });
+  const looks = members.length > 0 && (isEmpty && !isFormatted || isAdditional);
+  const knowsControllers = notes.controllers.length > 0 ||
+    quorumVoters(config).length > 0 && existing !== null;
+  const found = looks ? await lookFor(members, { ...search, setting }, { knowsControllers }) : null;
   if (existing !== null && found !== null && existing.clusterId !== found.clusterId) {
     throw new UsageError(
       `cluster.join: ${
@@ -81,8 +95,24 @@ export async function findMembership(
   }
   const controllers = found?.controllers ?? notes.controllers;
   const joining = existing === null ? found : null;
-  const joins = existing === null || config.get("cluster.join").length > 0;
-  return { existing, joining, joins, notes, controllers, roles: rolesOf(config, joining) };
+  const derivedId = derivedClusterId(config);
+  const storedId = found?.clusterId ?? existing?.clusterId;
+  // A derived id is provisional until the node has metadata.
+  const isProvisional = wantedId === null && isEmpty && (storedId ?? derivedId) === derivedId;
+  const clusterId = wantedId ??
+    (isProvisional ? await clusterIdOfVoters(config, search) ?? derivedId : storedId);
+  const roles = rolesOf(config, joining);
+  return {
+    existing,
+    isEmpty,
+    isFormatted,
+    clusterId,
+    joining,
+    joins: existing === null,
+    notes,
+    controllers,
+    roles,
+  };
 }
 
 /**
@@ -96,16 +126,22 @@ function memberSetting(config: BrokerConfig, existing: MetaProperties | null) {
 }
 
 /**
- * Asks the nodes in `members` about their cluster.
- * - On this node's first start, retries until a node responds. Throws after a timeout.
- * - On later starts, tries once and returns null if no node responds. This node can then use its own metadata log.
+ * Asks the nodes in `members` about their cluster. A node that knows controllers tries once, and returns null if no
+ * node responds. Any other node retries, and throws after a timeout.
  */
 async function lookFor(
   members: readonly Address[],
-  existing: MetaProperties | null,
   search: ClusterSearchOptions,
+  { knowsControllers }: { readonly knowsControllers: boolean },
 ): Promise<ClusterFacts | null> {
-  if (existing === null) return await findCluster(members, FIRST_JOIN_TIMEOUT_MS, search);
+  if (!knowsControllers) {
+    return await findCluster(members, FIRST_JOIN_TIMEOUT_MS, search).catch((error) => {
+      if (!(error instanceof UnreachableError)) throw error;
+      throw new UnreachableError(
+        `${error.message}. If this is the first node of a new cluster, run "sluice cluster format DIR" once`,
+      );
+    });
+  }
   try {
     return await findCluster(members, 0, search);
   } catch (error) {
@@ -122,14 +158,16 @@ async function lookFor(
  * Returns the node's roles. If no roles are configured, the node is both broker and controller. In two cases it is only
  * a broker:
  * - A voter list is configured, and the node is not in it.
- * - No voter list is configured, and the cluster already has enough voters. This applies only to the first start.
+ * - No voter list is configured, and the cluster already has enough other voters. This applies only to the first start.
  */
 function rolesOf(config: BrokerConfig, joining: ClusterFacts | null): readonly string[] {
   const roles = config.get("process.roles");
   if (config.statics.has("process.roles")) return roles;
   const voters = quorumVoters(config);
   const isNamed = voters.some(({ id }) => id === config.get("node.id"));
-  const isSpare = voters.length > 0 ? !isNamed : (joining?.controllers.length ?? 0) >= MAX_AUTOMATIC_VOTERS;
+  const replacesVoter = config.statics.has("node.id") && joining?.voterIds.has(config.get("node.id"));
+  const hasEnough = (joining?.controllers.length ?? 0) >= MAX_AUTOMATIC_VOTERS && !replacesVoter;
+  const isSpare = voters.length > 0 ? !isNamed : hasEnough;
   return isSpare ? roles.filter((role) => role !== "controller") : roles;
 }
 
@@ -242,30 +280,15 @@ async function tryId(
   }
 }
 
-/**
- * Returns true if this node joined an existing cluster, on this start or an earlier one. Returns false if the node
- * created its cluster.
- */
-function hasJoined({ joining, notes }: Membership): boolean {
-  return joining !== null || notes.controllers.length > 0;
-}
-
-/** Returns the controller port and addresses to save for the next start. */
-export function notesOf(membership: Membership, controllerPort: number): NodeNotes {
-  // The node that created the cluster saves no controller addresses. It finds the other controllers in its metadata log
-  // instead, and must ignore --join on later starts.
-  const controllers = hasJoined(membership) ? membership.controllers : [];
-  return { ...membership.notes, controllerPort, controllers };
-}
-
 /** Returns `config` with the node's id, roles and controllers filled in. All components of the node use this config. */
 export function settledConfig(
   config: BrokerConfig,
   nodeId: number,
   membership: Membership,
 ): BrokerConfig {
-  const { roles, controllers } = membership;
+  const { roles, controllers, isFormatted } = membership;
   const statics = new Map(config.statics);
+  if (isFormatted) statics.delete("controller.quorum.bootstrap.servers");
   const settle = (name: string, text: string) => statics.set(name, { text, origin: "node" });
   if (!statics.has("node.id")) settle("node.id", String(nodeId));
   if (!statics.has("broker.id")) settle("broker.id", String(nodeId));
@@ -277,24 +300,8 @@ export function settledConfig(
     const key = "controller.quorum.bootstrap.servers";
     if (!statics.has(key)) settle(key, controllers.map(formatAddress).join());
   }
-  if (hasJoined(membership) && !statics.has("controller.quorum.auto.join.enable")) {
+  if (controllers.length > 0 && !statics.has("controller.quorum.auto.join.enable")) {
     settle("controller.quorum.auto.join.enable", "true");
   }
   return new BrokerConfig(statics);
-}
-
-/**
- * Derives a cluster id from `controller.quorum.voters`; undefined if that config is not set.
- *
- * The voters of a new cluster cannot ask a running node for the id. Deriving it from the voter list gives all of them
- * the same id.
- */
-export function clusterIdOfVoters(config: BrokerConfig): Uuid | undefined {
-  const voters = [...config.get("controller.quorum.voters")].sort().join();
-  if (voters === "") return undefined;
-  let attempt = 0;
-  return uuidFromRandom((length) => {
-    const digest = createHash("sha256").update(`${attempt++}:${voters}`).digest();
-    return new Uint8Array(digest.subarray(0, length));
-  });
 }

@@ -20,7 +20,7 @@ export function watchRemoval(
   parts: Pick<Platform, "clock" | "timers"> & { readonly id: NodeId; readonly logger: Logger },
 ): () => void {
   const { id } = parts;
-  const help = `stop it, start it with --join HOST:PORT, or run "sluice cluster remove ${id} --cancel"`;
+  const help = `stop it, or run "sluice cluster remove ${id} --cancel"`;
   const notices = new WarningLimiter(parts);
   const warnings = new WarningLimiter(parts, { afterMs: WARN_AFTER_MS });
   let timer: Timer | null = null;

@@ -30,6 +30,8 @@ export interface ExpectedMeta {
    * The expected cluster id. If it is undefined, any cluster is accepted, and a new directory gets a new cluster id.
    */
   readonly clusterId: string | undefined;
+  /** A cluster id that the node has never used, and that `clusterId` replaces. */
+  readonly provisionalId?: string | undefined;
 }
 
 /**
@@ -58,9 +60,11 @@ export async function openMetaProperties(
   const { disk, random } = machine;
   const path = `${directory}/${META_PROPERTIES}`;
   if (isWritten(disk, path)) {
-    const found = parseMetaProperties(path, new TextDecoder().decode(disk.readFile(path)), random);
+    const stored = parseMetaProperties(path, new TextDecoder().decode(disk.readFile(path)), random);
+    const isReplaced = stored.clusterId === expected.provisionalId && stored.clusterId !== expected.clusterId;
+    const found = isReplaced ? { ...stored, clusterId: expected.clusterId ?? stored.clusterId } : stored;
     checkMeta(path, found, expected);
-    if (!found.isComplete) await disk.writeFileAtomic(path, encodeMetaProperties(found));
+    if (!found.isComplete || isReplaced) await disk.writeFileAtomic(path, encodeMetaProperties(found));
     const { clusterId, nodeId, directoryId } = found;
     return { clusterId, nodeId, directoryId };
   }

@@ -58,16 +58,27 @@ Deno.test("controller listener: the listener binds to loopback if the client lis
     [{ "listeners": "SSL://:9092", "ssl.client.auth": "required" }, true],
     [{ listeners: "PLAINTEXT://:9092", ...PERMISSIONS }, true],
     [{ ...sasl, "listener.security.protocol.map": "CONTROLLER:SSL" }, true],
-    [{ listeners: "SSL://:9092" }, false],
-    [{ listeners: "SASL_SSL://:9092,PLAINTEXT://:9094" }, false],
+    [{ listeners: "PLAINTEXT://:9092" }, true],
+    [{ listeners: "SSL://10.0.0.1:9092" }, false],
+    [{ listeners: "SASL_SSL://10.0.0.1:9092,PLAINTEXT://:9094" }, false],
     [{ ...sasl, "listener.security.protocol.map": "CONTROLLER:SASL_PLAINTEXT" }, false],
     [{ ...sasl, "controller.listen": "0.0.0.0:9093" }, false],
-    [{ ...sasl, "cluster.join": "other:9092" }, false],
+    [{ ...sasl, "controller.quorum.bootstrap.servers": "other:9093" }, false],
   ];
   const notes = { controllerPort: 0, controllers: [] };
-  const first = { existing: null, joining: null, joins: true, roles: ["controller"], controllers: [], notes };
+  const first = {
+    existing: null,
+    isEmpty: true,
+    isFormatted: false,
+    clusterId: undefined,
+    joining: null,
+    joins: true,
+    roles: ["controller"],
+    controllers: [],
+    notes,
+  };
   for (const [settings, isLocal] of cases) {
-    const place = { directory: "", platform: testPlatform(), logger: silentLogger };
+    const place = { directory: "", platform: testPlatform(), logger: silentLogger, isContained: false };
     const config = BrokerConfig.of(settings);
     assert.equal(
       await keepsControllerLocal(first, { ...place, config, plans: planPorts(config) }),

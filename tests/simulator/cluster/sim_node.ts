@@ -5,12 +5,13 @@ import { UnreachableError } from "../../../src/client/errors.ts";
 import type { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { messageOf } from "../../../src/core/errors.ts";
 import type { LogFields } from "../../../src/core/logger.ts";
+import { formatDirectory, hasMetadata } from "../../../src/data_dir/format_mark.ts";
 import { parsePartitionDirectoryName } from "../../../src/log/files/file_names.ts";
 import { type MetadataImage, topicConfigs } from "../../../src/metadata/image.ts";
 import { MirrorService } from "../../../src/mirror/mirror_service.ts";
 import { Node, type NodeOptions, type WatchedParts } from "../../../src/node/node.ts";
 import { RemoteStorage } from "../../../src/node/remote_storage.ts";
-import { DiskError } from "../../../src/platform/disk.ts";
+import { type Disk, DiskError } from "../../../src/platform/disk.ts";
 import type { Address } from "../../../src/platform/network/network.ts";
 import type { TierTimes } from "../../../src/tier/tier_times.ts";
 import { brokerAddress, type NodePlan } from "./cluster_plan.ts";
@@ -42,6 +43,8 @@ export class SimNode {
   /** How it last ended; null once it is known to be in sync again. */
   unclean: Death | null = null;
   starts = 0;
+  /** Until it has been up, a node that names no peer gets its directory formatted before each start. */
+  hasFormed = false;
   /** The class that runs the mirrors of the next process. */
   mirrorService = MirrorService;
   /** Whether it stays in the cluster, is leaving it, or has left: then it is not restarted. */
@@ -120,16 +123,20 @@ export class SimNode {
     const isExplained = (fields: LogFields) =>
       this.machine.hasDiskTrouble || this.machine.wasCorrupt || this.#isUncleanLoss(fields);
     const logger = new SimLogger(this.#world, life, isExplained);
-    Node.start({
-      platform,
-      config: this.#newConfig(),
-      logger,
-      hostName: this.machine.host,
-      ...this.#storage(life),
-      mirrorService: this.mirrorService,
-      onFailure: (error) => this.#onFailure(error, life),
-      onParts: (parts) => this.#onParts(parts, life),
-    }).then(
+    const config = this.#newConfig();
+    const start = () =>
+      Node.start({
+        platform,
+        config,
+        logger,
+        hostName: this.machine.host,
+        ...this.#storage(life),
+        mirrorService: this.mirrorService,
+        onFailure: (error) => this.#onFailure(error, life),
+        onParts: (parts) => this.#onParts(parts, life),
+      });
+    const isFounder = !this.hasFormed && config.isSingleNode;
+    (isFounder ? this.#format(platform.disk, config).then(start) : start()).then(
       (node) => this.#onStarted(node, life),
       (error: unknown) => this.#onStartFailed(error, life),
     );
@@ -145,6 +152,12 @@ export class SimNode {
     return image !== undefined && topic !== undefined &&
       String(reason).includes("has other records in place of the committed") &&
       topicConfigs(image, topic).get("unclean.leader.election.enable") === "true";
+  }
+
+  async #format(disk: Disk, config: BrokerConfig): Promise<void> {
+    const directory = config.get("metadata.log.dir") ?? config.get("log.dirs")![0]!;
+    disk.makeDirectory(directory);
+    if (!hasMetadata(disk, directory)) await formatDirectory(disk, directory);
   }
 
   #storage(life: Life): Pick<NodeOptions, "remoteStorage"> {
@@ -174,6 +187,7 @@ export class SimNode {
     if (!life.alive) return;
     this.#node = node;
     this.#state = "up";
+    this.hasFormed = true;
     this.#world.scheduler.note(life.name, "is up");
   }
 

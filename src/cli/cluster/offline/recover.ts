@@ -6,6 +6,10 @@
 import { CommandError } from "../../../core/command_error.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { silentLogger } from "../../../core/logger.ts";
+import { counted } from "../../../core/text/amounts.ts";
+import type { LostBrokers } from "../../../data_dir/lost_brokers.ts";
+import { readStoppedImage } from "../../../data_dir/stopped_metadata.ts";
+import type { MetadataImage } from "../../../metadata/image.ts";
 import { formatAddress } from "../../../platform/network/address.ts";
 import { isMajorityLost, readRemains, type Remains, voteAlone } from "../../../data_dir/quorum_recovery.ts";
 import { defineCommand, type ValuesOf } from "../../command.ts";
@@ -26,7 +30,7 @@ import { whileStopped } from "./stopped_node.ts";
 function parseIds(text: string): readonly number[] {
   const words = text.split(",");
   if (!words.every((word) => /^\d{1,9}$/.test(word))) {
-    throw new UsageError(`invalid controller list "${text}"; expected node ids, such as 2,3`);
+    throw new UsageError(`invalid node list "${text}"; expected node ids, such as 2,3`);
   }
   return words.map(Number);
 }
@@ -37,7 +41,8 @@ const flags = {
       message`The data directory of a remaining controller, which must be stopped. With --from, the directory to create (default: ./sluice-data).`,
   })),
   lost: optional(option("--lost", valueOf("NODES", parseIds), {
-    description: message`The controllers that are permanently lost. Without this option nothing is changed.`,
+    description:
+      message`The nodes that are permanently lost, controllers and brokers. Without this option nothing is changed.`,
   })),
   from: optional(option("--from", string({ metavar: "URL" }), {
     description:
@@ -58,7 +63,7 @@ export const recoverCommand = defineCommand({
   options: flags,
   section: { title: "Tiered storage", options: storeFlags },
   description:
-    message`Recovers a cluster that has permanently lost most of its controllers, from the data directory of a remaining one. Without --lost it only shows the state of that controller. With --lost it makes that controller the only voter; the others then rejoin. Metadata that only the lost controllers had is lost, so use this as a last resort. If all data directories are lost, --from creates a new one from the cluster's tiered storage and reports what is missing.`,
+    message`Recovers a cluster that has permanently lost most of its controllers, from the data directory of a remaining one. Without --lost it only shows the state of that controller. With --lost it makes that controller the only voter, and drops the replicas of the lost nodes; new nodes then take their place. It exits with 1 if partitions stay offline, and says what to do about them. Metadata that only the lost controllers had is lost, so use this as a last resort. If all data directories are lost, --from creates a new one from the cluster's tiered storage and reports what is missing.`,
   examples: [
     ["sluice cluster recover /var/lib/sluice", "Show the state of this controller and the next steps"],
     ["sluice cluster recover /var/lib/sluice --lost 2,3", "Recover without controllers 2 and 3"],
@@ -110,31 +115,56 @@ async function showOrRecover(
     );
     return ExitCode.DONE;
   }
-  await checkLost(context, remains, lost);
-  await voteAlone(platform, directory, silentLogger);
+  await checkLost(context, { remains, image: await readStoppedImage(platform, [directory]) }, lost);
+  const brokers = await voteAlone(platform, directory, { lost, logger: silentLogger });
   await print(
     context,
-    `Controller ${meta.nodeId} is now the only voter. Start it first, then the other remaining ` +
-      "controllers.\n" +
-      `Never start ${lost.join()} again with the old data.\n`,
+    `Controller ${meta.nodeId} is now the only voter. Start it first, then the other remaining nodes.\n` +
+      `Never start ${lost.join()} again with the old data. Start new nodes with empty directories instead; they ` +
+      "become voters.\n" +
+      (brokers.shrunk === 0
+        ? ""
+        : `Until then, the cluster serves ${counted(brokers.shrunk, "partition")} with fewer replicas.\n`),
   );
+  mustBeOnline(brokers);
   return ExitCode.DONE;
 }
 
+/** Throws if partitions stay offline, and names the commands that end that. */
+function mustBeOnline({ behind, gone, kept }: LostBrokers): void {
+  const named = (names: readonly string[]) =>
+    names.length === 1 ? names[0] : `${names[0]} and ${counted(names.length - 1, "other partition")}`;
+  const steps = [
+    ...behind.length === 0 ? [] : [
+      `the remaining replicas of ${
+        named(behind)
+      } may lack records; to accept that, run "sluice cluster elect ` +
+      '--unclean --all"',
+    ],
+    ...gone.length === 0 ? [] : [
+      `no replica of ${named(gone)} remains; to continue without the records, start new nodes with the ids ` +
+      `${kept.join(", ")}, or delete the topics`,
+    ],
+  ];
+  if (steps.length === 0) return;
+  throw new CommandError(`the quorum is recovered, but some partitions stay offline: ${steps.join("; ")}`);
+}
+
 /**
- * Validates --lost. Each listed node must be a voter, and must be unreachable. The remaining voters must be fewer than
- * a majority of the quorum.
+ * Validates --lost. Each listed node must be a voter or a broker, and must be unreachable. The remaining voters must be
+ * fewer than a majority of the quorum.
  */
 async function checkLost(
   { platform: { network } }: CliContext,
-  remains: Remains,
+  { remains, image }: { readonly remains: Remains; readonly image: MetadataImage },
   lost: readonly number[],
 ): Promise<void> {
-  const { others } = remains;
-  const unknownIds = lost.filter((id) => !others.some((voter) => voter.id === id));
+  const { others, meta } = remains;
+  const nodes = [...others, ...image.brokers.values()].filter(({ id }) => id !== meta.nodeId);
+  const unknownIds = lost.filter((id) => !nodes.some((node) => node.id === id));
   if (unknownIds.length > 0) {
     throw new UsageError(
-      `--lost: node ${unknownIds.join()} is not one of the other voters; the other voters are ` +
+      `--lost: node ${unknownIds.join()} is not one of the other voters or brokers; the other voters are ` +
         `${others.map(({ id }) => id).join()}`,
     );
   }
@@ -144,13 +174,13 @@ async function checkLost(
         'remove NODE"',
     );
   }
-  for (const { id, endpoints: [endpoint] } of others) {
+  for (const { id, endpoints: [endpoint] } of nodes) {
     if (!lost.includes(id) || endpoint === undefined) continue;
     const connection = await network.connect(endpoint, { timeoutMs: 2_000 }).catch(() => null);
     if (connection === null) continue;
     connection.close();
     throw new CommandError(
-      `controller ${id} seems to be running: a process is listening at ${formatAddress(endpoint)}`,
+      `node ${id} seems to be running: a process is listening at ${formatAddress(endpoint)}`,
     );
   }
 }

@@ -46,7 +46,7 @@ export const nodeFlags = {
   })),
   join: optional(option("--join", string({ metavar: "HOST:PORT,..." }), {
     description:
-      message`On the first start, join the cluster of this running node. It provides the cluster id, the controllers and a free node id.`,
+      message`With an empty data directory, join the cluster of any of these nodes. It provides the cluster id, the controllers and a free node id.`,
   })),
   controllers: optional(option("--controllers", string({ metavar: "ID@HOST:PORT,..." }), {
     description:

@@ -1,6 +1,7 @@
 /** Which brokers a node asks for the controllers when it cannot reach any. */
 
 import assert from "node:assert/strict";
+import { BrokerConfig } from "../../../../src/config/broker_config.ts";
 import { silentLogger } from "../../../../src/core/logger.ts";
 import { Prng } from "../../../simulator/prng.ts";
 import { recallCluster } from "../../../../src/node/membership/cluster_recall.ts";
@@ -23,7 +24,7 @@ async function askedBrokers(brokerCount: number, prng: Prng): Promise<number[]> 
   await recallCluster({
     quorum: { readAll: () => Promise.resolve({ brokers }) } as never,
     nodeId: 1,
-    listener: null,
+    config: BrokerConfig.of({}),
     search: {
       network,
       clock: time.clock,

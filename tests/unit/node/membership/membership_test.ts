@@ -1,14 +1,10 @@
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { derivedClusterId } from "../../../../src/node/membership/formation.ts";
 import { openMetaProperties } from "../../../../src/quorum/files/meta_properties.ts";
 import { UnreachableError } from "../../../../src/client/errors.ts";
 import { nodeId } from "../../../../src/core/ids.ts";
-import {
-  clusterIdOfVoters,
-  findMembership,
-  nodeIdOf,
-  settledConfig,
-} from "../../../../src/node/membership/membership.ts";
+import { findMembership, nodeIdOf, settledConfig } from "../../../../src/node/membership/membership.ts";
 import { readNotes, writeNotes } from "../../../../src/data_dir/node_notes.ts";
 import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
 import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
@@ -31,11 +27,12 @@ const newcomer = {
   rack: null,
   features: [],
 };
+const placeOf = (directory: string) => ({ directory, isAdditional: false });
 const voters = "1@a:9093,2@b:9093,3@[::1]:9093";
 
 Deno.test("a node started for the first time without any config becomes node 1 of a new cluster, as broker and controller", async () => {
   const config = BrokerConfig.of({});
-  const membership = await findMembership(config, temporaryDirectory(), search);
+  const membership = await findMembership(config, placeOf(temporaryDirectory()), search);
   assert.deepEqual(membership.roles, ["broker", "controller"]);
   assert.equal(membership.joining, null);
   assert.equal(await nodeIdOf(config, membership, newcomer, search), 1);
@@ -45,7 +42,7 @@ Deno.test("without process.roles, a node listed in controller.quorum.voters is b
   const directory = temporaryDirectory();
   const rolesOf = async (id: number, more = {}) => {
     const config = BrokerConfig.of({ "node.id": id, "controller.quorum.voters": voters, ...more });
-    return (await findMembership(config, directory, search)).roles;
+    return (await findMembership(config, placeOf(directory), search)).roles;
   };
   assert.deepEqual(await rolesOf(2), ["broker", "controller"]);
   assert.deepEqual(await rolesOf(4), ["broker"]);
@@ -54,7 +51,7 @@ Deno.test("without process.roles, a node listed in controller.quorum.voters is b
 
 Deno.test("a controller.quorum.voters entry that is not ID@HOST:PORT is rejected with an error that quotes the entry", async () => {
   const config = BrokerConfig.of({ "controller.quorum.voters": "1@a:9093,b:9093" });
-  const finding = findMembership(config, temporaryDirectory(), search);
+  const finding = findMembership(config, placeOf(temporaryDirectory()), search);
   await assert.rejects(finding, /controller\.quorum\.voters "b:9093": expected ID@HOST:PORT/);
 });
 
@@ -62,7 +59,7 @@ Deno.test("a restarting node takes its id from meta.properties unless node.id is
   const directory = temporaryDirectory();
   await openMetaProperties(platform, directory, { nodeId: nodeId(7), clusterId: undefined });
   const config = BrokerConfig.of({});
-  const membership = await findMembership(config, directory, search);
+  const membership = await findMembership(config, placeOf(directory), search);
   assert.equal(await nodeIdOf(config, membership, newcomer, search), 7);
   const told = BrokerConfig.of({ "node.id": 8 });
   assert.equal(await nodeIdOf(told, membership, newcomer, search), 8);
@@ -71,8 +68,16 @@ Deno.test("a restarting node takes its id from meta.properties unless node.id is
 Deno.test("a new node with the id of the active controller is refused", async () => {
   const config = BrokerConfig.of({ "node.id": 1 });
   const leader = { host: "10.0.0.1", port: 9093 };
-  const joining = { clusterId: "c", controllers: [leader], leader, leaderId: 1, takenIds: new Set([1, 2]) };
-  const membership = { ...await findMembership(config, temporaryDirectory(), search), joining };
+  const joining = {
+    clusterId: "c",
+    controllers: [leader],
+    leader,
+    leaderId: 1,
+    voterIds: new Set([1]),
+    highWatermark: 9,
+    takenIds: new Set([1, 2]),
+  };
+  const membership = { ...await findMembership(config, placeOf(temporaryDirectory()), search), joining };
   await assert.rejects(
     nodeIdOf(config, membership, newcomer, search),
     /^UsageError: node\.id: "1" is in use/,
@@ -89,7 +94,7 @@ Deno.test("with the join address unreachable, a restarting node uses its saved c
     controllers: [{ host: "10.0.0.1", port: 9093 }],
   });
   const config = BrokerConfig.of({ "cluster.join": "127.0.0.1:1" });
-  const membership = await findMembership(config, directory, search);
+  const membership = await findMembership(config, placeOf(directory), search);
   assert.deepEqual(membership.controllers, [{ host: "10.0.0.1", port: 9093 }]);
   const settled = settledConfig(config, 2, membership);
   assert.deepEqual(settled.get("controller.quorum.bootstrap.servers"), ["10.0.0.1:9093"]);
@@ -97,7 +102,7 @@ Deno.test("with the join address unreachable, a restarting node uses its saved c
 
   const impatient = { ...search, clock: { ...platform.clock, monotonicMs: jumpingClock(60_000) } };
   await assert.rejects(
-    findMembership(config, temporaryDirectory(), impatient),
+    findMembership(config, placeOf(temporaryDirectory()), impatient),
     (error) => error instanceof UnreachableError && error.message.includes("127.0.0.1:1"),
   );
 });
@@ -113,7 +118,7 @@ Deno.test("a node that waits for its cluster logs the reason every few seconds, 
     logger: { ...quiet, info: (message: string) => void lines.push(message) },
   };
   const config = BrokerConfig.of({ "cluster.join": "127.0.0.1:1" });
-  await assert.rejects(findMembership(config, temporaryDirectory(), impatient), UnreachableError);
+  await assert.rejects(findMembership(config, placeOf(temporaryDirectory()), impatient), UnreachableError);
   assert.deepEqual(lines, Array(6).fill("waiting for a cluster node to respond before joining"));
 });
 
@@ -134,9 +139,9 @@ Deno.test("the controller port and addresses round-trip through sluice.propertie
 });
 
 Deno.test("every node computes the same cluster id from the same controllers, in any order", () => {
-  const idOf = (list: string) => clusterIdOfVoters(BrokerConfig.of({ "controller.quorum.voters": list }));
+  const idOf = (list: string) => derivedClusterId(BrokerConfig.of({ "controller.quorum.voters": list }));
   assert.equal(idOf(voters), idOf("3@[::1]:9093,1@a:9093,2@b:9093"));
   assert.notEqual(idOf(voters), idOf("1@a:9093"));
-  assert.equal(clusterIdOfVoters(BrokerConfig.of({})), undefined);
+  assert.equal(derivedClusterId(BrokerConfig.of({})), undefined);
   for (let port = 1; port < 300; port++) assert.doesNotMatch(idOf(`1@a:${port}`)!, /^-/);
 });

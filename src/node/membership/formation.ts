@@ -1,0 +1,79 @@
+/**
+ * Decides whether a node without metadata may form a new cluster. Such a node cannot know whether a cluster exists: its
+ * disk may just not be mounted. So a cluster that other machines can join is formed only by an operator's decision.
+ */
+
+import { createHash } from "node:crypto";
+import type { BrokerConfig } from "../../config/broker_config.ts";
+import { uuidFromRandom } from "../../core/bytes/uuid.ts";
+import { UsageError } from "../../core/errors.ts";
+import type { Uuid } from "../../core/ids.ts";
+import { isFormattedByKafka } from "../../data_dir/format_mark.ts";
+import { formatAddress, isLoopback } from "../../platform/network/address.ts";
+import { quorumVoters } from "../../quorum/raft_config.ts";
+import { controllerListener, voterAddress } from "../listeners/listeners.ts";
+import type { NodeContext } from "../node_context.ts";
+import { type ClusterSearchOptions, identify } from "./cluster_search.ts";
+import type { Membership } from "./membership.ts";
+
+/**
+ * Throws {@link UsageError} if the node would form a cluster by itself, and may not. `isLocal` says that its controller
+ * listener stays on loopback.
+ */
+export function checkFormation(
+  { config, platform, options }: NodeContext,
+  { isEmpty, isFormatted, roles }: Membership,
+  { directory, isLocal }: { readonly directory: string; readonly isLocal: boolean },
+): void {
+  if (!isEmpty || isFormatted || isFormattedByKafka(platform.disk, directory)) return;
+  if (!roles.includes("controller") || namesPeers(config) || config.get("ephemeral")) return;
+  // Kafka's images format an empty volume at each start, and their Compose files for one node rely on that.
+  if (options.isContained && (config.get("controller.listen") === null || quorumVoters(config).length > 0)) {
+    return;
+  }
+  const listener = controllerListener(config, 0, { isLocal });
+  const address = voterAddress(config) ?? listener.advertised ?? listener.address;
+  if (isLoopback(address.host) || isLoopback(listener.address.host)) return;
+  throw new UsageError(
+    `"${directory}" has no metadata, and a node that other machines can join does not form a cluster by itself ` +
+      `(its controller is at ${
+        address.port === 0 ? address.host || "all addresses" : formatAddress(address)
+      }). ` +
+      "If the node had data, mount its disk. To join a cluster, pass --join HOST:PORT. To form a new cluster, " +
+      `run "sluice cluster format ${directory}" once`,
+  );
+}
+
+function namesPeers(config: BrokerConfig): boolean {
+  const voters = quorumVoters(config);
+  return voters.length > 0
+    ? voters.some(({ id }) => id !== config.get("node.id"))
+    : config.get("controller.quorum.bootstrap.servers").length > 0;
+}
+
+/**
+ * Derives a cluster id from `controller.quorum.voters`; undefined if that config is not set. The voters of a new
+ * cluster cannot ask a running node for the id, and this gives all of them the same one.
+ */
+export function derivedClusterId(config: BrokerConfig): Uuid | undefined {
+  const voters = [...config.get("controller.quorum.voters")].sort().join();
+  if (voters === "") return undefined;
+  let attempt = 0;
+  return uuidFromRandom((length) => {
+    const digest = createHash("sha256").update(`${attempt++}:${voters}`).digest();
+    return new Uint8Array(digest.subarray(0, length));
+  });
+}
+
+/**
+ * Asks the other listed voters for their cluster id, which is not the derived one if the list has changed since the
+ * cluster was formed. Returns undefined if none of them responds with another id.
+ */
+export async function clusterIdOfVoters(
+  config: BrokerConfig,
+  search: ClusterSearchOptions,
+): Promise<string | undefined> {
+  const others = quorumVoters(config).filter(({ id }) => id !== config.get("node.id"));
+  const found = await Promise.all(others.map(({ id, endpoints }) => identify(endpoints[0]!, id, search)));
+  return found.find((clusterId) => clusterId !== null && clusterId !== derivedClusterId(config)) ?? undefined;
+}
