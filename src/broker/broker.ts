@@ -578,14 +578,14 @@ export class Broker {
     };
   }
 
-  /** Returns the size of the disk of each working log directory. */
+  /** Returns the size and the free space of the disk of each working log directory. */
   #disks() {
     const { replicas, diskGuard } = this.#context;
     return replicas.directories.flatMap((path) => {
       const directoryId = this.#idOf(path);
-      const totalBytes = diskGuard.totalBytes(path);
-      const isUnknown = directoryId === undefined || totalBytes === null;
-      return isUnknown || replicas.logs.failedDirectories.includes(path) ? [] : { directoryId, totalBytes };
+      const space = diskGuard.lastSpace(path);
+      const isUnknown = directoryId === undefined || space === null;
+      return isUnknown || replicas.logs.failedDirectories.includes(path) ? [] : { directoryId, ...space };
     });
   }
 

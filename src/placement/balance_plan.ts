@@ -12,7 +12,7 @@
  */
 
 import { finish } from "../core/work/steps.ts";
-import { BalanceState, type Candidate, loadOf, type PlannedPartition } from "./balance_state.ts";
+import { BalanceState, type Candidate, loadOf, mayBalance, type PlannedPartition } from "./balance_state.ts";
 import { evenTraffic, evenVolume } from "./even_volume.ts";
 
 /** Describes one broker as input for planning the replica moves. */
@@ -26,6 +26,8 @@ export interface BalanceBroker {
   readonly isAlive: boolean;
   /** The broker's share of replicas relative to other brokers; 1 by default. 0 moves all replicas away. */
   readonly weight?: number;
+  /** The bytes that the broker can take from brokers that are emptied; no limit by default. */
+  readonly roomBytes?: number;
 }
 
 /** A partition with its replicas. During a reassignment, these are the target replicas. */
@@ -43,6 +45,11 @@ export interface BalancePartition {
   readonly bytesPerSecond?: number;
   /** The partition counts towards the load, but does not move. */
   readonly isFixed?: boolean;
+  /**
+   * A replica is out of sync. Only the replicas of brokers that are emptied move, because any other one may be the last
+   * good one.
+   */
+  readonly isDegraded?: boolean;
 }
 
 /** The brokers and partitions of the cluster that is to be balanced. */
@@ -151,8 +158,13 @@ function movesOf(state: BalanceState): PartitionMove[] {
 function evacuate(state: BalanceState, partition: PlannedPartition, mustGo: (id: number) => boolean): void {
   if (partition.source.isFixed === true) return;
   for (const from of partition.replicas.filter(mustGo)) {
-    const best = bestOf(candidates(state, partition, from));
-    if (best !== null) state.move(partition, best);
+    const { sizeBytes = 0 } = partition.source;
+    const best = bestOf(
+      candidates(state, partition, from).filter(({ to }) => state.receiver(to).roomBytes >= sizeBytes),
+    );
+    if (best === null) continue;
+    state.move(partition, best);
+    state.receiver(best.to).roomBytes -= sizeBytes;
   }
 }
 
@@ -163,7 +175,7 @@ function* spreadAllOut(state: BalanceState): Generator<void, boolean> {
   let hasMoved = false;
   for (const partition of state.partitions) {
     yield;
-    if (partition.source.isFixed === true || state.isSpread(partition)) continue;
+    if (!mayBalance(partition) || state.isSpread(partition)) continue;
     if (spreadOut(state, partition)) hasMoved = true;
   }
   return hasMoved;
@@ -252,7 +264,7 @@ function* evenLeaders(state: BalanceState): Generator<void, void> {
   for (let hasSwapped = true; hasSwapped;) {
     hasSwapped = false;
     for (const partition of state.partitions) {
-      if (partition.source.isFixed !== true && state.improveLeader(partition)) hasSwapped = true;
+      if (mayBalance(partition) && state.improveLeader(partition)) hasSwapped = true;
       yield;
     }
   }

@@ -13,6 +13,7 @@ export interface PlannedBroker {
   replicas: number;
   leaders: number;
   bytes: number;
+  roomBytes: number;
   readonly byTopic: Map<string, number>;
   readonly partitions: Set<PlannedPartition>;
 }
@@ -21,6 +22,10 @@ export interface PlannedBroker {
 export interface PlannedPartition {
   readonly source: BalancePartition;
   readonly replicas: number[];
+}
+
+export function mayBalance({ source }: PlannedPartition): boolean {
+  return source.isFixed !== true && source.isDegraded !== true;
 }
 
 /** A possible move of one replica. */
@@ -97,8 +102,12 @@ export class BalanceState {
     return broker === undefined || broker.weight === 0;
   }
 
+  receiver(id: number): PlannedBroker {
+    return present(this.#planned.get(id), "a broker that takes replicas");
+  }
+
   candidate(partition: PlannedPartition, from: number, to: number): Candidate {
-    const receiver = present(this.#planned.get(to), "a broker that takes replicas");
+    const receiver = this.receiver(to);
     return {
       from,
       to,
@@ -174,7 +183,7 @@ export class BalanceState {
       // Checks the rack spread first, because it rejects the most candidates and this loop runs for every pair of
       // brokers.
       if (this.#racks.crowding(replicas, from.id, to.id) > 0) continue;
-      if (source.isFixed === true || replicas.includes(to.id)) continue;
+      if (!mayBalance(partition) || replicas.includes(to.id)) continue;
       if (this.#hosts.crowding(replicas, from.id, to.id) > 0) continue;
       const candidate = this.candidate(partition, from.id, to.id);
       const { topic, sizeBytes = 0 } = source;
@@ -241,9 +250,9 @@ export function byName({ source: a }: PlannedPartition, { source: b }: PlannedPa
   return a.topic < b.topic ? -1 : a.topic > b.topic ? 1 : a.index - b.index;
 }
 
-function planned({ id, weight = 1 }: BalanceBroker, slot: number): PlannedBroker {
+function planned({ id, weight = 1, roomBytes = Infinity }: BalanceBroker, slot: number): PlannedBroker {
   const counts = { replicas: 0, leaders: 0, bytes: 0 };
-  return { id, slot, weight, ...counts, byTopic: new Map(), partitions: new Set() };
+  return { id, slot, weight, roomBytes, ...counts, byTopic: new Map(), partitions: new Set() };
 }
 
 /**

@@ -9,7 +9,7 @@
  */
 
 import { partitionPoint, sum } from "../core/collections/lists.ts";
-import { type BalanceState, byName, type PlannedPartition } from "./balance_state.ts";
+import { type BalanceState, byName, mayBalance, type PlannedPartition } from "./balance_state.ts";
 
 /** How far a broker may exceed its share, as a fraction of that share. */
 const TOLERANCE = 0.25;
@@ -77,7 +77,7 @@ export function evenTraffic(state: BalanceState): boolean {
     measure: trafficOf,
     held: () => Map.groupBy(state.partitions, ({ replicas }) => replicas[0] ?? -1),
     maySwap: (given, taken, from, to) =>
-      given.source.isFixed !== true && taken.source.isFixed !== true &&
+      mayBalance(given) && mayBalance(taken) &&
       given.replicas.includes(to) && taken.replicas.includes(from),
     swap: (given, taken, from, to) => {
       state.lead(given, to);
@@ -108,7 +108,7 @@ function storageCheck({ receivers }: BalanceState): (id: number, more: number) =
 }
 
 function isAsSpread(state: BalanceState, partition: PlannedPartition, from: number, to: number): boolean {
-  if (partition.source.isFixed === true || partition.replicas.includes(to)) return false;
+  if (!mayBalance(partition) || partition.replicas.includes(to)) return false;
   const { rackCrowding, hostCrowding } = state.candidate(partition, from, to);
   return rackCrowding <= 0 && hostCrowding <= 0;
 }

@@ -24,7 +24,8 @@ interface Guarded {
   isFull: boolean;
   /** How many more bytes producers may append before the free space must be checked again. */
   bytesUntilCheck: number;
-  totalBytes: number | null;
+  /** The size of the disk and its free bytes beyond the reserve, at the last check. */
+  space: { readonly totalBytes: number; readonly roomBytes: number } | null;
 }
 
 const CHECK_INTERVAL_MS = 250;
@@ -43,7 +44,7 @@ export class DiskGuard {
     this.#parts = parts;
     this.#warnings = new WarningLimiter(parts);
     for (const directory of directories) {
-      const guarded = { directory, isFull: false, bytesUntilCheck: 0, totalBytes: null };
+      const guarded = { directory, isFull: false, bytesUntilCheck: 0, space: null };
       this.#directories.set(directory, guarded);
       this.#checkFreeSpace(guarded);
     }
@@ -77,9 +78,9 @@ export class DiskGuard {
     return Math.max(0, Math.floor(freeBytes - reserveOf(this.#parts.reservedBytes(), totalBytes)));
   }
 
-  /** Returns the size of the directory's disk; null if it could never be read. */
-  totalBytes(directory: string): number | null {
-    return this.#directories.get(directory)?.totalBytes ?? null;
+  /** Returns the size and the free space of the directory's disk at the last check; null if they could never be read. */
+  lastSpace(directory: string): Guarded["space"] {
+    return this.#directories.get(directory)?.space ?? null;
   }
 
   stop(): void {
@@ -93,7 +94,7 @@ export class DiskGuard {
       const { totalBytes, freeBytes } = disk.space(directory);
       const reserved = reserveOf(reservedBytes(), totalBytes);
       this.#warnings.clear({ key: directory });
-      guarded.totalBytes = totalBytes;
+      guarded.space = { totalBytes, roomBytes: Math.max(0, Math.floor(freeBytes - reserved)) };
       // Until the next check, producers may fill half of the unreserved free space. They always get at least a quarter
       // of the reserved space, so that checks do not become too frequent.
       guarded.bytesUntilCheck = Math.max((freeBytes - reserved) / 2, reserved / 4);

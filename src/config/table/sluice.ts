@@ -10,7 +10,7 @@ export const sluiceConfigs = {
     { acts: true, own: true },
   ),
   "cluster.join": list(
-    "The addresses of live nodes of the cluster that this node joins on its first start, as host:port.",
+    "The addresses of live nodes of the cluster that this node joins if its data directory is empty, as host:port.",
     [],
     { acts: true, own: true },
   ),
@@ -38,6 +38,12 @@ export const sluiceConfigs = {
     10_000,
     { min: 0, acts: true, own: true },
   ),
+  "rebalance.replace.after.ms": long(
+    "How long a broker must be down before its replicas are rebuilt on the other brokers. Nothing is rebuilt " +
+      "while several machines are down, or with rebalance.mode=off.",
+    1_800_000,
+    { min: 0, update: "cluster-wide", acts: true, own: true },
+  ),
   "rebalance.max.concurrent.moves": int(
     "How many partitions automatic rebalancing moves at the same time.",
     20,
@@ -47,12 +53,6 @@ export const sluiceConfigs = {
     "The bytes per second that a broker fetches for new replicas; -1 sets no limit.",
     52_428_800,
     { min: 1, orElse: -1, unit: "bytes", update: "cluster-wide", acts: true, own: true },
-  ),
-  "controller.quorum.first.election.wait.ms": long(
-    "How long controllers without metadata wait for a listed voter that does not respond, before a majority of " +
-      "them forms a new cluster.",
-    5_000,
-    { min: 0, acts: true, own: true },
   ),
   "controller.seat.timeout.ms": long(
     "How long a controller may be unreachable before another node replaces it as a voter, if controllers " +

@@ -5,6 +5,7 @@
  */
 
 import type { NodeId, Uuid } from "../../core/ids.ts";
+import type { BrokerImage } from "../../metadata/image.ts";
 import type { BrokerHeartbeatRequest } from "../../protocol/messages/63_broker_heartbeat.ts";
 
 export interface PartitionLoad {
@@ -50,6 +51,14 @@ export class PartitionLoads {
   /** The disks that a broker has reported; none if it has not. */
   disksOf(id: NodeId): Disks {
     return this.#disks.get(id) ?? [];
+  }
+
+  /** The free bytes on the broker's emptiest disk that takes replicas; undefined if it has not reported them. */
+  roomBytesOf({ id, cordonedLogDirs }: BrokerImage): number | undefined {
+    const rooms = this.disksOf(id).filter((one) =>
+      one.roomBytes >= 0 && !cordonedLogDirs.includes(one.directoryId)
+    );
+    return rooms.length === 0 ? undefined : Math.max(...rooms.map(({ roomBytes }) => roomBytes));
   }
 
   /** Discards the reported partition sizes and traffic rates. Call it when they are no longer needed. */

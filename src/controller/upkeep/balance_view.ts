@@ -19,16 +19,27 @@ export function targetReplicas({ replicas, removingReplicas }: PartitionImage): 
   return replicas.filter((id) => !removingReplicas.includes(id));
 }
 
-/** Builds the input of the balancing planner, including the known partition loads. Yields after each partition. */
+/** Whether a replica is out of sync, other than one that a reassignment adds. */
+export function isDegraded({ replicas, isr, addingReplicas }: PartitionImage): boolean {
+  return isr.length < replicas.length &&
+    replicas.some((id) => !isr.includes(id) && !addingReplicas.includes(id));
+}
+
+/**
+ * Builds the input of the balancing planner, including the known partition loads. The replicas of the `replaced`
+ * brokers move away where another replica leads. Yields after each partition.
+ */
 export function* balanceInput(
   view: ClusterView,
-  loads?: PartitionLoads,
+  { loads, replaced = [] }: { readonly loads?: PartitionLoads; readonly replaced?: readonly NodeId[] } = {},
 ): Generator<void, BalanceInput> {
   const brokers = [...view.image.brokers.values()].map((broker) => ({
     id: broker.id,
     rack: broker.rack,
     host: machineOf(broker, view.listener),
     isAlive: view.mayReceive(broker),
+    weight: replaced.includes(broker.id) ? 0 : 1,
+    roomBytes: loads?.roomBytesOf(broker) ?? Infinity,
   }));
   const partitions: BalancePartition[] = [];
   for (const topic of view.image.topics.byName.values()) {
@@ -37,7 +48,9 @@ export function* balanceInput(
         topic: topic.name,
         index,
         replicas: targetReplicas(partition),
-        isFixed: isReassigning(partition),
+        isFixed: isReassigning(partition) ||
+          partition.leader < 0 && partition.replicas.some((id) => replaced.includes(id)),
+        isDegraded: isDegraded(partition),
         ...loads?.of(topic.id, index),
       });
       yield;

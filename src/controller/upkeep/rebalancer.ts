@@ -6,25 +6,32 @@
  * The task waits until the set of brokers is stable. It then makes one plan with `balanceSteps`, as `sluice cluster
  * balance --plan` does, and runs a limited number of moves at a time.
  *
+ * Repair comes before balance. The replicas of a broker that has been down for long are rebuilt on the others, and a
+ * partition with a replica out of sync is not balanced until it is whole again.
+ *
  * Each move is an ordinary reassignment (KIP-455): ListPartitionReassignments shows it, and it can be cancelled. A move
  * to a broker whose defaults or disks would delete records is left out, with a warning.
  */
 
+import type { NodeId } from "../../core/ids.ts";
 import { addedReplicas, balanceSteps, type PartitionMove } from "../../placement/balance_plan.ts";
 import { WarningLimiter } from "../../core/warning_limiter.ts";
 import type { MetadataChange } from "../../metadata/change.ts";
 import {
   aliveBrokerIds,
   brokerConfigs,
+  ConfigResourceType,
   type MetadataImage,
   type PartitionImage,
 } from "../../metadata/image.ts";
 import type { MetadataRecordDraft } from "../../metadata/record_codec.ts";
 import { ClusterView } from "../partitions/cluster_view.ts";
-import { type ControllerContext, NOTHING, type Plan, type PlanPoint } from "../context.ts";
-import { isReassigning } from "../partitions/reassignment.ts";
-import { balanceInput, hasFinishedMove, moveRecord } from "./balance_view.ts";
+import type { ControllerContext, Plan, PlanPoint } from "../context.ts";
+import { partitionChange } from "../partitions/partition_change.ts";
+import { cancelReassignment, isReassigning } from "../partitions/reassignment.ts";
+import { balanceInput, hasFinishedMove, isDegraded, moveRecord } from "./balance_view.ts";
 import { DiskLimits } from "./disk_limits.ts";
+import { DownBrokers } from "./down_brokers.ts";
 import { lossesOfMove } from "./move_loss.ts";
 import type { UpkeepTask } from "./task.ts";
 import type { NewBrokers } from "./new_brokers.ts";
@@ -41,11 +48,21 @@ const LOADS_TIMEOUT_MS = 3_000;
  */
 const MAX_MOVES_PER_WRITE = 1_000;
 
+/** What a plan is for. */
+interface Goal {
+  /** The brokers whose replicas are rebuilt on the others. */
+  readonly replaced: readonly NodeId[];
+  readonly balances: boolean;
+}
+
 export class Rebalancer implements UpkeepTask {
   readonly #controller: ControllerContext;
   readonly #newBrokers: NewBrokers;
+  readonly #downBrokers: DownBrokers;
   /** Whether a new plan is needed. */
   #needsPlan = false;
+  /** Whether the last plan has left out partitions, because they had replicas out of sync. */
+  #awaitsRepair = false;
   /** Whether the brokers were already asked to report partition sizes and traffic for the next plan. */
   #hasRequestedLoads = false;
   /** The remaining moves of the plan; null when there is no plan. */
@@ -55,6 +72,7 @@ export class Rebalancer implements UpkeepTask {
 
   constructor(controller: ControllerContext, newBrokers: NewBrokers) {
     this.#newBrokers = newBrokers;
+    this.#downBrokers = new DownBrokers(controller);
     this.#controller = controller;
     this.#warnings = new WarningLimiter({ clock: controller.platform.clock, logger: controller.logger });
   }
@@ -68,7 +86,9 @@ export class Rebalancer implements UpkeepTask {
   }
 
   onChange(change: MetadataChange, image: MetadataImage, before: MetadataImage): number | null {
+    const hasReturned = change.brokers.size > 0 && this.#downBrokers.update(image);
     if (this.#mode(image) === "off") return null;
+    if (hasReturned) this.#needsPlan = true;
     for (const id of change.brokers) {
       const hasLeft = before.brokers.has(id) && !image.brokers.has(id);
       if (hasLeft || this.#newBrokers.justJoined.has(id)) this.#needsPlan = true;
@@ -80,22 +100,41 @@ export class Rebalancer implements UpkeepTask {
       this.#requestLoads(image);
       return this.firstMs;
     }
-    return this.#plan !== null && hasFinishedMove(change) ? PAUSE_MS : null;
+    if (this.#plan !== null) return hasFinishedMove(change) ? PAUSE_MS : null;
+    const isReconfigured = change.configs.some(({ type, name }) =>
+      type === ConfigResourceType.BROKER && name === ""
+    );
+    const mayBeRepaired = this.#awaitsRepair && change.topics.size > 0;
+    return change.brokers.size > 0 || isReconfigured || mayBeRepaired || hasFinishedMove(change)
+      ? this.firstMs
+      : null;
   }
 
   async run(): Promise<number | null> {
-    const mode = this.#mode(this.#controller.quorum.image);
-    if (mode === "off") this.#plan = null;
-    if (mode === "off" || (mode === "join" && this.#plan === null && !this.#hasMembershipChanged())) {
+    const { image } = this.#controller.quorum;
+    const mode = this.#mode(image);
+    if (mode === "off") {
+      this.#plan = null;
       return null;
     }
+    const down = this.#downBrokers.next(image);
+    const replaced = down?.inMs === 0 ? down.ids : [];
+    const balances = mode === "always" || this.#hasMembershipChanged();
+    const hasWork = this.#plan !== null || balances || replaced.length > 0;
+    const againMs = hasWork ? await this.#advance({ replaced, balances }) : null;
+    // A replacement that found no room or no broker is tried again.
+    return down === null ? againMs : Math.min(againMs ?? Infinity, down.inMs || CHECK_MS);
+  }
+
+  /** Takes the next step of planning or of the plan. Returns the delay until the step after it. */
+  async #advance(goal: Goal): Promise<number | null> {
     if (this.#plan === null && !this.#hasRequestedLoads) {
       this.#requestLoads(this.#controller.quorum.image);
       return LOADS_TIMEOUT_MS;
     }
     if (this.#plan === null) {
       if (!this.#hasHeardAll()) return LOADS_TIMEOUT_MS;
-      await this.#controller.write((at) => this.#planSteps(at), { what: "rebalancer" });
+      await this.#controller.write((at) => this.#planSteps(at, goal), { what: "rebalancer" });
     }
     const plan = this.#plan;
     // There is no plan if this controller is no longer active, or if the set of brokers has changed since planning. A
@@ -110,9 +149,15 @@ export class Rebalancer implements UpkeepTask {
     return this.#plan !== null && planned - plan.length >= MAX_MOVES_PER_WRITE ? PAUSE_MS : null;
   }
 
-  *#planSteps({ view }: PlanPoint): Generator<void, Plan<null>> {
+  *#planSteps({ view }: PlanPoint, { replaced, balances }: Goal): Generator<void, Plan<null>> {
     const { loads, logger } = this.#controller;
-    const wanted = yield* balanceSteps(yield* balanceInput(view, loads));
+    const input = yield* balanceInput(view, { loads, replaced });
+    const isReplacement = ({ from, to }: PartitionMove) =>
+      replaced.some((id) => from.includes(id) && !to.includes(id));
+    const moves = yield* balanceSteps(input);
+    const replacements = moves.filter(isReplacement);
+    const wanted = [...replacements, ...balances ? moves.filter((move) => !isReplacement(move)) : []];
+    if (balances) this.#awaitsRepair = input.partitions.some((one) => one.isDegraded);
     this.#warnings.reset();
     const limits = new DiskLimits(view.image, this.#controller);
     const plan: PartitionMove[] = [];
@@ -124,13 +169,18 @@ export class Rebalancer implements UpkeepTask {
     }
     loads.clear();
     this.#hasRequestedLoads = false;
-    this.#needsPlan = false;
+    if (balances) this.#needsPlan = false;
     this.#plan = plan;
     const copies = plan.flatMap(addedReplicas).length;
-    if (plan.length > 0) {
+    if (plan.some(isReplacement)) {
+      logger.warn("rebuilding the replicas of a broker that has been down for too long", {
+        broker: replaced.join(),
+        partitions: plan.filter(isReplacement).length,
+      });
+    } else if (plan.length > 0) {
       logger.info("reassigning partitions to rebalance the brokers", { partitions: plan.length, copies });
     }
-    return NOTHING;
+    return { records: cancelMovesTo(view, replaced), result: null };
   }
 
   /**
@@ -158,6 +208,10 @@ export class Rebalancer implements UpkeepTask {
       const copies = addedReplicas(move).length > 0;
       if ((copies && free <= 0) || records.length >= MAX_MOVES_PER_WRITE) {
         later.push(move);
+        continue;
+      }
+      if (takesGoodReplica(move, image)) {
+        this.#awaitsRepair = true;
         continue;
       }
       const record = moveRecord(view, move);
@@ -196,14 +250,15 @@ export class Rebalancer implements UpkeepTask {
   }
 
   /**
-   * Whether a broker has joined or left the cluster. This controller may have missed the event because it was not
-   * active yet. So it looks for two signs in the metadata:
+   * Whether a broker has joined or left the cluster, and not all partitions were balanced since. This controller may
+   * have missed the event because it was not active yet. So it looks for two signs in the metadata:
    * - A new broker has no replicas yet.
    * - An unregistered broker that still has replicas has left.
    */
   #hasMembershipChanged(): boolean {
     if (this.#needsPlan) return true;
     const { image } = this.#controller.quorum;
+    if (this.#awaitsRepair) return !partitionsOf(image).some(isDegraded);
     const view = new ClusterView(image, this.#controller.config);
     const used = new Set(partitionsOf(image).flatMap(({ replicas }) => replicas));
     if ([...used].some((id) => !image.brokers.has(id))) return true;
@@ -214,6 +269,22 @@ export class Rebalancer implements UpkeepTask {
   #mode(image: MetadataImage): string {
     return brokerConfigs(image).get("rebalance.mode") ?? this.#controller.config.get("rebalance.mode");
   }
+}
+
+/** Whether a move takes an in-sync replica from a partition that has lost another one since the plan. */
+function takesGoodReplica({ topic, index, to }: PartitionMove, { topics }: MetadataImage): boolean {
+  const partition = topics.byName.get(topic)?.partitions[index];
+  return partition !== undefined && isDegraded(partition) && partition.isr.some((id) => !to.includes(id));
+}
+
+/** The records that cancel the reassignments which cannot finish, because they add a replica on one of `brokers`. */
+function cancelMovesTo(view: ClusterView, brokers: readonly NodeId[]): MetadataRecordDraft[] {
+  if (brokers.length === 0) return [];
+  return view.changes((partition, topic, index) => {
+    if (!partition.addingReplicas.some((id) => brokers.includes(id))) return null;
+    const target = cancelReassignment(partition);
+    return target.isr?.length === 0 ? null : partitionChange(partition, target, view.partition(topic, index));
+  });
 }
 
 function partitionsOf({ topics }: MetadataImage): PartitionImage[] {
