@@ -274,8 +274,18 @@ export const catalog: Group = {
         () => import("./cluster/disks.ts"),
       ),
       command("elect", "Elect leaders of partitions", () => import("./cluster/elect.ts")),
+      {
+        name: "can-stop",
+        brief: "Check whether a node can be stopped safely",
+        load: async () => (await import("./cluster/can_stop.ts")).canStopCommand,
+      },
       command("drain", "Move all replicas off a broker", () => import("./cluster/drain.ts")),
       command("remove", "Decommission a node: remove it permanently", () => import("./cluster/remove.ts")),
+      command(
+        "format",
+        "Prepare the data directory of the first node of a new cluster",
+        () => import("./cluster/offline/format.ts"),
+      ),
       command(
         "recover",
         "Recover a cluster that has lost most of its controllers",

@@ -17,6 +17,10 @@ export function describedConfigs(current: () => MetadataImage) {
       type === ConfigResourceType.TOPIC
         ? namedTopicConfigs(current(), name)
         : configsOf(current(), type, name),
+    hasAutomaticFactor: (topic: string) => {
+      const id = current().topics.byName.get(topic)?.id;
+      return id !== undefined && hasMark(current(), ["automaticFactor", id]);
+    },
     automaticMinIsrOf: (topic: string) =>
       hasAutomaticMinIsr(current(), topic) ? AUTOMATIC_MIN_ISR : undefined,
   };

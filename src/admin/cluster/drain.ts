@@ -15,6 +15,7 @@ import { OperationError } from "../errors.ts";
 import { boolean, list, struct, withDefault } from "../schema.ts";
 import { needing, planOf, type Step, step } from "../plan.ts";
 import { checkBrokers, otherBrokers, runningBrokers } from "./brokers.ts";
+import { force } from "./move_losses.ts";
 import {
   moveOf,
   moveSteps,
@@ -91,20 +92,23 @@ export const drainBroker = changeOperation({
   tag: "Cluster",
   summary: "Begins to move all replicas away from a broker",
   description:
-    "The broker gets no new replicas until its config `cordoned.log.dirs` is reset. `/cluster/status` shows " +
+    "A running broker gets no new replicas until its config `cordoned.log.dirs` is reset. `/cluster/status` shows " +
     "the progress.",
   needs: [ClusterPermission.ALTER, ClusterPermission.ALTER_CONFIGS, TopicPermission.DESCRIBE],
   input: {
     broker: brokerId,
     fewerReplicas,
     throttle,
+    force,
     dryRun: withDefault(boolean({ description: "Only show the reassignments." }), false),
   },
   output: struct({ moves: list(plannedMove), warnings }),
   isDryRun: ({ dryRun }) => dryRun,
-  async plan(cluster, { broker, fewerReplicas, throttle }) {
+  async plan(cluster, { broker, fewerReplicas, throttle, force }) {
     const moves = drainMoves(await balanceFacts(cluster), broker, { fewerReplicas });
-    const steps = [cordonStep(cluster, broker, true), ...await moveSteps(cluster, moves, throttle)];
+    // Only a running broker can be cordoned.
+    const cordon = cluster.brokers.has(broker) ? [cordonStep(cluster, broker, true)] : [];
+    const steps = [...cordon, ...await moveSteps(cluster, moves, { throttle, force, lacksBrokers: true })];
     return { steps, facts: moves, output: () => ({ moves, ...moveWarnings(steps) }) };
   },
 });

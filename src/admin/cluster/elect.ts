@@ -11,7 +11,7 @@ import { place } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
 import { errorOf } from "../plan.ts";
 import { integer, list, oneOf, optional, struct } from "../schema.ts";
-import { moveLosses } from "./move_losses.ts";
+import { force, moveLosses } from "./move_losses.ts";
 import { type TopicPartition } from "../../client/leaders.ts";
 
 /** Predicts the controller's response from the metadata, because Kafka has no dry run for elections. */
@@ -40,9 +40,10 @@ export const electLeaders = changeOperation({
     partitions: optional(
       list(struct(place), { description: "By default all that need it.", maxItems: 100_000 }),
     ),
+    force,
   },
   output: list(struct({ ...place, leaderId: integer({ description: "-1 for none." }) })),
-  async plan(cluster, { type, partitions = null }) {
+  async plan(cluster, { type, partitions = null, force }) {
     const { topics } = await cluster.refresh(
       partitions && [...new Set(partitions.map(({ topic }) => topic))],
     );
@@ -58,7 +59,7 @@ export const electLeaders = changeOperation({
       const replicas = stateOf(one)?.replicas;
       return replicas === undefined ? [] : { ...one, from: replicas, to: replicas, sizeBytes: null };
     });
-    const losses = await moveLosses(cluster, moves);
+    const losses = await moveLosses(cluster, moves, { force });
     const warnings = new Map([...losses.warnings].map(([move, warning]) => [keyOf(move), warning]));
     const changeOf = (one: TopicPartition): Change => ({
       action: "change",

@@ -1,12 +1,16 @@
 /**
  * Finds the reassignments and preferred leader elections that delete records, because the new broker has other
- * retention defaults or less disk space for the topic. Plans show the results as warnings; nothing is refused.
+ * retention defaults or less disk space for the topic. Such a change is refused, unless it is forced.
  */
 
 import { type ConfigEntry, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { counted } from "../../core/text/amounts.ts";
 import { readableConfigs } from "../configs/known_configs.ts";
 import { decidesLoss, lossesOf } from "../../config/changes/losses.ts";
+import { OperationError } from "../errors.ts";
+import { boolean, withDefault } from "../schema.ts";
 import { type Arrival, diskLosses } from "./disk_limits.ts";
 import type { WantedMove } from "./moves.ts";
 
@@ -17,8 +21,20 @@ export interface MoveLosses {
   readonly caveat: string | undefined;
 }
 
-/** Compares each new replica and new preferred leader with the broker that serves the partition now. */
-export async function moveLosses(cluster: Cluster, moves: readonly WantedMove[]): Promise<MoveLosses> {
+export const force = withDefault(
+  boolean({ description: "Continue even if a broker with a shorter retention would delete records." }),
+  false,
+);
+
+/**
+ * Compares each new replica and new preferred leader with the broker that serves the partition now. Throws if a move
+ * deletes records, unless `force` is true. Leave `force` out for an operation that cannot be forced.
+ */
+export async function moveLosses(
+  cluster: Cluster,
+  moves: readonly WantedMove[],
+  { force }: { readonly force?: boolean | undefined },
+): Promise<MoveLosses> {
   const limitsOn = limitReader(cluster);
   const warnings = new Map<WantedMove, string>();
   const unchecked = new Set<number>();
@@ -48,6 +64,17 @@ export async function moveLosses(cluster: Cluster, moves: readonly WantedMove[])
   for (const [arrival, loss] of ofDisks.losses) {
     const move = arrivals.get(arrival)!;
     warnings.set(move, [warnings.get(move) ?? [], loss].flat().join("; "));
+  }
+  const [first] = warnings;
+  if (first !== undefined && !force) {
+    const more = warnings.size > 1 ? ` and ${counted(warnings.size - 1, "other partition")}` : "";
+    throw new OperationError(
+      "conflict",
+      `the change would delete records of ${keyOf(first[0])}${more}: ${first[1]}`,
+      force === false
+        ? "To accept the loss, pass --force to the command, or force=true to the operation."
+        : undefined,
+    );
   }
   for (const id of ofDisks.unchecked) unchecked.add(id);
   const ids = [...unchecked].sort((a, b) => a - b).join(", ");

@@ -49,7 +49,7 @@ export const throttle = optional(integer({
 }));
 
 export const warnings = optional(
-  list(string(), { description: "Present if reassignments delete records: which, and why." }),
+  list(string(), { description: "Present if forced reassignments delete records: which, and why." }),
 );
 
 export function moveOf({ topic, index, from, to, sizeBytes }: PartitionMove): PlannedMove {
@@ -127,13 +127,22 @@ export async function failedMoves(cluster: Cluster, moves: readonly AwaitedMove[
   });
 }
 
+interface MoveOptions {
+  /** Bytes per second. */
+  readonly throttle?: number | undefined;
+  /** See {@link moveLosses}. */
+  readonly force?: boolean;
+  /** Whether the moves drop replicas only because no broker can take them. */
+  readonly lacksBrokers?: boolean;
+}
+
 /** The steps that set the throttle, if there is one, and then start or cancel the moves. */
 export async function moveSteps(
   cluster: Cluster,
   moves: readonly WantedMove[],
-  bytesPerSecond?: number,
+  { throttle: bytesPerSecond, force, lacksBrokers = false }: MoveOptions = {},
 ): Promise<Step[]> {
-  const losses = await moveLosses(cluster, moves);
+  const losses = await moveLosses(cluster, moves, { force });
   const changes = moves.map((move): Change => {
     const { from, to, sizeBytes } = move;
     const warning = losses.warnings.get(move);
@@ -161,11 +170,15 @@ export async function moveSteps(
       ),
       (name) => `${cancelled.has(name) ? "cancel the reassignment of" : "move"} ${name}`,
     );
-  const steps = batch(changes, async () => errorsOf(await alterReassignments(cluster, wanted)), {
-    check: async () => errorsOf(await checkReassignments(cluster, wanted)),
-    needs: () => [[ClusterPermission.ALTER]],
-    isIndependent: true,
-  }).map((one) => ({ ...one, caveat: losses.caveat }));
+  const steps = batch(
+    changes,
+    async () => errorsOf(await alterReassignments(cluster, wanted, { lacksBrokers })),
+    {
+      check: async () => errorsOf(await checkReassignments(cluster, wanted)),
+      needs: () => [[ClusterPermission.ALTER]],
+      isIndependent: true,
+    },
+  ).map((one) => ({ ...one, caveat: losses.caveat }));
   if (bytesPerSecond === undefined || moves.length === 0) return steps;
   const throttled = moves.map(({ topic, partition, from, to }) => (
     { topic, partition, sources: from, adding: to?.filter((id) => !from.includes(id)) ?? [] }

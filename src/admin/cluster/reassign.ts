@@ -12,6 +12,7 @@ import { changeOperation, operation } from "../operation.ts";
 import { planOf } from "../plan.ts";
 import { list, optional, struct } from "../schema.ts";
 import { checkBrokers } from "./brokers.ts";
+import { force } from "./move_losses.ts";
 import { moveSteps, movesTo, moveWarnings, mustMoveOnce, plannedMove, throttle, warnings } from "./moves.ts";
 import { reassignment, reassignmentOf } from "./status.ts";
 
@@ -28,9 +29,10 @@ export const reassignPartitions = changeOperation({
       maxItems: MAX_PARTITIONS,
     }),
     throttle,
+    force,
   },
   output: struct({ moves: list(plannedMove), warnings }),
-  async plan(cluster, { partitions: named, throttle }) {
+  async plan(cluster, { partitions: named, throttle, force }) {
     // Remove duplicate reassignments.
     const partitions = [...new Map(named.map((one) => [`${keyOf(one)} ${one.replicas}`, one])).values()];
     mustMoveOnce(partitions);
@@ -45,7 +47,7 @@ export const reassignPartitions = changeOperation({
         `topic "${topic}" has no partition ${partition}; its last one is ${last}`,
       );
     }
-    const steps = await moveSteps(cluster, moves, throttle);
+    const steps = await moveSteps(cluster, moves, { throttle, force });
     return { steps, facts: moves, output: () => ({ moves, ...moveWarnings(steps) }) };
   },
 });

@@ -4,6 +4,7 @@
  * are refused.
  */
 
+import { force } from "./move_losses.ts";
 import {
   moveOf,
   moveSteps,
@@ -68,7 +69,7 @@ export const assignmentPlan = operation({
   waitsFor: "controller",
   async run(cluster, { maxMoves }) {
     const moves = await balancingMoves(cluster, maxMoves);
-    return { moves, ...moveWarnings(await moveSteps(cluster, moves)) };
+    return { moves, ...moveWarnings(await moveSteps(cluster, moves, { force: true })) };
   },
 });
 
@@ -100,6 +101,7 @@ export const rebalance = changeOperation({
       }),
     ),
     throttle,
+    force,
     dryRun: withDefault(boolean({ description: "Only show the reassignments." }), false),
   },
   isBodyOptional: true,
@@ -116,17 +118,18 @@ export const rebalance = changeOperation({
   isDryRun: ({ dryRun }) => dryRun,
   hasStarted: ({ dryRun, moves }) => !dryRun && moves.length > 0,
   reportsRefusals: true,
-  async plan(cluster, { moves: requested, maxMoves, throttle, dryRun }) {
+  async plan(cluster, { moves: requested, maxMoves, throttle, force, dryRun }) {
     if (requested !== undefined) checkRequested(requested, maxMoves);
     const planned: readonly WantedMove[] = requested === undefined
       ? await balancingMoves(cluster, maxMoves)
       : (await movesTo(cluster, requested.map(({ to, ...place }) => ({ ...place, replicas: to })))).all;
     const moves = planned.map(({ topic, partition, to }) => ({ topic, partition, to }));
-    const steps = await moveSteps(cluster, planned, throttle);
+    const steps = await moveSteps(cluster, planned, { throttle, force });
     return {
       steps,
       facts: planned,
-      ...moves.length > 0 && moves.length <= MAX_MOVES && { pinnedInput: { moves, throttle } },
+      ...moves.length > 0 && moves.length <= MAX_MOVES &&
+        { pinnedInput: { moves, throttle, ...force && { force } } },
       output(results) {
         const errors = results.slice(results.length - moves.length).map(({ error }) => error);
         if (errors.length > 0 && !errors.includes(null)) throw errors[0];

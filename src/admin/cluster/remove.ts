@@ -20,6 +20,7 @@ import { changeOperation } from "../operation.ts";
 import { needing, planOf, type Step, step } from "../plan.ts";
 import { boolean, list, optional, string, struct, withDefault } from "../schema.ts";
 import { cordonStep, drainMoves, fewerReplicas } from "./drain.ts";
+import { force } from "./move_losses.ts";
 import { moveSteps, moveWarnings, throttle } from "./moves.ts";
 import { idsOf, voterRemovalStep } from "./quorum.ts";
 import { counted } from "../../core/text/amounts.ts";
@@ -35,6 +36,7 @@ export const removeNode = changeOperation({
     node: brokerId,
     fewerReplicas,
     throttle,
+    force,
     acceptLoss: withDefault(
       boolean({ description: "Remove a stopped node even if it has the only replica of some partitions." }),
       false,
@@ -46,7 +48,7 @@ export const removeNode = changeOperation({
       list(string(), { description: "Present if reassignments delete records, or two voters remain." }),
     ),
   }),
-  async plan(cluster, { node, fewerReplicas, throttle, acceptLoss }) {
+  async plan(cluster, { node, fewerReplicas, throttle, force, acceptLoss }) {
     await cluster.refresh([]);
     const [{ brokers }, quorum] = await Promise.all([
       describeCluster(cluster, { fenced: true }),
@@ -75,7 +77,7 @@ export const removeNode = changeOperation({
     const isRemoved = moves.length + running.length === 0;
     // A stopped broker cannot be cordoned. A removed one is uncordoned, because a new node may reuse its id.
     const cordon = broker?.isFenced === false ? [cordonStep(cluster, node, !isRemoved)] : [];
-    const moving = await moveSteps(cluster, moves, throttle);
+    const moving = await moveSteps(cluster, moves, { throttle, force, lacksBrokers: true });
     return {
       steps: isRemoved
         ? [...voterSteps, ...cordon, removalStep(cluster, node, [...lost])]

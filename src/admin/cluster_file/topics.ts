@@ -4,7 +4,7 @@
  * except internal topics, those that begin with `__`, and those of stream applications and mirrors.
  */
 
-import { ResourceType } from "../../client/admin/configs.ts";
+import { ResourceType, topicsWithAutomaticFactor } from "../../client/admin/configs.ts";
 import { replicationFactors } from "../../client/admin/moves/reassignments.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import type { TopicMetadata } from "../../client/cluster.ts";
@@ -95,7 +95,7 @@ async function planReplicas(
     return false;
   });
   if (changed.length === 0) return [];
-  // A file that was exported from a single node has this factor for every topic.
+  // A file that was exported from a single Kafka node has this factor for every topic.
   const single = options.force ? undefined : changed.find(({ replicationFactor }) => replicationFactor === 1);
   if (single !== undefined) {
     throw single.fields.replicationFactor!.impossible(
@@ -179,9 +179,11 @@ export const topicsSection: Section = {
       topics,
       ({ name }) => ownConfigs(cluster, { type: ResourceType.TOPIC, name }),
     );
-    const factorsOf = await notedFactors(topics, target);
+    // An automatic replication factor is left out, so that it is automatic in the other cluster too.
+    const automatic = await topicsWithAutomaticFactor(cluster, topics.map(({ name }) => name));
+    const factorsOf = await notedFactors(topics.filter(({ name }) => !automatic.has(name)), target);
     return new Map(topics.map((topic, index) => {
-      const factors = factorsOf.get(topic.name)!;
+      const factors = factorsOf.get(topic.name) ?? [];
       if (factors.length > 1) {
         target.note(
           `the partitions of topic "${topic.name}" have ${
@@ -190,7 +192,10 @@ export const topicsSection: Section = {
         );
       }
       const configs = exportedConfigs(own[index]!, variables);
-      const counts = { partitions: topic.partitions.length, replicationFactor: factors.at(-1) };
+      const counts = {
+        partitions: topic.partitions.length,
+        ...factors.length > 0 && { replicationFactor: factors.at(-1) },
+      };
       return [topic.name, { ...counts, ...configs.size > 0 && { configs } }];
     }));
   },

@@ -1,9 +1,13 @@
 /** Finds out what a lower retention does to the records that exist, and to the groups that read them. */
 
 import { type ConfigResource, ResourceType } from "../../client/admin/configs.ts";
+import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
 import { type ConfigEdit, inheritedEdit, loweredLimits } from "../../config/changes/losses.ts";
-import { keptOffsets, overtakenGroups } from "../topics/readers.ts";
+import { mapConcurrently } from "../../core/work/concurrently.ts";
+import { type Cut, deletionExtents, extentDetails } from "../topics/deletion_preview.ts";
+import { type KeptOffsets, keptOffsets, overtakenGroups } from "../topics/readers.ts";
 import { configsOn, type KnownConfigs } from "./known_configs.ts";
 
 /** A shorter time may have been meant as seconds, so it is always worth a warning. */
@@ -17,6 +21,8 @@ interface RetentionEffects {
   readonly isHarmless: boolean;
   /** The warning about groups that lose unread records; null if none is known. */
   readonly overtaken: string | null;
+  /** How many bytes and which time range are deleted, if that is known. */
+  readonly details: readonly string[];
 }
 
 /** Called while a config change of a topic, a broker or all brokers is planned, if `edit` can delete records. */
@@ -28,24 +34,46 @@ export async function retentionEffects(
     readonly known: KnownConfigs;
   },
 ): Promise<RetentionEffects> {
-  if (resource.type !== ResourceType.TOPIC) {
-    const keptOf = async (name: string) => {
-      const replicas = cluster.known(name)?.partitions.flatMap((one) => one.replicas) ?? [];
-      const id = replicas.find((one) =>
-        cluster.brokers.has(one) && ["", String(one)].includes(resource.name)
-      );
-      const now = id === undefined ? [] : await configsOn(cluster, { type: ResourceType.TOPIC, name }, id);
-      const limits = now.length === 0 ? null : loweredLimits(inheritedEdit(edit), now);
-      return limits && await keptOffsets(cluster, name, limits);
-    };
-    return { isHarmless: false, overtaken: await overtakenGroups(cluster, keptOf) };
-  }
-  const limits = loweredLimits(edit, known.effective[0] ?? []);
-  if (limits === null) return { isHarmless: false, overtaken: null };
-  const kept = await keptOffsets(cluster, resource.name, limits);
-  if (kept.size === 0) {
-    return { isHarmless: limits.ms >= PLAUSIBLE_MS && limits.ms < Infinity, overtaken: null };
-  }
-  const keptOf = (name: string) => Promise.resolve(name === resource.name ? kept : null);
-  return { isHarmless: false, overtaken: await overtakenGroups(cluster, keptOf) };
+  const isTopic = resource.type === ResourceType.TOPIC;
+  const limitsOf = async (name: string) => {
+    if (isTopic) return loweredLimits(edit, known.effective[0] ?? []);
+    const replicas = cluster.known(name)?.partitions.flatMap((one) => one.replicas) ?? [];
+    const id = replicas.find((one) => cluster.brokers.has(one) && ["", String(one)].includes(resource.name));
+    const now = id === undefined ? [] : await configsOn(cluster, { type: ResourceType.TOPIC, name }, id);
+    return now.length === 0 ? null : loweredLimits(inheritedEdit(edit), now);
+  };
+  const names = isTopic ? [resource.name] : (await listTopics(cluster)).map(({ name }) => name);
+  const limits = await mapConcurrently(names, limitsOf);
+  const kept = new Map<string, KeptOffsets>();
+  const cuts = await mapConcurrently([...names.entries()], async ([at, topic]): Promise<Cut[]> => {
+    const lowered = limits[at];
+    if (!lowered) return [];
+    const offsets = await keptOffsets(cluster, topic, lowered);
+    kept.set(topic, offsets);
+    // The offsets for a size limit are estimates, so the brokers get the limit itself.
+    const byTime = lowered.bytes === Infinity
+      ? offsets
+      : await keptOffsets(cluster, topic, { ...lowered, bytes: Infinity });
+    const keptBytes = lowered.bytes === Infinity ? -1 : lowered.bytes;
+    return (cluster.known(topic)?.partitions ?? []).map(({ index: partition }) => (
+      { topic, partition, offset: byTime.get(keyOf({ topic, partition })) ?? 0, keptBytes }
+    ));
+  });
+  const percent = Number(
+    edit.changes.find(({ name }) => name.endsWith("retention.disk.percent"))?.value ?? -1,
+  );
+  const extents = await deletionExtents(cluster, {
+    cuts: cuts.flat(),
+    diskLimit: percent >= 0 ? { topic: isTopic ? resource.name : "", percent } : null,
+    brokerId: isTopic || resource.name === "" ? undefined : Number(resource.name),
+  });
+  const deletesRecords = [...kept.values()].some(({ size }) => size > 0);
+  const retentionMs = isTopic ? limits[0]?.ms ?? Infinity : Infinity;
+  return {
+    isHarmless: !deletesRecords && retentionMs >= PLAUSIBLE_MS && retentionMs < Infinity,
+    overtaken: deletesRecords
+      ? await overtakenGroups(cluster, (name) => Promise.resolve(kept.get(name) ?? null))
+      : null,
+    details: extentDetails([...extents.values()].flat()),
+  };
 }

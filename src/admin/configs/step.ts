@@ -144,7 +144,13 @@ export async function configStep(
       `cannot ${options.action ?? "set the configs of"} ${resourceText(resource)}`,
       withoutSecrets(await alterConfigs(cluster, resource, sent, { validateOnly }), sent),
     );
-  return { ...step(change, () => send(false), () => send(true)), idInput: [topic?.topicId, sent] };
+  const measured = { ...change, details: [...change.details, ...effects?.details ?? []] };
+  return {
+    ...step(measured, () => send(false), () => send(true)),
+    // The extent of a deletion keeps changing, so the id of the plan does not depend on it.
+    pinnedChanges: [change],
+    idInput: [topic?.topicId, sent],
+  };
 }
 
 /** Names the brokers on which a change for all brokers has no effect. */

@@ -1,6 +1,6 @@
 /** The operations that create and change topics. */
 
-import { describeConfigs, ResourceType } from "../../client/admin/configs.ts";
+import { describeConfigs, ResourceType, topicsWithAutomaticFactor } from "../../client/admin/configs.ts";
 import * as client from "../../client/admin/topics.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
@@ -179,7 +179,9 @@ export const cloneTopic = changeOperation({
       // topic.
       .filter(({ source, name }) => source === "topic" && !name.endsWith(".throttled.replicas"));
     const configs = Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""]));
-    const counts = { partitions: original.partitions.length, replicationFactor: factors.get(topic)!.at(-1) };
+    const isAutomatic = (await topicsWithAutomaticFactor(cluster, [topic])).has(topic);
+    const replicationFactor = isAutomatic ? undefined : factors.get(topic)!.at(-1);
+    const counts = { partitions: original.partitions.length, replicationFactor };
     return await planOne(cluster, to, { ...counts, configs, warning });
   },
 });

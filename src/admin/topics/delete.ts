@@ -31,6 +31,7 @@ import {
 import { changeOperation } from "../operation.ts";
 import { batch, errorsByName, mustBeDone, type Plan, planOf, type Result } from "../plan.ts";
 import { integer, list, optional, string, struct } from "../schema.ts";
+import { deletionExtents, extentDetails } from "./deletion_preview.ts";
 import { force, guardOwnState } from "./own_state.ts";
 import { partitionsOf } from "./partitions.ts";
 import { listPrograms } from "./readers.ts";
@@ -181,9 +182,16 @@ export const trimTopic = changeOperation({
         ? { details: [offsetsText(startOffset, offset)], risk: "data", ...missedTrimWarning(cluster, one) }
         : { details: ["none"] },
     }));
+    const extents = await deletionExtents(cluster, {
+      cuts: limits.filter((one) => one.offset > one.startOffset),
+    });
+    const measured = pinnedChanges.map((change) => ({
+      ...change,
+      details: [...change.details, ...extentDetails(extents.get(change.name))],
+    }));
     const changes = before?.at === "tail" && before.count > 0
-      ? await withTailWarnings(cluster, pinnedChanges, { limits, count: before.count })
-      : pinnedChanges;
+      ? await withTailWarnings(cluster, measured, { limits, count: before.count })
+      : measured;
     const starts = limits.map(({ offset }) => offset);
     const trim = (limit: client.TrimTo, index: number) =>
       client.trimPartitions(cluster, [limit]).then(([start]) => {

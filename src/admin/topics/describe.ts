@@ -1,11 +1,13 @@
 /** The operations that describe topics. */
 
+import { describeLogDirs } from "../../client/admin/cluster.ts";
 import { describeConfigs, ResourceType, topicConfigValues } from "../../client/admin/configs.ts";
 import { isUnderReplicated, listTopics as topicsOf } from "../../client/admin/topics.ts";
 import { topicsAllowing } from "../../client/admin/access/permissions.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { keyPlacementOf } from "../../client/key_placement.ts";
 import { PARTITIONER_NAMES } from "../../client/partitioner.ts";
+import { sum } from "../../core/collections/lists.ts";
 import { AclOperation } from "../../security/acl/names.ts";
 import { askLeaders, partitionFinder } from "../../client/leaders.ts";
 import { describeProducers } from "../../protocol/messages/61_describe_producers.ts";
@@ -39,6 +41,9 @@ const topicSummary = named(
     replicationFactor: integer(),
     underReplicated: integer({ description: "The number of partitions with replicas out of sync." }),
     offline: integer({ description: "The number of partitions without a leader." }),
+    sizeBytes: optional(
+      integer({ description: "Only on request: the size of its replicas on the running brokers." }),
+    ),
     retention: optional(struct({
       cleanupPolicy: string(),
       ms: string({ description: "The value of `retention.ms`." }),
@@ -71,14 +76,20 @@ export const listTopics = operation({
     internal: withDefault(boolean({ description: "Include internal topics." }), false),
     name: optional(string({ description: "Only the topic with this name, if there is one." })),
     retention: withDefault(boolean({ description: "Include each topic's retention settings." }), false),
+    sizes: withDefault(
+      boolean({ description: "Include each topic's size. This needs DESCRIBE on the cluster." }),
+      false,
+    ),
   },
   output: struct({ topics: list(topicSummary, { description: "Sorted by name." }), warnings }),
-  async run(cluster, { internal, name: only, retention }) {
+  async run(cluster, { internal, name: only, retention, sizes }) {
     const visible = (await topicsOf(cluster)).filter(({ name, isInternal }) =>
       (internal || !isInternal) && (only ?? name) === name
     );
     const { factors, warning } = await replicationFactors(cluster, visible);
     const retentions = await retentionsOf(cluster, retention ? visible.map(({ name }) => name) : []);
+    const directories = sizes ? await describeLogDirs(cluster) : [];
+    const replicas = Map.groupBy(directories.flatMap((one) => one.replicas), ({ topic }) => topic);
     return {
       topics: visible.map(({ name, topicId, isInternal, partitions }) => ({
         name,
@@ -88,6 +99,7 @@ export const listTopics = operation({
         replicationFactor: factors.get(name)!.at(-1) ?? 0,
         underReplicated: partitions.filter(isUnderReplicated).length,
         offline: partitions.filter(({ leaderId }) => leaderId < 0).length,
+        ...sizes && { sizeBytes: sum((replicas.get(name) ?? []).map(({ sizeBytes }) => sizeBytes)) },
         ...retentions.has(name) && { retention: retentions.get(name)! },
       })),
       ...warningsOf([warning]),

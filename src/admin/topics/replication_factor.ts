@@ -44,13 +44,7 @@ export async function planReplicationFactors(
     }
     if (planned.size === 0) confirmations.push(confirmationStep(cluster, own[0]!));
   }
-  const steps = await moveSteps(cluster, moves, throttle);
-  const loss = steps.flatMap(({ changes }) => changes).find(({ kind, warning }) =>
-    kind === "partition" && warning
-  );
-  if (loss !== undefined) {
-    throw new OperationError("conflict", `cannot change the replicas of ${loss.name}: ${loss.warning}`);
-  }
+  const steps = await moveSteps(cluster, moves, { throttle });
   return { steps: [...steps, ...confirmations], moves };
 }
 

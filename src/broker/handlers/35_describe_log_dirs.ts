@@ -5,14 +5,16 @@
  * - It always says which disks are slow or saturated.
  * - On request (a tagged field), it includes the broker's time and build, the segments, corruption, throughput and
  *   remote size of each replica, and the logs that cannot be opened. Other fields request the stray directories,
- *   and the node's findings for `sluice doctor`.
+ *   the node's findings for `sluice doctor`, and what a planned deletion would free.
  */
 
 import { addTo } from "../../core/collections/lists.ts";
 import { BUILD } from "../../core/version.ts";
-import { mapSteps, outcomeOf } from "../../core/work/steps.ts";
+import { mapSteps, outcomeOf, type Steps } from "../../core/work/steps.ts";
 import { isMarked } from "../../log/files/directory_entries.ts";
 import { STRAY_DIRECTORY_SUFFIX } from "../../log/files/file_names.ts";
+import { type DeletionExtent, deletionExtent } from "../../log/retention/deletion_extent.ts";
+import { DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   describeLogDirs,
@@ -44,7 +46,9 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
     // response is being built.
     const places = wantedPartitions(broker, request)
       .map((partition) => ({ partition, directory: broker.replicas.directoryOf(partition) }));
+    const deletionOf = plannedDeletions(broker, request);
     for (const { partition, directory } of places) {
+      const deletion = yield* deletionOf(partition);
       const one = request.storage
         ? {
           ...describe(partition),
@@ -53,7 +57,7 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
           bytesPerSecond: broker.rates.of(partition),
         }
         : describe(partition);
-      note(directory, partition, one);
+      note(directory, partition, deletion === null ? one : { ...one, deletion });
       const future = futures.get(partition.log.name);
       if (future !== undefined) note(future.directory, partition, describeFuture(partition.index, future));
       yield;
@@ -91,6 +95,27 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
   });
 }
 
+/** Returns a function that measures what the request's `cuts` and `diskLimit` would delete from a replica. */
+function plannedDeletions({ replicas }: BrokerContext, { cuts, diskLimit }: DescribeLogDirsRequest) {
+  const byName = new Map(cuts.map((cut) => [`${cut.topic}-${cut.partition}`, cut]));
+  const shares = diskLimit && replicas.logs.retention.plannedShares(diskLimit);
+  return function* ({ topic, index, log }: Partition): Steps<DeletionExtent | null> {
+    const cut = byName.get(`${topic}-${index}`);
+    if (cut === undefined && shares === null || log.isBusy) return null;
+    const keptBytes = Math.min(
+      shares?.get(log) ?? Infinity,
+      cut && cut.keptBytes >= 0 ? cut.keptBytes : Infinity,
+    );
+    try {
+      return yield* deletionExtent(log, { offset: cut?.offset ?? 0, keptBytes });
+    } catch (error) {
+      // The extent is unknown if a segment was removed meanwhile, or cannot be read.
+      if (error instanceof DiskError) return null;
+      throw error;
+    }
+  };
+}
+
 async function visibleFindings({ access, nodeFindings }: BrokerContext, context: RequestContext) {
   return (await nodeFindings()).filter(({ topic, group }) =>
     (topic === undefined || access.has(context, TopicPermission.DESCRIBE, topic)) &&
@@ -116,7 +141,7 @@ function straysIn({ platform: { disk } }: BrokerContext, directory: string): str
   );
 }
 
-type Described = ReturnType<typeof describe>;
+type Described = ReturnType<typeof describe> & { readonly deletion?: DeletionExtent };
 
 function wantedPartitions(broker: BrokerContext, request: DescribeLogDirsRequest): Partition[] {
   if (request.topics === null) return [...broker.replicas.partitions()];

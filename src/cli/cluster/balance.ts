@@ -5,7 +5,7 @@ import { withCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, sayOnTerminal } from "../context.ts";
 import { integer, message, option, optional, toggle } from "../shared/values/options.ts";
-import { moveFlags } from "../shared/moves/flags.ts";
+import { forceFlag, moveFlags } from "../shared/moves/flags.ts";
 import { movePartitions, previewMoves } from "../shared/moves/move_partitions.ts";
 import { printMoves, tellPlan } from "../shared/moves/moves.ts";
 import { rebalance } from "../../admin/cluster/rebalance.ts";
@@ -17,6 +17,7 @@ export const balanceCommand = defineCommand({
       description: message`Change at most this many partitions; run it again for the rest.`,
     })),
     ...moveFlags,
+    force: forceFlag,
   },
   sharedOptions: resultFlags,
   description:
@@ -28,7 +29,8 @@ export const balanceCommand = defineCommand({
   ],
   async run(options, context) {
     return await withCluster(options, context, async (cluster) => {
-      const plan = await rebalance.plan(cluster, { maxMoves: options.maxMoves, throttle: options.throttle });
+      const { maxMoves, throttle, force } = options;
+      const plan = await rebalance.plan(cluster, { maxMoves, throttle, force });
       await printMoves(plan.facts, context);
       if (plan.facts.length === 0) await sayOnTerminal(context, "the cluster is balanced");
       else if (options.plan) await tellPlan(plan.facts, context);

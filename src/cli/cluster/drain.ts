@@ -23,14 +23,14 @@ export const drainCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Moves all replicas and leaders of a broker to others, and waits until that is done. The broker stays in the cluster, but gets no new replicas (cordoned.log.dirs) until you run --cancel.`,
+    message`Moves all replicas and leaders of a broker to others, and waits until that is done. The broker stays in the cluster. If it is running, it gets no new replicas (cordoned.log.dirs) until you run --cancel.`,
   examples: [
     ["sluice cluster drain 3 --plan", "Show the plan"],
     ["sluice cluster drain 3 --throttle 50MiB", "Drain broker 3 at up to 50 MiB/s"],
     ["sluice cluster drain 3 --cancel && sluice cluster balance", "Undo the drain and move replicas back"],
   ],
   async run(options, context) {
-    const { node: broker, fewerReplicas, throttle } = options;
+    const { node: broker, fewerReplicas, throttle, force } = options;
     if (options.cancel) {
       return await runChange(cancelDrain, { broker }, {
         options: { ...options, dryRun: options.plan },
@@ -38,7 +38,7 @@ export const drainCommand = defineCommand({
       });
     }
     return await withCluster(options, context, async (cluster) => {
-      const makePlan = () => drainBroker.plan(cluster, { broker, fewerReplicas, throttle });
+      const makePlan = () => drainBroker.plan(cluster, { broker, fewerReplicas, throttle, force });
       const shown = [await makePlan()];
       await printMoves(shown[0]!.facts, context);
       if (options.plan) {

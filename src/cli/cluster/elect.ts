@@ -6,6 +6,7 @@ import { UsageError } from "../../core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { sayOnTerminal } from "../context.ts";
+import { forceFlag } from "../shared/moves/flags.ts";
 import { message, multiple, option, toggle, valueOf } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenPartitions } from "../shared/values/partitions.ts";
@@ -35,6 +36,7 @@ export const electCommand = defineCommand({
       message`Elect any live replica for partitions without a leader. Records that it does not have are lost.`,
     ),
     all: toggle("--all", message`All partitions that need an election.`),
+    force: forceFlag,
     dryRun: dryRunFlag,
   },
   sharedOptions: resultFlags,
@@ -49,7 +51,7 @@ export const electCommand = defineCommand({
     ],
   ],
   async run(options, context) {
-    const { topics, partitions, preferred, unclean, all } = options;
+    const { topics, partitions, preferred, unclean, all, force } = options;
     if (preferred === unclean) {
       throw new UsageError("exactly one of --preferred and --unclean is required");
     }
@@ -62,6 +64,7 @@ export const electCommand = defineCommand({
     return await runChange(electLeaders, async (cluster) => ({
       type: preferred ? "preferred" : "unclean",
       partitions: all ? undefined : [...partitions, ...await chosenPartitions(cluster, topics, [])],
+      force,
     }), {
       options,
       context,

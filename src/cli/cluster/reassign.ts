@@ -12,7 +12,7 @@ import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, ExitCode, sayOnTerminal, warn } from "../context.ts";
 import { message, multiple, option, optional, string, toggle } from "../shared/values/options.ts";
 import { moveReplicas } from "./disk_moves.ts";
-import { moveFlags } from "../shared/moves/flags.ts";
+import { forceFlag, moveFlags } from "../shared/moves/flags.ts";
 import { movePartitions, type Moving, previewMoves, waitForMoves } from "../shared/moves/move_partitions.ts";
 import {
   parsePlan,
@@ -41,6 +41,7 @@ const flags = {
   execute: toggle("--execute", message`Execute the plan instead of only showing it.`),
   cancel: toggle("--cancel", message`Cancel running reassignments: those of the named partitions, or all.`),
   ...moveFlags,
+  force: forceFlag,
   dryRun: dryRunFlag,
 };
 
@@ -93,6 +94,7 @@ export const reassignCommand = defineCommand({
       const plan = await reassignPartitions.plan(cluster, {
         partitions: complete,
         throttle: options.throttle,
+        force: options.force,
       });
       await printMoves(plan.facts, context);
       for (const move of plan.facts.filter(({ from, to }) => to.length < from.length)) {

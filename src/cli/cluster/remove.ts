@@ -22,7 +22,7 @@ export const removeCommand = defineCommand({
   options: { ...flags, dryRun: dryRunFlag },
   sharedOptions: { ...connectionFlags, output: outputFlags.output },
   description:
-    message`Removes a node from the cluster permanently: moves its replicas to other brokers, and removes it from the voters and brokers. It can rejoin only with --join or after --cancel. If the node is down, its replicas are copied from other brokers. No records are lost without --yes.`,
+    message`Removes a node from the cluster permanently: moves its replicas to other brokers, and removes it from the voters and brokers. It can rejoin only after --cancel. If the node is down, its replicas are copied from other brokers. No records are lost without --yes or --force.`,
   examples: [
     ["sluice cluster remove 3", "Remove broker 3; stop its process afterwards"],
     [
@@ -33,9 +33,9 @@ export const removeCommand = defineCommand({
     ["sluice cluster remove 3 --cancel", "Admit the node again; it starts without replicas"],
   ],
   async run(options, context) {
-    const { node, fewerReplicas, throttle, yes: acceptLoss, dryRun } = options;
+    const { node, fewerReplicas, throttle, force, yes: acceptLoss, dryRun } = options;
     if (options.cancel) return await runChange(readmitNode, { node }, { options, context });
-    const input = { node, fewerReplicas, throttle, acceptLoss };
+    const input = { node, fewerReplicas, throttle, force, acceptLoss };
     return await withCluster(
       options,
       context,

@@ -4,8 +4,8 @@ import { listTopics } from "../../admin/topics/describe.ts";
 import { defineCommand } from "../command.ts";
 import { readCluster } from "../../access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
-import { message, toggle } from "../shared/values/options.ts";
-import { printResult } from "../shared/terminal/output.ts";
+import { choice, message, option, optional, toggle } from "../shared/values/options.ts";
+import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { matcherOf } from "../shared/values/partitions.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
 import { warn } from "../context.ts";
@@ -14,6 +14,10 @@ export const listCommand = defineCommand({
   options: {
     patterns: anyTopicNames,
     internal: toggle("--internal", message`Also show internal topics, such as __consumer_offsets.`),
+    sort: optional(option("--sort", choice(["name", "size"], { metavar: "BY" }), {
+      description:
+        message`The order: name (default), or size, which adds the size of all replicas and puts the largest first.`,
+    })),
   },
   sharedOptions: resultFlags,
   description:
@@ -21,6 +25,7 @@ export const listCommand = defineCommand({
   examples: [
     ["sluice topic list", "List all topics"],
     ["sluice topic list 'orders-*' '^(eu|us)-'", "Topics that match a wildcard or regular expression"],
+    ["sluice topic list --sort size --internal", "Find out what fills the disks"],
     ["sluice topic list | cut -f1", "Only the names"],
     ["sluice topic list -o json | jq '.[] | select(.leaderless > 0)'", "Topics that cannot be written"],
   ],
@@ -28,13 +33,19 @@ export const listCommand = defineCommand({
     const matchers = options.patterns.map(matcherOf);
     const isWanted = ({ name }: { readonly name: string }) =>
       matchers.length === 0 || matchers.some((one) => one(name));
-    const { topics, warnings } = await readCluster(listTopics, options, { options, context });
+    const sizes = options.sort === "size";
+    const { topics, warnings } = await readCluster(listTopics, { internal: options.internal, sizes }, {
+      options,
+      context,
+    });
     const shown = topics.filter(isWanted).map(({ offline, ...topic }) => ({ ...topic, leaderless: offline }));
+    if (sizes) shown.sort((a, b) => b.sizeBytes! - a.sizeBytes!);
     await printResult(context, shown, {
       TOPIC: (one) => one.name,
       PARTITIONS: (one) => one.partitions,
       REPLICAS: (one) => one.replicationFactor,
       "UNDER-REPLICATED": (one) => one.underReplicated,
+      SIZE: sizes && ((one) => sizeCell(one.sizeBytes!, context)),
     });
     await warn(context, warnings);
   },

@@ -150,6 +150,22 @@ export async function topicConfigValues(
   return values;
 }
 
+/** Returns those of `topics` whose replication factor nobody has named. Kafka reports none. */
+export async function topicsWithAutomaticFactor(
+  cluster: Cluster,
+  topics: readonly string[],
+): Promise<Set<string>> {
+  if (topics.length === 0) return new Set();
+  const { results } = await cluster.sendToAny(describeConfigsApi, {
+    resources: topics.map((resourceName) => ({
+      resourceType: ResourceType.TOPIC,
+      resourceName,
+      configurationKeys: ["min.insync.replicas"],
+    })),
+  });
+  return new Set(results.filter((one) => one.hasAutomaticFactor).map(({ resourceName }) => resourceName));
+}
+
 /** Returns the values of some configs on one broker, by topic and name. A topic that it does not describe has none. */
 export async function topicConfigsOn(
   cluster: Cluster,

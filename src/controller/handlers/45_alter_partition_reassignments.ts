@@ -29,7 +29,8 @@ export function alterPartitionReassignmentsHandler(controller: ControllerContext
   return handler(alterPartitionReassignments, async (request, context) => {
     const mayChangeFactor = context.apiVersion === 0 || request.allowReplicationFactorChange;
     const outcome = await controller.write(({ image, view }) => {
-      const rules = { mayChangeFactor, policies: new TopicPolicies(controller, view, context) };
+      const { lacksBrokers } = request;
+      const rules = { mayChangeFactor, lacksBrokers, policies: new TopicPolicies(controller, view, context) };
       const records: MetadataRecordDraft[] = [];
       const responses = request.topics.map(({ name, partitions }) => ({
         name,
@@ -49,7 +50,11 @@ function reassign(
   view: ClusterView,
   topic: TopicImage | undefined,
   { partitionIndex, replicas }: PartitionRequest,
-  { mayChangeFactor, policies }: { readonly mayChangeFactor: boolean; readonly policies: TopicPolicies },
+  { mayChangeFactor, lacksBrokers, policies }: {
+    readonly mayChangeFactor: boolean;
+    readonly lacksBrokers: boolean;
+    readonly policies: TopicPolicies;
+  },
 ): MetadataRecordDraft[] | Refusal {
   const partition = topic?.partitions[partitionIndex];
   if (topic === undefined || partition === undefined) {
@@ -63,10 +68,11 @@ function reassign(
   const violation = isLowered ? policies.admit(topic.name, { replicas: replicas.length }) : null;
   if (violation !== null) return violation;
   const change = partitionChange(partition, target, view.partition(topic, partitionIndex));
-  const isNamed = mayChangeFactor && replicas !== null && namesFactor(partition, replicas);
+  const isNamed = mayChangeFactor && !lacksBrokers && replicas !== null && namesFactor(partition, replicas);
   return [
     ...change === null ? [] : [change],
     ...isNamed ? markRecords(view.image, ["automaticFactor", topic.id], false) : [],
+    ...isNamed ? markRecords(view.image, ["formerFactor", topic.id], false) : [],
   ];
 }
 

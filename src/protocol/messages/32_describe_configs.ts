@@ -57,6 +57,8 @@ export const describeConfigsResponse = message("DescribeConfigsResponse", {
         configType: int8("3+", { default: 0 }),
         documentation: string("3+", { nullable: "0+", default: "" }),
       }),
+      /** Sluice extension: true for a topic whose replication factor nobody has named. */
+      hasAutomaticFactor: bool("4+", { tag: OWN_TAGS }),
     }),
   },
 });

@@ -12,12 +12,14 @@ import {
   bool,
   type Decoded,
   type Encodable,
+  float64,
   int16,
   int32,
   int64,
   message,
   OWN_TAGS,
   string,
+  struct,
 } from "../schema.ts";
 
 export const describeLogDirsRequest = message("DescribeLogDirsRequest", {
@@ -36,6 +38,18 @@ export const describeLogDirsRequest = message("DescribeLogDirsRequest", {
     wantsFindings: bool("2+", { tag: OWN_TAGS + 10 }),
     /** The client can do without the response, so a refusal is not logged as a denial. */
     isOptional: bool("2+", { tag: OWN_TAGS + 12 }),
+    /** Asks for `deletion`, if these partitions lost the records before `offset` and beyond `keptBytes`. */
+    cuts: array("2+", {
+      topic: string("2+"),
+      partition: int32("2+"),
+      offset: int64("2+"),
+      keptBytes: int64("2+", { default: -1 }),
+    }, { optional: true, tag: OWN_TAGS + 13 }),
+    /** Asks for `deletion`, if a topic, or with an empty name the broker, were limited to a percentage of a disk. */
+    diskLimit: struct("2+", {
+      topic: string("2+"),
+      percent: float64("2+"),
+    }, { nullable: "2+", default: null, tag: OWN_TAGS + 14 }),
   },
 });
 
@@ -55,6 +69,12 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
           partitionSize: int64("0+"),
           offsetLag: int64("0+"),
           isFutureKey: bool("0+"),
+          /** The bytes and the time range that `cuts` or `diskLimit` of the request would delete. */
+          deletion: struct("2+", {
+            sizeBytes: int64("2+"),
+            firstMs: int64("2+"),
+            newestMs: int64("2+"),
+          }, { nullable: "2+", default: null, tag: OWN_TAGS + 12 }),
           /** The number of segments, if the request sets `storage`. */
           segmentCount: int32("2+", { tag: OWN_TAGS, default: -1 }),
           /** The replica's log start offset, if the request sets `storage`. */

@@ -12,6 +12,7 @@ import {
   int16,
   int32,
   message,
+  OWN_TAGS,
   string,
 } from "../schema.ts";
 
@@ -28,6 +29,8 @@ export const alterPartitionReassignmentsRequest = message("AlterPartitionReassig
         replicas: arrayOf(int32, "0+", { nullable: "0+", default: null }),
       }),
     }),
+    /** Sluice extension: replicas are dropped for lack of brokers, so an automatic replication factor stays one. */
+    lacksBrokers: bool("0+", { tag: OWN_TAGS }),
   },
 });
 

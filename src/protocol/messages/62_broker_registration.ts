@@ -43,7 +43,7 @@ export const brokerRegistrationRequest = message("BrokerRegistrationRequest", {
     previousBrokerEpoch: int64("3+", { default: -1 }),
     /** Sluice extension: an id of the machine that the broker runs on; empty if unknown. */
     machine: string("0+", { default: "", tag: OWN_TAGS }),
-    /** Sluice extension: true if the node is new or started with --join. It may then reuse a removed node id. */
+    /** Sluice extension: true if the node has a new data directory. It may then reuse a removed node id. */
     joins: bool("0+", { tag: OWN_TAGS + 1 }),
     /** Sluice extension: true if the broker has no id, and wants the one that is registered with its address. */
     wantsFormerId: bool("0+", { tag: OWN_TAGS + 2 }),

@@ -59,6 +59,8 @@ export const brokerHeartbeatRequest = message("BrokerHeartbeatRequest", {
     disks: array("0+", {
       directoryId: uuid("0+"),
       totalBytes: int64("0+"),
+      /** The free bytes beyond the reserve; -1 if unknown. */
+      roomBytes: int64("0+", { tag: OWN_TAGS, default: -1 }),
     }, { nullable: "0+", default: null, tag: OWN_TAGS + 9 }),
     /** The brokers that this broker has failed to connect to as a follower, and still cannot reach. */
     unreachableBrokers: arrayOf(int32, "0+", { optional: true, tag: OWN_TAGS + 10 }),

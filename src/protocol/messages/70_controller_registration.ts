@@ -35,7 +35,7 @@ export const controllerRegistrationRequest = message("ControllerRegistrationRequ
       minSupportedVersion: int16("0+"),
       maxSupportedVersion: int16("0+"),
     }),
-    /** Sluice extension: true if the node is new or started with --join. It may then reuse a removed node id. */
+    /** Sluice extension: true if the node has a new data directory. It may then reuse a removed node id. */
     joins: bool("0+", { tag: OWN_TAGS }),
   },
 });

@@ -41,6 +41,7 @@ export interface ConfigSource {
   readonly config: BrokerConfig;
   readonly isTopicName: (name: string) => boolean;
   readonly hasTopic: (name: string) => boolean;
+  readonly hasAutomaticFactor: (topic: string) => boolean;
   /** The dynamic configs of a resource in the metadata. */
   readonly configsOf: (type: number, name: string) => ReadonlyMap<string, string>;
   /** The `min.insync.replicas` that the controller has chosen for a topic. `configsOf` omits it. */
@@ -60,6 +61,8 @@ export function* describeConfigsOf(
   return { results: yield* mapSteps(resources, describer(source, request, asker)) };
 }
 
+const NO_CONFIGS = { configs: [], hasAutomaticFactor: false };
+
 function describer(source: ConfigSource, request: DescribeConfigsRequest, asker: DescribeAsker) {
   const { apiVersion } = asker;
   /** Most topics have no config overrides, so they share one description. */
@@ -67,7 +70,7 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
   return (resource: Resource): Result => {
     const { resourceType, resourceName, configurationKeys } = resource;
     const error = configsError(source.access, asker, { ...resource, operation: "DESCRIBE_CONFIGS" });
-    if (error !== null) return { resourceType, resourceName, configs: [], ...error };
+    if (error !== null) return { resourceType, resourceName, ...NO_CONFIGS, ...error };
     const isDefaultTopic = resourceType === ResourceType.TOPIC && source.hasTopic(resourceName) &&
       source.configsOf(resourceType, resourceName).size === 0;
     const kind = isDefaultTopic
@@ -76,7 +79,7 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
     let configs = isDefaultTopic ? shared.get(kind) : undefined;
     if (configs === undefined) {
       const rows = rowsOf(source, resource);
-      if (!Array.isArray(rows)) return { resourceType, resourceName, configs: [], ...rows };
+      if (!Array.isArray(rows)) return { resourceType, resourceName, ...NO_CONFIGS, ...rows };
       const keys = new Set(configurationKeys);
       const wanted = keys.size === 0 ? null : keys;
       configs = rows
@@ -84,7 +87,15 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
         .map((row) => describeRow(row, { ...request, apiVersion }));
       if (isDefaultTopic) shared.set(kind, configs);
     }
-    return { errorCode: ErrorCode.NONE, errorMessage: "", resourceType, resourceName, configs };
+    const hasAutomaticFactor = resourceType === ResourceType.TOPIC && source.hasAutomaticFactor(resourceName);
+    return {
+      errorCode: ErrorCode.NONE,
+      errorMessage: "",
+      resourceType,
+      resourceName,
+      configs,
+      hasAutomaticFactor,
+    };
   };
 }
 

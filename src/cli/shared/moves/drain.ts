@@ -7,7 +7,7 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import { CommandError } from "../../../core/command_error.ts";
 import { ExitCode, sayOnTerminal } from "../../context.ts";
 import { argument, integer, message, toggle } from "../values/options.ts";
-import { moveFlags } from "./flags.ts";
+import { forceFlag, moveFlags } from "./flags.ts";
 import { movePartitions, type Moving } from "./move_partitions.ts";
 import { runPlan } from "../change.ts";
 import { removeNode } from "../../../admin/cluster/remove.ts";
@@ -42,27 +42,22 @@ export async function drain(
 }
 
 /**
- * Moves all replicas off a node and removes it from the cluster. `check` may refuse each plan by throwing. A dry run
- * only previews the first plan, without `check`. Resolves with the exit code.
+ * Moves all replicas off a node and removes it from the cluster. A dry run only previews the first plan.
+ * Resolves with the exit code.
  */
 export async function decommissionNode(
   input: GivenInput<typeof removeNode.input>,
   moving: Moving,
-  { check }: { readonly check?: (plan: Plan<unknown>) => void } = {},
 ): Promise<number> {
   const { node } = input;
   const { cluster, context } = moving;
   if (moving.dryRun) return await runPlan(await removeNode.plan(cluster, input), moving);
-  const code = await drain(node, async () => {
-    const plan = await removeNode.plan(cluster, input);
-    check?.(plan);
-    return plan;
-  }, moving);
+  const code = await drain(node, () => removeNode.plan(cluster, input), moving);
   if (code !== ExitCode.DONE) return code;
   await sayOnTerminal(
     context,
     `node ${node} is no longer in the cluster`,
-    `If it runs, it can be stopped. It can rejoin only after "sluice cluster remove ${node} --cancel" or with --join.`,
+    `If it runs, it can be stopped. It can rejoin only after "sluice cluster remove ${node} --cancel".`,
   );
   return code;
 }
@@ -75,4 +70,5 @@ export const drainFlags = {
     message`Reduce the replication factor of a partition if no other broker can take its replica.`,
   ),
   throttle: moveFlags.throttle,
+  force: forceFlag,
 };

@@ -10,3 +10,8 @@ export const moveFlags = {
   })),
   wait: toggle("--wait", message`Wait for the reassignments to finish, and show their progress.`),
 };
+
+export const forceFlag = toggle(
+  "--force",
+  message`Continue even if a broker with a shorter retention would delete records.`,
+);

@@ -5,7 +5,6 @@
  */
 
 import { cancelDrain } from "../../../admin/cluster/drain.ts";
-import { changesIn, type Plan } from "../../../admin/plan.ts";
 import { messageOf } from "../../../core/errors.ts";
 import type { Node } from "../../../node/node.ts";
 import { decommissionNode } from "../moves/drain.ts";
@@ -74,14 +73,17 @@ export async function decommissionSelf(
   const process = { ...context.process, onSignal: () => () => {} };
   const options = { node: node.id, fewerReplicas: true };
   const cluster = node.openClient("sluice-broker");
-  const check = (plan: Plan<unknown>) => mustKeepRecords(plan, node.id);
   const tryDecommission = async () => {
     try {
-      return await decommissionNode(options, { cluster, context: { ...context, process } }, { check }) ===
+      return await decommissionNode(options, { cluster, context: { ...context, process } }) ===
         ExitCode.DONE;
     } catch (error) {
       if (!isStopping) {
-        run.logger.error("this broker cannot leave the cluster yet", { reason: messageOf(error) });
+        run.logger.error("this broker cannot leave the cluster yet", {
+          reason: messageOf(error),
+          advice:
+            `fix that, or raise --cores again; to accept a loss, run "sluice cluster drain ${node.id} --fewer-replicas --force"`,
+        });
       }
       return false;
     }
@@ -101,14 +103,4 @@ export async function decommissionSelf(
   }
   cluster.close();
   if (!isStopping) await print(context, `${LEFT}\n`);
-}
-
-/** Throws if a move of the plan deletes records. Nobody reads this plan before it runs, so a warning is too late. */
-function mustKeepRecords(plan: Plan<unknown>, id: number): void {
-  const loss = changesIn(plan).find(({ risk, warning }) => risk === "data" && warning !== undefined);
-  if (loss === undefined) return;
-  throw new Error(
-    `the reassignment of ${loss.name} would delete records: ${loss.warning}. Change that config, or raise --cores ` +
-      `again; to accept the loss, run "sluice cluster drain ${id} --fewer-replicas"`,
-  );
 }

@@ -21,16 +21,17 @@ export interface BalanceFacts extends BalanceInput {
 }
 
 /** Throws if ACLs hide the topic of a replica. A drain would otherwise report an empty broker that is not empty. */
-async function mustSeeAll(
+export async function mustSeeAll(
   cluster: Cluster,
   { topics, replicas }: { topics: readonly TopicMetadata[]; replicas: readonly { readonly topic: string }[] },
+  action: string,
 ): Promise<void> {
   const unlisted = new Set(replicas.map(({ topic }) => topic));
   for (const { name } of topics) unlisted.delete(name);
   // A topic may also be unlisted because it was just created or deleted.
   if ((await topicsAllowing(cluster, [...unlisted], AclOperation.DESCRIBE)).size === unlisted.size) return;
   throw new BrokerError(
-    "cannot plan reassignments",
+    `cannot ${action}`,
     ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     "this needs DESCRIBE on all topics",
   );
@@ -49,7 +50,7 @@ export async function balanceFacts(cluster: Cluster): Promise<BalanceFacts> {
   ]);
   const cordoned = await cordonedBrokers(cluster, brokers);
   const sizes = dirs.flatMap((one) => one.replicas);
-  await mustSeeAll(cluster, { topics, replicas: [...sizes, ...moves] });
+  await mustSeeAll(cluster, { topics, replicas: [...sizes, ...moves] }, "plan reassignments");
   const moving = new Map([...earlierMoves, ...moves].map((one) => [keyOf(one), one]));
   const work = { loop: cluster.options, what: "planning reassignments" };
   return {
@@ -76,7 +77,7 @@ function* balancePartitions(
   const byTopic = yield* mapSteps(
     topics,
     ({ name, partitions }) =>
-      partitions.map(({ index, replicas, leaderId }): BalancePartition => {
+      partitions.map(({ index, replicas, isr, leaderId }): BalancePartition => {
         const key = keyOf({ topic: name, partition: index });
         const move = moving.get(key);
         const leader = stored.get(`${leaderId} ${key}`);
@@ -88,6 +89,7 @@ function* balancePartitions(
           ...(leader === undefined ? {} : { sizeBytes: leader.sizeBytes }),
           ...(bytesPerSecond === null ? {} : { bytesPerSecond }),
           ...(move === undefined ? {} : { isFixed: true }),
+          ...(move === undefined && isr.length < replicas.length ? { isDegraded: true } : {}),
         };
       }),
   );

@@ -28,12 +28,17 @@ export interface Reassignment extends TopicPartition {
   readonly removing: readonly number[];
 }
 
-/** Starts or cancels moves. Outcomes are named `topic-partition`, in the controller's order. */
+/**
+ * Starts or cancels moves. Outcomes are named `topic-partition`, in the controller's order. With `lacksBrokers`, a
+ * lower number of replicas does not count as a named replication factor.
+ */
 export async function alterReassignments(
   cluster: Cluster,
   wanted: readonly ReplicasWanted[],
+  { lacksBrokers = false } = {},
 ): Promise<Outcome[]> {
   const request = {
+    lacksBrokers,
     timeoutMs: cluster.options.requestTimeoutMs,
     topics: requestTopics(wanted, ({ partition, replicas }) => ({ partitionIndex: partition, replicas })),
   };

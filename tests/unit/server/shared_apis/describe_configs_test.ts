@@ -24,6 +24,7 @@ Deno.test("before version 4, DescribeConfigs returns null for a value too long t
     config: BrokerConfig.of({ "super.users": LONG }),
     isTopicName: () => true,
     hasTopic: () => false,
+    hasAutomaticFactor: () => false,
     automaticMinIsrOf: () => undefined,
     configsOf: () => new Map<string, string>(),
   };
