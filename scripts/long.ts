@@ -32,6 +32,7 @@ const RUNS: readonly (readonly string[])[] = [
     "streams-groups",
   ],
   ["simulate", "--seeds", String(SEEDS), "--from", String(from), "--calm"],
+  ["simulate", "--seeds", String(SEEDS), "--from", String(from), "--operator"],
   ["programs", "--from", String(from)],
   ["crash"],
   ["chaos"],

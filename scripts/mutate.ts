@@ -41,8 +41,19 @@ interface Outcome {
 }
 
 function runOf(
-  { nodes = "1", kinds, exactly, clients, tiered, calm, backlogs, generated, mirrored, ...mutation }:
-    Mutation,
+  {
+    nodes = "1",
+    kinds,
+    exactly,
+    clients,
+    tiered,
+    calm,
+    operator,
+    backlogs,
+    generated,
+    mirrored,
+    ...mutation
+  }: Mutation,
   settings: Settings,
 ): MutantRun {
   const [least, most = least] = nodes.split("..").map(Number);
@@ -56,6 +67,7 @@ function runOf(
     ...(clients ? { clients } : {}),
     ...(tiered ? { tiered } : {}),
     ...(calm ? { calm } : {}),
+    ...(operator ? { operator } : {}),
     ...(backlogs ? { backlogs } : {}),
     ...(generated ? { generated } : {}),
     ...(mirrored ? { mirrored } : {}),

@@ -1,12 +1,13 @@
 /**
  * Runs the simulator: `deno run -A scripts/simulate.ts --seeds N [--from S] [--nodes N | --nodes N..M]
  * [--minutes M | --seconds S] [--kinds kill,reset] [--exactly kill,reset] [--replay SEED] [--lines N] [--no-shrink]
- * [--clients transactions|consumers|streams|shares|library] [--tiered] [--rules] [--calm] [--stop] [--jobs N]`. A line for each seed that fails, with the
+ * [--clients transactions|consumers|streams|shares|library] [--tiered] [--rules] [--calm] [--operator] [--stop] [--jobs N]`. A line for each seed that fails, with the
  * command that replays it.
  * `--replay` shows the transcript up to where it fails. A range of nodes lets each seed draw how many there are.
  * `--tiered` gives every cluster an object store, which fails, too; without it some have one.
  * `--rules` adds random fault rules, as `sluice fault add` does.
  * `--calm` runs days without faults, with planned operations only.
+ * `--operator` has an operator perform the procedures of the manual, with mistakes.
  * `--jobs` shares the seeds among so many processes, 0 among as many as there are cores; a seed that hangs fails.
  */
 
@@ -43,6 +44,7 @@ interface Settings {
   readonly tiered: boolean;
   readonly rules: boolean;
   readonly calm: boolean;
+  readonly operator: boolean;
   readonly shrink: boolean;
   /** Whether the first seed that fails is the last. */
   readonly stop: boolean;
@@ -68,6 +70,7 @@ function parseSettings(): Settings {
     tiered: FLAG,
     rules: FLAG,
     calm: FLAG,
+    operator: FLAG,
     "no-shrink": FLAG,
     stop: FLAG,
     worker: FLAG,
@@ -91,7 +94,8 @@ function parseSettings(): Settings {
     tiered: values.tiered,
     rules: values.rules,
     calm: values.calm,
-    shrink: !values["no-shrink"] && !values.calm,
+    operator: values.operator,
+    shrink: !values["no-shrink"] && !values.calm && !values.operator,
     stop: values.stop,
     jobs: numberArgument("jobs", values.jobs, 1) || availableParallelism(),
     isWorker: values.worker,
@@ -115,7 +119,7 @@ function nodesOf(seed: number, [from, to]: readonly [number, number]): number {
 }
 
 function optionsOf(settings: Settings, seed: number): RunOptions {
-  const { seconds, kinds, exactly, clients, tiered, rules, calm } = settings;
+  const { seconds, kinds, exactly, clients, tiered, rules, calm, operator } = settings;
   return {
     seed,
     seconds,
@@ -123,6 +127,7 @@ function optionsOf(settings: Settings, seed: number): RunOptions {
     tiered,
     rules,
     calm,
+    operator,
     backlogs: true,
     nodes: nodesOf(seed, settings.nodes),
     ...(kinds === null ? {} : { kinds }),
@@ -135,7 +140,9 @@ function replayCommand(options: RunOptions): string {
   const { seed, seconds, nodes, exactly, clients = "all", tiered = false, rules = false } = options;
   const whose = `${clients === "all" ? "" : ` --clients ${clients}`}${tiered ? " --tiered" : ""}` +
     (rules ? " --rules" : "");
-  const exact = options.calm === true
+  const exact = options.operator === true
+    ? " --operator"
+    : options.calm === true
     ? " --calm"
     : exactly === undefined
     ? ""
@@ -161,6 +168,7 @@ async function report(options: RunOptions, result: RunResult, tries: number): Pr
   const least = tries === 0 ? { options: all, result } : await shrink(realHost, all, result, tries);
   return [
     `FAILED ${describe(least.result)}`,
+    ...options.operator === true ? [`  ${result.shape}`] : [],
     `  commit ${currentCommit()}; replay: ${replayCommand(least.options)}`,
   ];
 }

@@ -25,6 +25,7 @@ export interface MutantRun {
   readonly clients?: ClientChoice;
   readonly tiered?: boolean;
   readonly calm?: boolean;
+  readonly operator?: boolean;
   readonly backlogs?: boolean;
   readonly generated?: boolean;
   readonly mirrored?: boolean;

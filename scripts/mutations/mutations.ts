@@ -5,6 +5,7 @@ import type { ClientChoice } from "../../tests/simulator/workload.ts";
 import { clientMutations } from "./client_mutations.ts";
 import { clusterMutations } from "./cluster_mutations.ts";
 import { corruptionMutations } from "./corruption_mutations.ts";
+import { operatorMutations } from "./operator_mutations.ts";
 import { queueMutations } from "./queue_mutations.ts";
 import { forwardMutations } from "./forward_mutations.ts";
 import { groupMutations } from "./group_mutations.ts";
@@ -44,6 +45,8 @@ export interface Mutation extends Edit {
   readonly tiered?: boolean;
   /** Whether the seeds are calm days, on which nothing fails. */
   readonly calm?: boolean;
+  /** Whether the seeds are those of an operator who performs procedures of the manual. */
+  readonly operator?: boolean;
   /** Whether the seeds end with backlogs on slow links. */
   readonly backlogs?: boolean;
   /** For how long things go wrong, in virtual seconds, unless what is asked for on the command line is enough. */
@@ -480,4 +483,5 @@ export const mutations: readonly Mutation[] = [
   ...tierMutations,
   ...alertMutations,
   ...mirrorMutations,
+  ...operatorMutations,
 ];

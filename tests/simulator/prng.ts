@@ -75,6 +75,12 @@ export class Prng {
     return choices[this.below(choices.length)] as T;
   }
 
+  /** The items in a random order. */
+  shuffled<T>(items: readonly T[]): T[] {
+    const left = [...items];
+    return items.map(() => left.splice(this.below(left.length), 1)[0]!);
+  }
+
   /** A new generator, independent of later draws from this one. Each part of a simulation gets its own. */
   fork(): Prng {
     return new Prng(this.uint32() * 2097152 + (this.uint32() >>> 11));

@@ -5,6 +5,7 @@
 
 import { invariants } from "../../src/core/assert.ts";
 import { debugging } from "../../src/core/debugging.ts";
+import { operate } from "./operator/operator_run.ts";
 import type { Prng } from "./prng.ts";
 import { CalmRun } from "./calm/calm_run.ts";
 import { BacklogCheck } from "./checks/backlog_check.ts";
@@ -57,6 +58,8 @@ export interface RunOptions {
   readonly clients?: ClientChoice;
   /** A day without faults, on which an operator restarts nodes and moves replicas. */
   readonly calm?: boolean;
+  /** An operator performs procedures of the manual, with mistakes. */
+  readonly operator?: boolean;
   /** Whether a run with faults ends with backlogs that must cross slow links in time. */
   readonly backlogs?: boolean;
   /** How many lines of the transcript are kept. */
@@ -95,9 +98,15 @@ export async function simulate(host: Host, options: RunOptions): Promise<RunResu
   host.onUncaught((error) => world.onUncaught(error, "somewhere"));
   invariants.onBroken = (error) => world.onInvariant(error);
   debugging.overwritesRequests = true;
-  const run = options.calm === true ? new CalmRun(world, options) : new Run(world, options);
+  const run = options.operator === true
+    ? null
+    : options.calm === true
+    ? new CalmRun(world, options)
+    : new Run(world, options);
+  let shape = run === null ? "" : describePlan(run.cluster.plan);
   try {
-    await run.all();
+    if (run === null) shape = await operate(world, Math.min(5, options.nodes ?? 3));
+    else await run.all();
   } catch (error) {
     world.onUncaught(error, "the run");
   } finally {
@@ -105,14 +114,14 @@ export async function simulate(host: Host, options: RunOptions): Promise<RunResu
   }
   return {
     seed: options.seed,
-    shape: describePlan(run.cluster.plan),
-    kinds: run.kinds,
+    shape,
+    kinds: run?.kinds ?? [],
     finding: world.findings.first,
     hash: transcript.hash,
     virtualUs: world.scheduler.nowUs,
     events: world.scheduler.events,
     lines: transcript.lines(),
-    starts: run.cluster.starts,
+    starts: run?.cluster.starts ?? 0,
   };
 }
 

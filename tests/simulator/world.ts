@@ -60,8 +60,8 @@ export class World {
     this.findings.report("no assertion fires", error.stack ?? error.message);
   }
 
-  /** Adds a machine whose clocks are a little wrong. */
-  addMachine(host: string): Machine {
+  /** Adds a machine whose clocks are a little wrong: its wall clock by up to `maxSkewMs`. */
+  addMachine(host: string, { maxSkewMs = 1000 } = {}): Machine {
     const machine = new Machine({
       host,
       scheduler: this.scheduler,
@@ -69,7 +69,7 @@ export class World {
       prng: this.prng.fork(),
       clock: {
         driftPpm: this.prng.below(401) - 200,
-        wallMs: BEGINNING_MS + this.prng.below(2000) - 1000,
+        wallMs: BEGINNING_MS + this.prng.below(2 * maxSkewMs) - maxSkewMs,
         monotonicMs: this.prng.below(1_000_000),
       },
       makesCalls: this.prng.chance(0.7),

@@ -29,8 +29,8 @@ export async function checkOriginalStopped(
     `"${directory}" is a copy of node ${existing.nodeId}, which is running at ${
       formatAddress(address)
     }; the copy ` +
-      "would take its place in the cluster. Stop that node first, or start the copy in a network from which the " +
-      "cluster cannot be reached",
+      "would take its place in the cluster. To move that node, stop it and copy its directory again. To add a node, " +
+      "give it an empty directory. To test a restore, use a network from which the cluster cannot be reached",
   );
 }
 

@@ -13,6 +13,7 @@ import { Node, type NodeOptions, type WatchedParts } from "../../../src/node/nod
 import { RemoteStorage } from "../../../src/node/remote_storage.ts";
 import { type Disk, DiskError } from "../../../src/platform/disk.ts";
 import type { Address } from "../../../src/platform/network/network.ts";
+import { quorumVoters } from "../../../src/quorum/raft_config.ts";
 import type { TierTimes } from "../../../src/tier/tier_times.ts";
 import { brokerAddress, type NodePlan } from "./cluster_plan.ts";
 import type { Death, Life } from "../life.ts";
@@ -43,7 +44,7 @@ export class SimNode {
   /** How it last ended; null once it is known to be in sync again. */
   unclean: Death | null = null;
   starts = 0;
-  /** Until it has been up, a node that names no peer gets its directory formatted before each start. */
+  /** Until it has been up, a node that names no other controller gets its directory formatted before each start. */
   hasFormed = false;
   /** The class that runs the mirrors of the next process. */
   mirrorService = MirrorService;
@@ -135,7 +136,8 @@ export class SimNode {
         onFailure: (error) => this.#onFailure(error, life),
         onParts: (parts) => this.#onParts(parts, life),
       });
-    const isFounder = !this.hasFormed && config.isSingleNode;
+    const isOnlyVoter = quorumVoters(config).map(({ id }) => id).join() === String(this.plan.id);
+    const isFounder = !this.hasFormed && (config.isSingleNode || isOnlyVoter);
     (isFounder ? this.#format(platform.disk, config).then(start) : start()).then(
       (node) => this.#onStarted(node, life),
       (error: unknown) => this.#onStartFailed(error, life),
