@@ -52,7 +52,7 @@ export interface NodeOptions {
   /** The inputs that the loader could not turn into configs; none by default. */
   readonly others?: OtherInputs;
   readonly logger: Logger;
-  /** Called when the node cannot continue because its metadata log has failed. The caller should then stop the node. */
+  /** Called when the node cannot continue, as when its metadata log has failed. The caller should then stop the node. */
   readonly onFailure?: (error: unknown) => void;
   /** The host to advertise for listeners on wildcard addresses; "localhost" by default. */
   readonly hostName?: string;

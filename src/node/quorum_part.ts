@@ -17,6 +17,7 @@ import { type Features, handlerTable } from "../server/shared_apis/api_versions.
 import type { Server } from "../server/server.ts";
 import { recallCluster } from "./membership/cluster_recall.ts";
 import type { ClusterSearchOptions } from "./membership/cluster_search.ts";
+import { checkProvisionalId } from "./membership/formation.ts";
 import { LeaderWatch } from "./membership/leader_watch.ts";
 import type { Membership } from "./membership/membership.ts";
 import { watchRemoval } from "./membership/removal_watch.ts";
@@ -159,13 +160,18 @@ export class QuorumPart {
     }, listener.ownAddress);
     context.onFailure(() => member.shutdown(HANDOVER_MS));
     context.image = () => member.quorum.image;
-    const { config, meta: { nodeId } } = place;
+    const { config, meta: { nodeId, clusterId } } = place;
     await listener.secure(config, member.quorum);
     const watch = new LeaderWatch({ member, transport }, {
       clock: platform.clock,
       timers: platform.timers,
       logger,
-      recall: () => recallCluster({ quorum: member.quorum, nodeId, search, config }),
+      recall: async () => {
+        await recallCluster({ quorum: member.quorum, nodeId, search, config });
+        if (member.quorum.logEndOffset === 0) {
+          await checkProvisionalId({ config, clusterId }, search).catch((error) => onFailure?.(error));
+        }
+      },
     });
     context.onFailure(() => watch.stop());
     const unwatchRemoval = watchRemoval(member.quorum, { ...platform, id: nodeId, logger });

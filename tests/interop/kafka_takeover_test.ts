@@ -8,7 +8,8 @@ import { metadata } from "../../src/protocol/messages/03_metadata.ts";
 import { offsetFetch } from "../../src/protocol/messages/09_offset_fetch.ts";
 import { describeConfigs } from "../../src/protocol/messages/32_describe_configs.ts";
 import { batch } from "../harness/batches.ts";
-import { BrokerProcess } from "../harness/broker.ts";
+import { BrokerProcess, temporaryDirectory } from "../harness/broker.ts";
+import { startCluster } from "../harness/cluster.ts";
 import { runCommand } from "../harness/command.ts";
 import { becomes, eventually, until } from "../harness/eventually.ts";
 import { kafkaTools } from "../harness/kafka_tools.ts";
@@ -217,3 +218,58 @@ for (const end of ["stop", "kill"] as const) {
     },
   });
 }
+
+requires(KAFKA_TOOLS).test({
+  name:
+    "takeover: Apache Kafka opens a cluster that Sluice has formed, with every kind of Sluice's own metadata",
+  sanitizeOps: false,
+  sanitizeResources: false,
+  async fn() {
+    const name = "takeover-metadata";
+    const dataDir = `${tools!.workDir}/${name}`;
+    const storage = { "remote.storage.url": `file://${temporaryDirectory()}` };
+    await using source = await startCluster({ nodes: 1 });
+    await using nodes = await startCluster({
+      nodes: 4,
+      configs: { ...storage, "test.controls.enable": true },
+      node: (id) => id === 1 ? { dataDir } : {},
+    });
+    const sluice = async (line: string, { input = "", on = nodes } = {}) => {
+      const { code, stderr } = await runCommand([...line.split(" "), "-b", on.bootstrap], { input });
+      assert.equal(code, 0, `${line}: ${stderr}`);
+    };
+    await sluice("produce mirrored", { input: "m\n", on: source });
+    await sluice("produce earlier", { input: "e\n" });
+    await sluice("cluster reset --yes");
+    await sluice("cluster remove 4");
+    await nodes.forget(4);
+    await sluice("produce orders", { input: "a\nb\nc\n" });
+    await sluice("topic trim orders --before 1");
+    await sluice("topic create deleted");
+    await sluice("topic delete deleted --yes");
+    await sluice(
+      "config set min.insync.replicas=1 rebalance.mode=off topic.policy.team-=max.topics=4 --all-brokers",
+    );
+    await sluice(`mirror create source --source ${source.bootstrap}`);
+    await eventually(() => sluice("topic describe mirrored"));
+    await sluice("mirror promote source --yes");
+    for (const id of nodes.ids) await nodes.stop(id);
+    assert.equal((await runCommand(["cluster", "recover", dataDir, "--lost", "2,3"])).code, 0);
+    await nodes.start(1);
+    await nodes.stop(1);
+
+    const kafka = await startRealKafka(tools!, { name, properties: configs });
+    try {
+      await withClient({ host: "127.0.0.1", port: kafka.port }, async (client) => {
+        await untilLed(client, "orders");
+        assert.deepEqual((await readAll(client, { topic: "orders" }, 1)).map(({ value }) => text(value)), [
+          "b",
+          "c",
+        ]);
+        await createTopic(client, "from-kafka");
+      });
+    } finally {
+      await kafka.stop();
+    }
+  },
+});

@@ -4,8 +4,9 @@
  */
 
 import assert from "node:assert/strict";
-import { startRealKafka } from "../../scripts/golden/real_kafka.ts";
-import { listTopics } from "../../src/client/admin/topics.ts";
+import { rmSync } from "node:fs";
+import { type RealKafka, startRealKafka } from "../../scripts/golden/real_kafka.ts";
+import { createTopics, listTopics } from "../../src/client/admin/topics.ts";
 import { isWell, RECOVERY_MS } from "../chaos/faults.ts";
 import type { History } from "../chaos/history.ts";
 import { acknowledged, createLoadTopic, TOPIC, underLoad } from "../chaos/under_load.ts";
@@ -106,6 +107,53 @@ requires(KAFKA_TOOLS).test({
       await acknowledged(history, 100);
       await nodes.start(KAFKA_ID);
       await allTakePart(nodes, history);
+    });
+    console.log(`${history.acknowledged} acknowledged records are all there`);
+  },
+});
+
+/** Moves all nodes to Kafka and back, one at a time. */
+async function toKafkaAndBack(nodes: TestCluster, history: History): Promise<void> {
+  const kafkas = new Map<number, RealKafka>();
+  try {
+    for (const id of nodes.ids) {
+      await nodes.stop(id);
+      kafkas.set(id, await kafkaInPlaceOf(nodes, id, tools!));
+      await allTakePart(nodes, history);
+    }
+    for (const id of nodes.ids) {
+      await kafkas.get(id)!.stop();
+      kafkas.delete(id);
+      await nodes.start(id);
+      await allTakePart(nodes, history);
+    }
+  } finally {
+    for (const kafka of kafkas.values()) await kafka.kill();
+  }
+}
+
+requires(KAFKA_TOOLS).test({
+  name:
+    "mixed: a cluster of the older release is upgraded, moved to Apache Kafka and back, and loses no records",
+  ignore: !IS_ENABLED || OLD_BINARY === undefined,
+  ...UNSANITIZED,
+  async fn() {
+    for (const id of [1, 2, 3]) rmSync(`${tools!.workDir}/mixed-${id}`, { recursive: true, force: true });
+    await using nodes = await startCluster({
+      form: "controllers",
+      configs,
+      node: (id) => ({ dataDir: `${tools!.workDir}/mixed-${id}`, program: [OLD_BINARY!] }),
+    });
+    await createLoadTopic(nodes);
+    // A topic with default settings has the marks of automatic replication.
+    const defaults = { partitions: 1, replicationFactor: -1, configs: [] };
+    await createTopics(nodes.client(), [{ name: "defaults", ...defaults }]);
+    const history = await underLoad(nodes, async (history) => {
+      for (const id of nodes.ids) {
+        nodes.node(id).program = sluiceProgram();
+        await replace(nodes, history, id, "stop");
+      }
+      await toKafkaAndBack(nodes, history);
     });
     console.log(`${history.acknowledged} acknowledged records are all there`);
   },

@@ -153,7 +153,11 @@ function* endOfExpiredIn(log: PartitionLog, segment: Segment, limitMs: number): 
   if (!isWorthSplitting(log, segment.sizeBytes) || isTiered(log)) return 0;
   const firstMs = firstTimestampOf(segment);
   if (firstMs < 0 || firstMs >= limitMs) return 0;
-  const from = yield* positionBefore(log, segment, limitMs);
+  const { offsets } = yield* waitFor(log.segments.ensureIndexes(segment, log.config.indexIntervalBytes));
+  const from = Math.min(
+    yield* positionBefore(log, segment, limitMs),
+    offsets.positionFor(log.highWatermark - 1),
+  );
   const end = yield* endIn(
     log,
     segment,

@@ -25,8 +25,14 @@ export function checkFormation(
   { isEmpty, isFormatted, roles }: Membership,
   { directory, isLocal }: { readonly directory: string; readonly isLocal: boolean },
 ): void {
-  if (!isEmpty || isFormatted || isFormattedByKafka(platform.disk, directory)) return;
-  if (!roles.includes("controller") || namesPeers(config) || config.get("ephemeral")) return;
+  if (!isEmpty || namesPeers(config)) return;
+  if (!roles.includes("controller")) {
+    throw new UsageError(
+      `"${directory}" has no metadata, and a node without the controller role cannot form a cluster. If the node had ` +
+        "data, mount its disk. To join a cluster, pass --join HOST:PORT or --controllers",
+    );
+  }
+  if (isFormatted || isFormattedByKafka(platform.disk, directory) || config.get("ephemeral")) return;
   // Kafka's images format an empty volume at each start, and their Compose files for one node rely on that.
   if (options.isContained && (config.get("controller.listen") === null || quorumVoters(config).length > 0)) {
     return;
@@ -76,4 +82,21 @@ export async function clusterIdOfVoters(
   const others = quorumVoters(config).filter(({ id }) => id !== config.get("node.id"));
   const found = await Promise.all(others.map(({ id, endpoints }) => identify(endpoints[0]!, id, search)));
   return found.find((clusterId) => clusterId !== null && clusterId !== derivedClusterId(config)) ?? undefined;
+}
+
+/**
+ * Called while a node finds no controller. Throws {@link UsageError} if it has taken the derived cluster id, because no
+ * voter was running at its start, and they have another one.
+ */
+export async function checkProvisionalId(
+  { config, clusterId }: { readonly config: BrokerConfig; readonly clusterId: string },
+  search: ClusterSearchOptions,
+): Promise<void> {
+  if (clusterId !== derivedClusterId(config) || config.get("cluster.id") !== null) return;
+  const found = await clusterIdOfVoters(config, search);
+  if (found === undefined) return;
+  throw new UsageError(
+    `this node has no metadata, and started before the other voters, which belong to cluster ${found}. If it had ` +
+      "data, mount its disk. Then start it again, and it joins that cluster",
+  );
 }

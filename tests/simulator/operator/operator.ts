@@ -19,6 +19,7 @@ import type { Writer } from "./writer.ts";
 export class RunEnded extends Error {}
 
 const TIMEOUT_US = 180e6;
+const TYPING_US = 300_000;
 const MAX_ATTEMPTS = 4;
 
 export class Operator {
@@ -113,6 +114,7 @@ export class Operator {
 
   /** Runs a command: against the cluster, or with `on` on the machine of a stopped node. */
   async try(line: string, { on, input = "" }: { on?: Server; input?: string } = {}): Promise<CommandResult> {
+    await this.wait(TYPING_US);
     this.note(`$ sluice ${line}`);
     const machine = on?.machine ?? this.#laptop;
     const bootstrap = this.brokers.filter(({ state }) => state === "up").map(({ address }) => address).join();
@@ -164,6 +166,12 @@ export class Operator {
     }
   }
 
+  async #startAgain(server: Server): Promise<void> {
+    const isAdvised = await this.#follow(server, server.refusal!);
+    this.require(isAdvised, "a refusal has advice that works", () => `node ${server.id}: ${server.refusal}`);
+    await this.start(server);
+  }
+
   /** Does what an exit message says, before the node starts with the flags of its service. */
   async #follow(server: Server, message: string): Promise<boolean> {
     const command = /run "sluice (cluster (?:quorum remove|drain) \d+)"/.exec(message)?.[1];
@@ -172,7 +180,7 @@ export class Operator {
     else if (message.includes("To discard a node's metadata")) {
       const data = server.machine.medium.entryAt(DATA_DIRECTORY) as Directory;
       for (const name of [METADATA_LOG, COMMIT_MARK]) place(data, name, null);
-    } else return message.includes("pass --join");
+    } else return /pass --join|start it again/.test(message);
     return true;
   }
 
@@ -183,9 +191,7 @@ export class Operator {
       await this.wait(this.prng.below(3e6));
     }
     await this.until("the nodes start", () => servers.every(({ state }) => state !== "starting"));
-    for (const { id, refusal } of servers) {
-      this.require(refusal === null, "the manual's procedure works", () => `node ${id}: ${refusal}`);
-    }
+    for (const server of servers) if (server.refusal !== null) await this.#startAgain(server);
   }
 
   async stop(...servers: Server[]): Promise<void> {
@@ -235,15 +241,7 @@ export class Operator {
     while (true) {
       await this.wait(4e6);
       await this.wait(12e6, isHealthy);
-      for (const server of this.servers.filter(({ refusal }) => refusal !== null)) {
-        const isAdvised = await this.#follow(server, server.refusal!);
-        this.require(
-          isAdvised,
-          "a refusal has advice that works",
-          () => `node ${server.id}: ${server.refusal}`,
-        );
-        await this.start(server);
-      }
+      for (const server of this.servers) if (server.refusal !== null) await this.#startAgain(server);
       const [wasHealthy, hadFenced] = [isHealthy(), hasFenced()];
       const { code, stdout } = await this.try("doctor");
       this.require(

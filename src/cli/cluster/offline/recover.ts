@@ -143,7 +143,7 @@ function mustBeOnline({ behind, gone, kept }: LostBrokers): void {
     ],
     ...gone.length === 0 ? [] : [
       `no replica of ${named(gone)} remains; to continue without the records, start new nodes with the ids ` +
-      `${kept.join(", ")}, or delete the topics`,
+      `${kept.join(", ")} and run "sluice cluster elect --unclean --all", or delete the topics`,
     ],
   ];
   if (steps.length === 0) return;
