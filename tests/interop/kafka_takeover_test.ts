@@ -253,7 +253,7 @@ requires(KAFKA_TOOLS).test({
     await sluice(`mirror create source --source ${source.bootstrap}`);
     await eventually(() => sluice("topic describe mirrored"));
     await sluice("mirror promote source --yes");
-    for (const id of nodes.ids) await nodes.stop(id);
+    for (const id of nodes.ids.toReversed()) await nodes.stop(id);
     assert.equal((await runCommand(["cluster", "recover", dataDir, "--lost", "2,3"])).code, 0);
     await nodes.start(1);
     await nodes.stop(1);
