@@ -8,8 +8,9 @@ import { ClientConnection } from "../../client/connection/connection.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { messageOf } from "../../core/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
-import { metadata } from "../../protocol/messages/03_metadata.ts";
+import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeLogDirs } from "../../protocol/messages/35_describe_log_dirs.ts";
+import { describeCluster } from "../../protocol/messages/60_describe_cluster.ts";
 import { type Finding, shortened } from "./finding.ts";
 
 const MAX_CLOCK_DIFFERENCE_MS = 1_000;
@@ -25,7 +26,7 @@ export async function brokerFindings(
     brokers.map(async (broker) =>
       broker.state === "fenced"
         ? await fencedFindings(cluster, broker, { controllerId: quorum?.leaderId, clusterId })
-        : [await checkAddress(cluster, broker, { brokers, unreachable, clusterId })]
+        : [await checkAddress(cluster, broker, { brokers, unreachable })]
     ),
   );
   const alive = brokers.filter(({ state }) => state !== "fenced");
@@ -76,8 +77,18 @@ async function fencedFindings(
   if (connection === null) return [down];
   try {
     const direct: Pick<Cluster, "send"> = { send: (_, api, request) => connection.send(api, request) };
-    const stranger = await otherCluster(direct, { id, host, port }, clusterId).catch(() => null);
-    if (stranger !== null) return [wrong(stranger)];
+    const found = await connection.send(describeCluster, { includeClusterAuthorizedOperations: false }).catch(
+      () => null,
+    );
+    if (found?.errorCode === ErrorCode.NONE && found.clusterId !== clusterId) {
+      return [wrong(
+        `a node of another cluster (${found.clusterId}) responds at its address ${
+          formatAddress({ host, port })
+        }; if ` +
+          "that node has started with an empty directory, stop it, and mount its disk, or empty the directory and " +
+          "start it with --join",
+      )];
+    }
     if (!await isItself(direct, id).catch(() => false)) return [down];
     const controller = controllerId === undefined ? "the controller" : `controller ${controllerId}`;
     const detail =
@@ -86,21 +97,6 @@ async function fencedFindings(
   } finally {
     connection.close();
   }
-}
-
-/** Describes the problem if a node of another cluster responds at a broker's address; otherwise returns null. */
-async function otherCluster(
-  cluster: Pick<Cluster, "send">,
-  { id, host, port }: Pick<BrokerOverview, "id" | "host" | "port">,
-  ownId: string,
-): Promise<string | null> {
-  const { clusterId } = await cluster.send(id, metadata, { topics: [], allowAutoTopicCreation: false });
-  if (clusterId === null || clusterId === ownId) return null;
-  return `a node of another cluster (${clusterId}) responds at its address ${
-    formatAddress({ host, port })
-  }; if ` +
-    "that node has started with an empty directory, stop it, and mount its disk, or empty the directory and " +
-    "start it with --join";
 }
 
 /** Names the build of each broker. Different builds work together, but should be left only during an upgrade. */
@@ -119,15 +115,11 @@ function builds(brokers: readonly BrokerOverview[]): Finding {
 async function checkAddress(
   cluster: Cluster,
   { id, host, port }: BrokerOverview,
-  { brokers, unreachable, clusterId }: Pick<ClusterOverview, "brokers" | "clusterId"> & {
-    readonly unreachable: readonly number[];
-  },
+  { brokers, unreachable }: { brokers: readonly BrokerOverview[]; unreachable: readonly number[] },
 ): Promise<Finding> {
   const address = formatAddress({ host, port });
   const finding = (status: Finding["status"], detail: string) => ({ status, check: `broker ${id}`, detail });
   try {
-    const stranger = await otherCluster(cluster, { id, host, port }, clusterId);
-    if (stranger !== null) return finding("wrong", stranger);
     const isThere = await isItself(cluster, id);
     if (isThere && unreachable.includes(id)) {
       return finding(
