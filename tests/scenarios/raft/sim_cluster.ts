@@ -281,7 +281,8 @@ class SimCluster {
 
   /** A new disk: another directory id, nothing remembered (KIP-853). One voter at a time, or the quorum is lost. */
   #wipe(node: SimNode): void {
-    if (this.#wipedVoter !== null) return;
+    // The first election needs all voters.
+    if (this.#wipedVoter !== null || this.checkers.committed.length === 0) return;
     const sets = [...this.nodes.values()].map((other) => other.raft?.voters ?? other.disk.latestVoters ?? []);
     const voters = sets[0]!;
     const isVoter = voters.some((voter) => voter.directoryId === node.directoryId);

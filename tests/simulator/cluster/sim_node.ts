@@ -44,8 +44,8 @@ export class SimNode {
   /** How it last ended; null once it is known to be in sync again. */
   unclean: Death | null = null;
   starts = 0;
-  /** Until it has been up, a node that names no other controller gets its directory formatted before each start. */
-  hasFormed = false;
+  /** Until it has been up with this disk, a node that names no other controller gets its directory formatted before each start. */
+  #hasFormed = false;
   /** The class that runs the mirrors of the next process. */
   mirrorService = MirrorService;
   /** Whether it stays in the cluster, is leaving it, or has left: then it is not restarted. */
@@ -137,7 +137,7 @@ export class SimNode {
         onParts: (parts) => this.#onParts(parts, life),
       });
     const isOnlyVoter = quorumVoters(config).map(({ id }) => id).join() === String(this.plan.id);
-    const isFounder = !this.hasFormed && (config.isSingleNode || isOnlyVoter);
+    const isFounder = !this.#hasFormed && (config.isSingleNode || isOnlyVoter);
     (isFounder ? this.#format(platform.disk, config).then(start) : start()).then(
       (node) => this.#onStarted(node, life),
       (error: unknown) => this.#onStartFailed(error, life),
@@ -189,7 +189,7 @@ export class SimNode {
     if (!life.alive) return;
     this.#node = node;
     this.#state = "up";
-    this.hasFormed = true;
+    this.#hasFormed = true;
     this.#world.scheduler.note(life.name, "is up");
   }
 
@@ -231,6 +231,7 @@ export class SimNode {
   wipe(): void {
     this.#world.scheduler.note(this.machine.host, "is wiped");
     this.machine.medium.wipe();
+    this.#hasFormed = false;
     this.#world.powerCuts++;
     this.unclean = "power";
   }
