@@ -6,6 +6,8 @@
  */
 
 import { freePort } from "../../scripts/testing/free_ports.ts";
+import { formatDirectory } from "../../src/data_dir/format_mark.ts";
+import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
 import { parseAddress } from "../../src/platform/network/address.ts";
 import type { Address } from "../../src/platform/network/network.ts";
 import { sluiceProgram } from "./sluice_command.ts";
@@ -16,6 +18,8 @@ export interface BrokerOptions {
   readonly configs?: Readonly<Record<string, string | number | boolean>>;
   /** A directory of the caller's; otherwise a temporary one that is removed at the end. */
   readonly dataDir?: string;
+  /** Whether the directory is formatted before the first start, as for a node that other machines can join. */
+  readonly isFormatted?: boolean;
   /** One that is free unless told; restarts keep it. With 0 the broker chooses. */
   readonly port?: number;
   /** Whether a file of configs among `args` says where it listens. */
@@ -172,6 +176,9 @@ export class BrokerProcess implements AsyncDisposable {
 
   /** Starts it, again if it has run before. */
   async start(): Promise<void> {
+    if (this.#options.isFormatted && this.#child === undefined) {
+      await formatDirectory(denoPlatform().disk, this.dataDir);
+    }
     const child = spawnSluice([...this.#options.prefix ?? [], ...this.program, ...this.#words()]);
     this.#child = child;
     const ready = Promise.withResolvers<Ready>();

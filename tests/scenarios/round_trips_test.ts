@@ -14,6 +14,7 @@ import { TripCounter } from "./round_trips/trip_counter.ts";
 const EXEMPT: Readonly<Record<string, readonly string[]>> = {
   "it sends no request to a running cluster": [
     "certificate",
+    "cluster format",
     "cluster handover",
     "cluster recover",
     "completions",

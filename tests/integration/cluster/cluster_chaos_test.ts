@@ -94,7 +94,7 @@ async function survive({ lab, secured }: Surroundings, lines: string[]): Promise
     secured,
     node: (id) => ({
       readyTimeoutMs: RECOVERY_MS,
-      ...(lab === null ? {} : { host: lab.hostOf(id), prefix: lab.prefixOf(id) }),
+      ...(lab === null ? {} : { host: lab.hostOf(id), prefix: lab.prefixOf(id), isFormatted: id === 1 }),
     }),
   });
   await createTopics(nodes.client(), [{

@@ -637,7 +637,7 @@ cluster(
 );
 
 cluster(
-  "a node that restarts after cluster remove stays out of the cluster until the removal is cancelled or it gets --join",
+  "a node that restarts after cluster remove stays out of the cluster until the removal is cancelled, but a new node may take its id",
   async () => {
     await using nodes = await startCluster({ nodes: 5, configs: { "rebalance.delay.ms": 100 } });
     await done(nodes, "topic create orders -p 12 -r 3");
@@ -653,7 +653,8 @@ cluster(
       return nodes.start(id);
     };
     for (const id of [5, 4]) await done(nodes, `cluster remove ${id}`);
-    const waiting = [4, 5].map((id) => restarted(id, []));
+    const join = ["--join", bootstrapOf(nodes.node(1).address)];
+    const waiting = [restarted(4, []), restarted(5, join)];
     for (const id of [4, 5]) {
       await eventually(() => assert.match(nodes.node(id).stderr, /was removed from its cluster/));
     }
@@ -666,8 +667,10 @@ cluster(
     await waiting[0];
     assert.equal((await members()).brokers, "1,2,3,4");
     const ended = assert.rejects(waiting[1]!, /before it was ready/);
-    await restarted(5, ["--join", bootstrapOf(nodes.node(1).address)]);
+    await nodes.stop(5);
     await ended;
+    Deno.removeSync(nodes.node(5).dataDir, { recursive: true });
+    await nodes.start(5);
     await eventually(async () =>
       assert.deepEqual(await members(), { brokers: "1,2,3,4,5", voters: "1,2,3,4,5" })
     );

@@ -56,7 +56,7 @@ Deno.test("topic alter and a cluster file raise and lower the replication factor
   await eventually(async () =>
     assert.match(
       (await run("topic alter archive -r 3 --dry-run")).stderr,
-      /cannot change the replicas of archive-0: on broker/,
+      /would delete records of archive-0: on broker/,
     )
   );
 });

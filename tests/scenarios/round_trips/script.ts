@@ -161,6 +161,7 @@ async function nodes(counter: TripCounter): Promise<void> {
     "cluster status",
     "doctor",
     "cluster quorum",
+    "cluster can-stop 2",
     "cluster connections",
     "cluster features",
     "cluster upgrade",
