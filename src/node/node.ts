@@ -19,7 +19,7 @@ import { BrokerPart } from "./broker_part.ts";
 import { ClientListeners } from "./listeners/client_listeners.ts";
 import { checkFormation, derivedClusterId } from "./membership/formation.ts";
 import { findMembership, nodeIdOf, settledConfig } from "./membership/membership.ts";
-import { withoutItself } from "./membership/bootstrap_self.ts";
+import { listsOnlyLoopback, withoutItself } from "./membership/bootstrap_self.ts";
 import {
   checkMetadataPlace,
   directoriesToNote,
@@ -118,14 +118,18 @@ export class Node {
       const plans = new CurrentPlans(settled);
       const tls = await NodeTls.open(plans, settled);
       undo.push(() => tls.close());
-      return await Node.#assemble(new NodeContext(settled, { plans, tls }, (step) => undo.push(step)));
+      const context = new NodeContext(settled, { plans, tls }, (step) => undo.push(step));
+      return await Node.#assemble(context, { isListedOnLoopback: listsOnlyLoopback(options.config) });
     } catch (error) {
       for (const step of undo.reverse()) await step();
       throw error;
     }
   }
 
-  static async #assemble(context: NodeContext): Promise<Node> {
+  static async #assemble(
+    context: NodeContext,
+    { isListedOnLoopback }: { readonly isListedOnLoopback: boolean },
+  ): Promise<Node> {
     const { options, platform, logger } = context;
     const directories = nodeDirectories(options.config, { disk: platform.disk, logger });
     const locks = lockDirectories(directories, platform);
@@ -181,7 +185,7 @@ export class Node {
       plans: context.plans.now,
       isContained: options.isContained === true,
     });
-    checkFormation(context, membership, { directory, isLocal });
+    checkFormation(context, membership, { directory, isLocal: isLocal || isListedOnLoopback });
     const peers = new PeerListener(context, config, { ...membership, isLocal });
     warnOfOpenListeners(
       peers.open === null ? listeners.listeners : [...listeners.listeners, peers.open],

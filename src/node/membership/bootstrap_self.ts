@@ -6,7 +6,7 @@
  */
 
 import { BrokerConfig } from "../../config/broker_config.ts";
-import { parsePeerAddress } from "../../platform/network/address.ts";
+import { isLoopback, parsePeerAddress } from "../../platform/network/address.ts";
 import { configuredListeners } from "../listeners/listeners.ts";
 
 const KEY = "controller.quorum.bootstrap.servers";
@@ -31,4 +31,10 @@ export function withoutItself(config: BrokerConfig, hostName: string): BrokerCon
   const statics = new Map(config.statics);
   statics.set(KEY, { text: others.join(","), origin: statics.get(KEY)?.origin ?? "program" });
   return new BrokerConfig(statics);
+}
+
+/** Whether the list has controllers, and all of them on loopback. */
+export function listsOnlyLoopback(config: BrokerConfig): boolean {
+  const servers = config.get(KEY);
+  return servers.length > 0 && servers.every((server) => isLoopback(parsePeerAddress(server, KEY).host));
 }

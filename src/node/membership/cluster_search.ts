@@ -195,9 +195,11 @@ async function mustReach(controllers: readonly Address[], options: ClusterSearch
     }
   }
   throw new UnreachableError(
-    `its controller listens only on its own machine, at ${controllers.map(formatAddress).join()}; give the ` +
-      "controller listener authentication on all nodes (listener.security.protocol.map), or start that node with " +
-      "--controller-listen HOST:PORT in a trusted network",
+    `its controller listens only on its own machine, at ${
+      controllers.map(formatAddress).join()
+    }; start that ` +
+      "node with --controller-listen HOST:PORT, in a trusted network or with authentication on the controller " +
+      "listener of all nodes (listener.security.protocol.map)",
   );
 }
 

@@ -18,7 +18,7 @@ import type { Membership } from "./membership.ts";
 
 /**
  * Throws {@link UsageError} if the node would form a cluster by itself, and may not. `isLocal` says that its controller
- * listener stays on loopback.
+ * listener stays on loopback, or that the bootstrap servers name it there.
  */
 export function checkFormation(
   { config, platform, options }: NodeContext,
@@ -37,9 +37,9 @@ export function checkFormation(
   if (options.isContained && (config.get("controller.listen") === null || quorumVoters(config).length > 0)) {
     return;
   }
-  const listener = controllerListener(config, 0, { isLocal });
+  const listener = controllerListener(config, 0);
   const address = voterAddress(config) ?? listener.advertised ?? listener.address;
-  if (isLoopback(address.host) || isLoopback(listener.address.host)) return;
+  if (isLocal || isLoopback(address.host) || isLoopback(listener.address.host)) return;
   throw new UsageError(
     `"${directory}" has no metadata, and a node that other machines can join does not form a cluster by itself ` +
       `(its controller is at ${

@@ -89,7 +89,7 @@ const WITHOUT_PLAN = new RegExp(
   "^(broker|controller|produce|consume|work|export|certificate|dashboard|bench|doctor|demo|help|completions|" +
     "(log|context) .*|.* (list|describe|export)|topic (producers|analyze)|group (jobs|wait)|schema (show|check)|config get|" +
     "mirror (status|verify)|" +
-    "acl explain|cluster (status|connections|features|recover|handover)|stream (run|test|query|logs))$",
+    "acl explain|cluster (status|connections|features|can-stop|format|recover|handover)|stream (run|test|query|logs))$",
 );
 
 function commandsOf({ commands }: Group): string[] {

@@ -169,7 +169,7 @@ Deno.test("apply makes the changes that apply --plan listed for a cluster file, 
       await done("apply", file, "--prune", "--yes");
       assert.equal(
         await done("export", "--only", "topics", "--only", "acls"),
-        "topics:\n  orders:\n    partitions: 4\n    replicationFactor: 1\n    configs:\n      retention.ms: 86400000\n",
+        "topics:\n  orders:\n    partitions: 4\n    configs:\n      retention.ms: 86400000\n",
       );
       assert.match(await done("export"), /^groups:[^]*^quotas:[^]*^users:/m);
       await done("apply", saved("groups: {}"), "--prune", "--yes");

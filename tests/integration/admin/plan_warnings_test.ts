@@ -267,7 +267,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "a reassignment to a broker with a shorter default retention warns about data loss",
+  name: "a reassignment to a broker with a shorter default retention is refused, and warns if it is forced",
   sanitizeOps: false,
   sanitizeResources: false,
   async fn() {
@@ -280,14 +280,22 @@ Deno.test({
     await run("config set log.retention.ms=1h --broker 2");
     await run("config set log.cleanup.policy=compact --broker 3");
     const planned = async (topic: string, replicas: number[]) =>
-      (await kafka.admin.plan("reassignPartitions", { partitions: [{ topic, partition: 0, replicas }] }))
+      (await kafka.admin.plan("reassignPartitions", {
+        partitions: [{ topic, partition: 0, replicas }],
+        force: true,
+      }))
         .changes.map(({ risk, warning }) => `${risk} ${warning}`).join();
     assert.match(await planned("heir", [2]), /^data on broker 2, retention.ms is lowered from 7d to 1h/);
     assert.match(await planned("heir", [1, 3]), /^data on broker 3, cleanup.policy gains compact/);
     assert.equal(await planned("own", [2, 3]), "undefined undefined");
-    assert.match((await run("cluster drain 1 --plan")).stderr, /partition heir-0: on broker [23]/);
+    assert.match((await run("cluster drain 1 --plan --force")).stderr, /partition heir-0: on broker [23]/);
+    for (const line of ["cluster reassign -p heir:0=2 --execute", "cluster drain 1", "cluster remove 1"]) {
+      const { code, stderr } = await run(line);
+      assert.equal(code, 1, line);
+      assert.match(stderr, /would delete records of heir-0: on broker [23][^]*--force/);
+    }
     const moves = [{ topic: "heir", partition: 0, to: [2] }];
-    const { warnings } = await kafka.admin.rebalance({ moves, dryRun: true });
+    const { warnings } = await kafka.admin.rebalance({ moves, dryRun: true, force: true });
     assert.match(warnings!.join(), /^partition heir-0: on broker 2/);
   },
 });
@@ -415,13 +423,13 @@ Deno.test({
     await run("topic create t -p 1 -r 1");
     await run("cluster reassign -p t:0=1 --execute --wait");
     await run("produce t", `${"x".repeat(999)}\n`.repeat(100));
-    const added = await run("cluster reassign -p t:0=1,2 --execute --wait");
+    const added = await run("cluster reassign -p t:0=1,2 --execute --wait --force");
     assert.match(added.stderr, /on broker 2, log.retention.disk.percent=.* the largest partitions there/);
     const deleted = /exceeded its share of the disk.*t-0.*deleted offsets 0 to .*log.retention.disk.percent=/;
     await until(() => deleted.test(nodes.node(2).stderr), "the report of the limit");
     const loss = /on broker 2, log.retention.disk.percent=.* all replicas when this broker leads/;
-    assert.match((await run("cluster reassign -p t:0=2,1 --execute --wait")).stderr, loss);
-    assert.match((await run("cluster elect --preferred --all")).stderr, loss);
+    assert.match((await run("cluster reassign -p t:0=2,1 --execute --wait --force")).stderr, loss);
+    assert.match((await run("cluster elect --preferred --all --force")).stderr, loss);
     const shortened = /keeps fewer records.*t-0.*all replicas delete offsets 0 to/;
     await until(() => shortened.test(nodes.node(2).stderr), "the warning of the new leader");
   },

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../src/config/broker_config.ts";
 import { nodeId } from "../../../src/core/ids.ts";
 import { silentLogger } from "../../../src/core/logger.ts";
+import { formatDirectory } from "../../../src/data_dir/format_mark.ts";
 import { keepsControllerLocal } from "../../../src/node/listeners/local_controller.ts";
 import { findCluster } from "../../../src/node/membership/cluster_search.ts";
 import { planPorts } from "../../../src/node/plans/plan_ports.ts";
@@ -61,7 +62,10 @@ Deno.test("controller listener: the listener binds to loopback if the client lis
     [{ listeners: "PLAINTEXT://:9092" }, true],
     [{ listeners: "SSL://10.0.0.1:9092" }, false],
     [{ listeners: "SASL_SSL://10.0.0.1:9092,PLAINTEXT://:9094" }, false],
-    [{ ...sasl, "listener.security.protocol.map": "CONTROLLER:SASL_PLAINTEXT" }, false],
+    [{
+      "listeners": "SASL_PLAINTEXT://10.0.0.1:9092",
+      "listener.security.protocol.map": "CONTROLLER:SASL_PLAINTEXT",
+    }, false],
     [{ ...sasl, "controller.listen": "0.0.0.0:9093" }, false],
     [{ ...sasl, "controller.quorum.bootstrap.servers": "other:9093" }, false],
   ];
@@ -93,6 +97,7 @@ Deno.test(
   options,
   async () => {
     const directory = temporaryDirectory();
+    await formatDirectory(testPlatform().disk, directory);
     {
       await using open = await start(directory, {});
       await using _core = await start(temporaryDirectory(), { ...open.join, "process.roles": "broker" });
@@ -137,6 +142,7 @@ for (const roles of ["broker", "broker,controller"]) {
     options,
     async () => {
       const [directory, other] = [temporaryDirectory(), temporaryDirectory()];
+      await formatDirectory(testPlatform().disk, directory);
       {
         await using first = await start(directory, {});
         await using _ = await start(other, { ...first.join, "process.roles": roles }, THERE);

@@ -1,7 +1,7 @@
 /** The replicas and the minimum ISR of topics for which nobody has named them. */
 
 import assert from "node:assert/strict";
-import { configsOf, topicConfigs } from "../../../src/metadata/image.ts";
+import { topicConfigs } from "../../../src/metadata/image.ts";
 import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
 import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
 import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
@@ -136,7 +136,10 @@ Deno.test("the automatic minimum ISR is described as a default, and yields to a 
 Deno.test("a deleted topic leaves no marks in the metadata", async () => {
   const { world } = await Brokers.start(1);
   const topicId = await world.createTopic("t", UNNAMED);
-  const marks = () => configsOf(world.controller.image, BROKER, `-3/${topicId}`).size;
+  const marks = () =>
+    [...world.controller.image.configs.values()].flatMap((one) => [...one.keys()]).filter((name) =>
+      name.endsWith(topicId)
+    ).length;
   assert.equal(marks(), 1);
   await world.ask(deleteTopics, { topics: [{ name: null, topicId }], topicNames: [], timeoutMs: 10_000 });
   assert.equal(marks(), 0);

@@ -187,20 +187,11 @@ Deno.test("a controller keeps its log when the two others have restarted with em
     cluster.wipe(id);
     await cluster.startNode(id);
   }
-  await cluster.until(() => cluster.active !== null);
-  // Raft tells two logs apart only by their epochs.
-  const first = cluster.active!;
-  cluster.crash(first);
-  await cluster.startNode(first);
-  await cluster.until(() => cluster.active !== null);
-  const failures: string[] = [];
-  cluster.onFailure = (error) => failures.push(String(error));
+  await cluster.pass(60_000);
+  assert.equal(cluster.active, null);
   await cluster.startNode(3);
-  await cluster.until(() => failures.length > 0);
-  assert.match(
-    failures[0]!,
-    /the active controller is missing metadata records .* committed \(offsets \d+ to \d+\).*cluster recover/,
-  );
-  assert.deepEqual(cluster.disk(3).readFile(FIRST_SEGMENT), before);
+  await cluster.pass(10_000);
+  assert.deepEqual(cluster.disk(3).readFile(FIRST_SEGMENT).subarray(0, before.length), before);
+  assert([null, 3].includes(cluster.active));
   await cluster.stop();
 });

@@ -231,7 +231,7 @@ Deno.test("a permanently removed controller becomes a voter again only at an ope
     listeners: [],
   };
   const byItself = await world.ask(addRaftVoter, { ...voter, ackWhenCommitted: false });
-  assert.match(byItself.errorMessage ?? "", /was not started with --join/);
+  assert.match(byItself.errorMessage ?? "", /was removed from the cluster/);
   await world.ask(addRaftVoter, voter);
   assert.equal(isRemoved(world.controller.image, 1), false);
   await world.controller.shutdown();

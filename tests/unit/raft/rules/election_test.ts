@@ -114,7 +114,7 @@ Deno.test("raft election: a leader refuses pre-votes of its epoch", () => {
 });
 
 Deno.test("raft election: after the election timeout a voter requests pre-votes in its epoch, then votes in the next (KIP-996)", () => {
-  const replica = new TestReplica();
+  const replica = new TestReplica({ log: logOf([0]) });
   replica.start();
   replica.advance(999);
   assert.equal(replica.sent("vote"), undefined);
@@ -128,6 +128,17 @@ Deno.test("raft election: after the election timeout a voter requests pre-votes 
   assert.deepEqual(replica.last("persist")?.state.votedKey, key(1));
   replica.answerVote(3, true);
   assert.equal(replica.raft.role, "leader");
+});
+
+Deno.test("raft election: a voter with an empty log stands only after all voters have granted its pre-vote", () => {
+  const replica = new TestReplica();
+  replica.start();
+  replica.advance(1000);
+  replica.answerVote(2, true);
+  replica.advance(900);
+  assert.equal(replica.raft.role, "prospective");
+  replica.answerVote(3, true);
+  assert.equal(replica.raft.role, "candidate");
 });
 
 Deno.test("raft election: the election timeout is extended by a random delay (Raft section 5.2)", () => {
@@ -151,7 +162,7 @@ Deno.test("raft election: a prospective candidate whose pre-votes are rejected b
 });
 
 Deno.test("raft election: a defeated candidate waits, and then requests pre-votes again (KIP-595)", () => {
-  const replica = new TestReplica();
+  const replica = new TestReplica({ log: logOf([0]) });
   replica.start();
   replica.advance(1000);
   replica.answerVote(2, true);
@@ -164,7 +175,7 @@ Deno.test("raft election: a defeated candidate waits, and then requests pre-vote
 });
 
 Deno.test("raft election: a candidate that receives BeginQuorumEpoch for its epoch becomes a follower (Raft section 5.2)", () => {
-  const replica = new TestReplica();
+  const replica = new TestReplica({ log: logOf([0]) });
   replica.start();
   replica.advance(1000);
   replica.answerVote(2, true);
@@ -174,7 +185,7 @@ Deno.test("raft election: a candidate that receives BeginQuorumEpoch for its epo
 });
 
 Deno.test("raft election: late pre-vote responses do not count as votes for a candidate", () => {
-  const replica = new TestReplica({ voters: [1, 2, 3, 4, 5] });
+  const replica = new TestReplica({ voters: [1, 2, 3, 4, 5], log: logOf([0]) });
   replica.start();
   replica.advance(1000);
   const preVotes = [2, 3, 4].map((id) => replica.sent("vote", id)!);
@@ -244,12 +255,12 @@ Deno.test("raft election: a restarted leader does not resume leadership of its o
 });
 
 Deno.test("raft election: when two voters request pre-votes at the same time, the one with the higher id defers to the lower id", () => {
-  const replica = new TestReplica({ id: 2 });
+  const replica = new TestReplica({ id: 2, log: logOf([0]) });
   replica.start();
   replica.wait();
   assert.equal(replica.raft.role, "prospective");
   const ask = (from: number, preVote: boolean, epoch: number) =>
-    granted(replica, { ...voteRequest(from, epoch, { preVote }), voterKey: key(2) });
+    granted(replica, { ...voteRequest(from, epoch, { preVote, lastOffset: offset(1) }), voterKey: key(2) });
   assert.equal(ask(1, true, 0), true);
   replica.answerVote(1, true);
   assert.equal(replica.raft.role, "prospective");
@@ -257,16 +268,19 @@ Deno.test("raft election: when two voters request pre-votes at the same time, th
   replica.advance(80);
   assert.equal(replica.raft.role, "candidate");
 
-  const other = new TestReplica({ id: 2 });
+  const other = new TestReplica({ id: 2, log: logOf([0]) });
   other.start();
   other.wait();
-  assert.equal(granted(other, { ...voteRequest(3, 0, { preVote: true }), voterKey: key(2) }), true);
+  assert.equal(
+    granted(other, { ...voteRequest(3, 0, { preVote: true, lastOffset: offset(1) }), voterKey: key(2) }),
+    true,
+  );
   other.answerVote(1, true);
   assert.equal(other.raft.role, "candidate");
 });
 
 Deno.test("raft election: a split vote is retried before the election timeout if the remaining voter refuses connections", () => {
-  const replica = new TestReplica();
+  const replica = new TestReplica({ log: logOf([0]) });
   replica.start();
   replica.wait();
   replica.answerVote(2, true);

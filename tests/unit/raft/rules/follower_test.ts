@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { InvariantError } from "../../../../src/core/assert.ts";
 import { leaderEpoch, nodeId, offset } from "../../../../src/core/ids.ts";
 import { beginQuorumEpoch, key, logOf, TestReplica, voter, voteRequest } from "../replica.ts";
 
@@ -85,13 +84,12 @@ Deno.test("raft follower: on a diverging epoch in a Fetch response, truncates it
   assert.deepEqual([fetchOffset, lastFetchedEpoch], [2, 1]);
 });
 
-Deno.test("raft follower: throws an InvariantError instead of truncating committed records", () => {
+Deno.test("raft follower: stops instead of truncating committed records", () => {
   const replica = followerOfTwo();
   replica.answerRecords([1, 1, 2], 3);
-  assert.throws(
-    () => replica.answerFetch({ divergingEpoch: { epoch: leaderEpoch(1), offset: offset(2) } }),
-    InvariantError,
-  );
+  replica.answerFetch({ divergingEpoch: { epoch: leaderEpoch(1), offset: offset(2) } });
+  assert.deepEqual(replica.last("leaderLacksCommitted"), { type: "leaderLacksCommitted", from: 2, to: 3 });
+  assert.equal(replica.last("truncate"), undefined);
 });
 
 Deno.test("raft follower: ignores fetched records whose base offset is not its log end offset", () => {

@@ -104,7 +104,7 @@ Deno.test("raft leader: with four voters, the high watermark advances only once 
   const replica = new TestReplica({ voters: [1, 2, 3, 4] });
   replica.start();
   replica.advance(1000);
-  for (const id of [2, 3]) replica.answerVote(id, true);
+  for (const id of [2, 3, 4]) replica.answerVote(id, true);
   for (const id of [2, 3]) replica.answerVote(id, true);
   assert.equal(replica.raft.role, "leader");
   replica.request(fetchRequest(2, 1, [3, 1]));
@@ -283,8 +283,7 @@ Deno.test("raft leader: resigns when its own control records cannot be written",
   replica.reportsAppends = false;
   replica.start();
   replica.advance(1000);
-  replica.answerVote(2, true);
-  replica.answerVote(3, true);
+  for (const id of [2, 3, 3]) replica.answerVote(id, true);
   assert.ok(replica.last("appendControl"));
   replica.step({ type: "appendFailed" });
   assert.equal(replica.raft.role, "resigned");

@@ -14,7 +14,7 @@ const roles = {
   candidate(replica: TestReplica) {
     replica.start();
     replica.advance(2_000);
-    replica.answerVote(2, true);
+    for (const id of [2, 3]) replica.answerVote(id, true);
     return 1_000;
   },
 };
