@@ -70,7 +70,7 @@ const raft: readonly Mutation[] = [
     exactly: ["cut-leader"],
     seconds: 20,
     in: "handleFetchResponse",
-    find: "replica.truncateTo(replica.log.truncationOffset(response.divergingEpoch))",
+    find: "replica.truncateTo(endOffset)",
     replace: "replica.peers.backOff(sent.to, replica.nowMs)",
   },
   {

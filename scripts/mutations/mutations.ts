@@ -287,8 +287,8 @@ const upkeep: readonly Mutation[] = [
   {
     name: "retention: remove one segment too many",
     in: "endOfSurplus",
-    find: "left < 0 || !mayGo(log, segment)",
-    replace: "left < -segment.sizeBytes || !mayGo(log, segment)",
+    find: "left < segment.sizeBytes || !mayGo(log, segment)",
+    replace: "left < 0 || !mayGo(log, segment)",
   },
   {
     name: "producers: save only the last batch",

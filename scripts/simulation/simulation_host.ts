@@ -53,3 +53,8 @@ export function currentCommit(): string {
     return "unknown";
   }
 }
+
+/** Resolves after a whole iteration of the real event loop, in which an import or a hash can make progress. */
+export function nextIteration(): Promise<void> {
+  return new Promise(setImmediate);
+}

@@ -1,6 +1,7 @@
 /** Runs a `sluice` command on a simulated machine, under virtual time. */
 
 import { createHook } from "node:async_hooks";
+import { nextIteration } from "../../scripts/simulation/simulation_host.ts";
 import { main } from "../../src/cli/main.ts";
 import type { Platform } from "../../src/platform/platform.ts";
 import { FakeProcess } from "../unit/cli/fake_process.ts";
@@ -54,7 +55,7 @@ export async function runCommand(
     await world.runFor(STEP_US, () => code !== undefined || hashes.count > 0);
     // Commands import modules, which takes iterations of the real event loop. Virtual time stands still during a hash,
     // so that it does not depend on the speed of this machine.
-    do await new Promise(setImmediate); while (hashes.count > 0);
+    do await nextIteration(); while (hashes.count > 0);
   }
   return { code, stdout: process.stdout.text, stderr: process.stderr.text };
 }

@@ -74,6 +74,11 @@ export async function findMembership(
   const setting = memberSetting(config, existing);
   const members = config.get(setting).map((one) => parsePeerAddress(one, setting));
   const looks = members.length > 0 && (isEmpty && !isFormatted || isAdditional);
+  if (members.length > 0 && !isEmpty && !looks) {
+    search.logger.info("ignoring cluster.join, because this node has metadata", {
+      clusterId: existing?.clusterId,
+    });
+  }
   const knowsControllers = notes.controllers.length > 0 ||
     quorumVoters(config).length > 0 && existing !== null;
   const found = looks ? await lookFor(members, { ...search, setting }, { knowsControllers }) : null;

@@ -90,7 +90,7 @@ cluster(
       runCommand(["cluster", "recover", nodes.node(3).dataDir, ...words]);
     assert.match((await recover("--lost", "1,2")).stderr, /stop it first/);
     await nodes.kill(3);
-    assert.match((await recover("--lost", "1,2")).stderr, /controller 1 seems to be running/);
+    assert.match((await recover("--lost", "1,2")).stderr, /node 1 seems to be running/);
     await nodes.kill(1);
     // The broker waits for a quorum as long as the request allows, and responds before the command gives up.
     const alone = await runCommand(["topic", "create", "none", "-b", bootstrapOf(nodes.node(2).address)]);
@@ -206,15 +206,17 @@ async function failure(options: Parameters<typeof startBroker>[0]): Promise<stri
 }
 
 cluster(
-  "a node with another cluster's data directory fails to start, naming both cluster ids and the remedy",
+  "a node with data ignores --join, but a new node with another cluster.id fails to start, naming both ids",
   async () => {
     await using here = await startBroker();
     await using there = await startBroker();
     await there.stop();
     const dataDir = there.dataDir;
-    const said = await failure({ dataDir, args: ["--join", bootstrapOf(here.address)] });
-    assert.match(said, /is in cluster [\w-]{22}, but .* belongs to node 1 of cluster [\w-]{22}/);
-    assert.match(said, /another data\s+directory/);
+    await using again = await startBroker({ dataDir, args: ["--join", bootstrapOf(here.address)] });
+    assert.match(again.stderr, /ignoring cluster.join/);
+    const clusterOf = async ({ address }: typeof here) =>
+      (await runCommand(["cluster", "status", "-b", bootstrapOf(address)])).stdout.split("\n")[0];
+    assert.notEqual(await clusterOf(again), await clusterOf(here));
     // Otherwise a mistyped id would be written into the new directory.
     const id = "5L6g3nShT-eMCtK--X86sw";
     const configs = { "cluster.id": id };

@@ -316,7 +316,7 @@ Deno.test("cores: lowering --cores keeps a broker whose records would be deleted
   broker.args = ["--cores", "1"];
   await broker.start();
   const says = (text: RegExp) => becomes(() => Promise.resolve(text.test(broker.stderr)), true);
-  await says(/cannot leave the cluster yet.*kept-0 would delete records.*cluster drain 2/);
+  await says(/cannot leave the cluster yet.*would delete records of kept-0.*cluster drain 2/);
   assert.match((await run("cluster reassign -p kept:0=1 --dry-run")).stderr, /on broker 1, retention.bytes/);
   await run("topic alter kept -c retention.bytes=-1");
   await broker.restart();

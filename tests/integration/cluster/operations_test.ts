@@ -73,7 +73,7 @@ Deno.test(
 
     await output("cluster remove 3 --fewer-replicas");
     await nodes.forget(3);
-    await output("topic clone automatic cloned");
+    await output("topic clone automatic --to cloned");
     await becomes(() => factorOf("automatic"), 2);
     await nodes.add();
     for (const topic of ["automatic", "cloned"]) await becomes(() => factorOf(topic), 3);

@@ -55,11 +55,11 @@ export class Operator {
   }
 
   get image(): MetadataImage | undefined {
-    return this.#leader?.parts!.quorum.image;
+    return this.#leader?.parts?.quorum.image;
   }
 
   get voterIds(): number[] {
-    return this.#leader?.parts!.quorum.voters.map(({ id }) => id) ?? [];
+    return this.#leader?.parts?.quorum.voters.map(({ id }) => id) ?? [];
   }
 
   /** A new machine with an empty disk, which is not yet one of `servers`. */
