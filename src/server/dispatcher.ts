@@ -47,6 +47,7 @@ export interface Origin {
   readonly connection: ConnectionInfo;
   /** The time at which the last byte of the request was read, in monotonic milliseconds. */
   readonly receivedMs: number;
+  readonly earlier?: RequestContext["earlier"];
   readonly loop: Loop;
 }
 
@@ -57,7 +58,7 @@ export interface Origin {
 export function dispatch(
   apis: HandlerTable,
   reader: ByteReader,
-  { connection, receivedMs, loop }: Origin,
+  { connection, receivedMs, earlier, loop }: Origin,
 ): Dispatched {
   // Peeks at the API key, version and correlation id, which have the same position in every header version.
   const { position, remaining: requestBytes } = reader;
@@ -81,6 +82,7 @@ export function dispatch(
     connection,
     receivedMs,
     requestBytes,
+    earlier,
   };
   const called: HandlerCall = { handler, context, loop, request: undefined };
   // Any bytes after the end of the request are ignored, as in Kafka. Some clients send them, such as librdkafka 2.2 to

@@ -105,6 +105,8 @@ export interface RequestContext {
   readonly receivedMs: number;
   /** The size of the request with its header; absent for a request that a broker makes up itself. */
   readonly requestBytes?: number;
+  /** Settles when the previous request of the connection has its response; absent if it has one already. */
+  readonly earlier?: Promise<unknown> | undefined;
   /** A handler that returns {@link NO_RESPONSE} despite an error leaves the error response here, for the log. */
   unsentResponse?: unknown;
   /** Set if a fault rule of a test broker makes the request, or a part of it, fail. */
@@ -140,14 +142,14 @@ export type Handle<A extends Api> = (
 /**
  * Says which requests may start while an earlier request of this API is still running on the same connection.
  * - "none": No request may start. As in Kafka, each request sees the effects of all earlier requests.
- * - "same": Requests of the same API may start. The handler must make all its changes before it returns or its
- *   generator ends. After that it may only wait, for example for replicas.
- * - "all": Any request may start. The handler must change nothing.
+ * - "same": Requests of the same API may start, which speeds up clients that pipeline them. The handler must make all
+ *   its changes before it returns or its generator ends. After that it may only wait, for example for replicas. A
+ *   handler that reads state must first wait for {@link RequestContext.earlier}.
  *
- * "same" and "all" speed up clients that pipeline their requests. On a listener that only the cluster's nodes use, all
- * requests may overlap.
+ * So a later response never shows an older state. On a listener that only the cluster's nodes use, all requests may
+ * overlap.
  */
-export type Overlap = "none" | "same" | "all";
+export type Overlap = "none" | "same";
 
 /** An entry of the handler table. */
 export interface Handler {

@@ -17,6 +17,7 @@
 import { runSteps } from "../../core/work/runner.ts";
 import { andThen, isSteps, type Steps } from "../../core/work/steps.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
+import { FINAL_EPOCH } from "../../protocol/fetch_session.ts";
 import {
   fetch as fetchApi,
   type FetchRequest,
@@ -51,7 +52,26 @@ const FIRST_WITH_STORAGE_ERROR = 6;
 const NO_BYTES = new Uint8Array(0);
 
 export function fetchHandler(broker: BrokerContext): Handler {
-  return handler(fetchApi, (request, context) => handleFetch(broker, request, context), { overlap: "all" });
+  return handler(fetchApi, (request, context) => {
+    const { earlier } = context;
+    if (earlier === undefined) return handleFetch(broker, request, context);
+    // Waits for the connection's previous fetch, because that one could otherwise report a newer state than this one.
+    endPreviousWait(broker, request);
+    return respondAfter(earlier, () => handleFetch(broker, request, context));
+  }, { overlap: "same" });
+}
+
+/**
+ * Completes the waiting request of the session that `request` continues, wakes or closes. Responses are sent in request
+ * order, so the waiting request would otherwise delay this one. Returns the session.
+ */
+function endPreviousWait({ fetchSessions }: BrokerContext, request: FetchRequest) {
+  const { sessionId, sessionEpoch, wakesSessionId } = request;
+  const session = fetchSessions.find(sessionId || wakesSessionId);
+  if (wakesSessionId > 0 || sessionEpoch === FINAL_EPOCH || sessionEpoch === session?.nextEpoch) {
+    session?.links.waiting?.finish();
+  }
+  return session;
 }
 
 /**
@@ -66,12 +86,7 @@ function handleFetch(
   context: RequestContext,
 ): FetchResult | Steps<FetchResult> {
   if (request.isRepair) return handleRepair(broker, request, context);
-  const session = broker.fetchSessions.find(request.sessionId || request.wakesSessionId);
-  // If the session's previous request is still waiting for records, completes it now. Responses are sent in request
-  // order, so the previous request would otherwise delay this one.
-  if (request.wakesSessionId > 0 || session?.nextEpoch === request.sessionEpoch) {
-    session?.links.waiting?.finish();
-  }
+  const session = endPreviousWait(broker, request);
   const reading = session?.reading ?? null;
   if (reading !== null) return respondAfter(reading, () => handleFetch(broker, request, context));
   const plan = planFetch(broker, request, context);
@@ -83,12 +98,12 @@ function handleFetch(
   return andThen(first, (round) => respondOrWait(broker, incoming, round));
 }
 
-/** Waits until the session's previous request has finished reading, then handles this request. */
+/** Waits for the previous request of the connection or the session, then handles this request. */
 function* respondAfter(
-  reading: Promise<void>,
+  previous: Promise<unknown>,
   next: () => FetchResult | Steps<FetchResult>,
 ): Steps<FetchResult> {
-  yield reading;
+  yield previous;
   const work = next();
   return isSteps(work) ? yield* work : work;
 }

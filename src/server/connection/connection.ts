@@ -109,6 +109,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
    */
   #blockingRequests = 0;
   #blockingApiKey = -1;
+  /** The result of the latest of these requests; undefined if there is none. */
+  #latestBlocking: Promise<unknown> | undefined;
   /** The reason why the reader is waiting; null if it is not waiting. */
   #obstacle: Obstacle | null = null;
   /**
@@ -338,7 +340,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       counters.receivedBytes += frame.remaining;
     }
     const { apis } = this.#shared;
-    const origin = { connection: this, receivedMs: this.#times.receivedMs, loop: this.#shared };
+    const { receivedMs } = this.#times;
+    const origin = { connection: this, receivedMs, earlier: this.#latestBlocking, loop: this.#shared };
     const startedMs = this.#times.nowMs;
     const requestBytes = frame.remaining;
     const { handler, version, correlationId, result, call } = this.gate === null
@@ -360,7 +363,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       correlationId,
       call,
       stats,
-      receivedMs: origin.receivedMs,
+      receivedMs,
       startedMs,
       handledMs,
       readyMs: handledMs,
@@ -375,16 +378,18 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
 
   #awaitResult(pending: PendingResponse, result: Promise<unknown>): void {
     const { handler, call } = pending;
-    const blocksLaterRequests = handler.overlap !== "all" && !this.#shared.isShared;
+    const blocksLaterRequests = !this.#shared.isShared;
     if (blocksLaterRequests) {
       this.#blockingRequests++;
       this.#blockingApiKey = handler.api.key;
+      this.#latestBlocking = result;
     }
     result.then((body) => {
       if (call !== undefined && (this.closed || body === NO_RESPONSE)) {
         this.#shared.requestLog.onNoResponse(call);
       }
       if (this.closed) return;
+      if (this.#latestBlocking === result) this.#latestBlocking = undefined;
       if (blocksLaterRequests && --this.#blockingRequests === 0) this.#end("order");
       this.#responses.respond(pending, body);
     }, (error) => this.fail(error));

@@ -8,7 +8,7 @@ import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts
 import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch, offsetsIn, recordsIn, valuesIn } from "../../harness/batches.ts";
-import { createTopic, freshTopic, produceTo, readAll, tryFetch } from "../../harness/requests.ts";
+import { createTopic, freshTopic, offsetOf, produceTo, readAll, tryFetch } from "../../harness/requests.ts";
 import type { WireClient } from "../../harness/wire.ts";
 import { wireTests } from "../../harness/wire_test_case.ts";
 
@@ -353,4 +353,30 @@ test("fetch: without transactions, read_committed returns the same as read_uncom
   const { records, abortedTransactions } = await tryFetch(client, { topic }, 0, { isolationLevel: 1 });
   assert.equal(recordsIn(records).length, 6);
   assert.deepEqual(abortedTransactions, []);
+});
+
+test(
+  "fetch: requests behind a waiting fetch are evaluated after it, so a later response never shows an older state",
+  async (client, connect) => {
+    const topic = await topicWith(client, 1);
+    const other = await connect();
+    const waiting = tryFetch(client, { topic }, 3, { maxWaitMs: 25_000, minBytes: 1 });
+    const laterFetch = tryFetch(client, { topic }, 0);
+    const endOffset = offsetOf(client, { topic }, -1);
+    // These round trips give the broker time to receive all three requests.
+    for (let trip = 0; trip < 5; trip++) await offsetOf(other, { topic }, -1);
+    await produceTo(other, { topic }, batch(["3"]));
+    assert.deepEqual([(await waiting).highWatermark, (await laterFetch).highWatermark, await endOffset], [
+      4,
+      4,
+      4,
+    ]);
+  },
+);
+
+test("fetch: a waiting fetch does not return the records of a Produce request behind it", async (client) => {
+  const topic = await topicWith(client, 1);
+  const waiting = tryFetch(client, { topic }, 3, { maxWaitMs: 100, minBytes: 1 });
+  await produceTo(client, { topic }, batch(["3"]));
+  assert.equal((await waiting).highWatermark, 3);
 });

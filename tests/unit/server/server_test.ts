@@ -95,7 +95,7 @@ Deno.test("responses are sent in request order even if the handlers finish in a 
   const slowThenFast = handler(heartbeat, (request) => {
     if (request.generationId === 0) return { errorCode: 0 };
     return new Promise((resolve) => finish.push(() => resolve({ errorCode: request.generationId })));
-  }, { overlap: "all" });
+  }, { overlap: "same" });
   await withServer([slowThenFast], async (connect) => {
     const connection = await connect();
     const sent = [2, 1, 0].map((generationId, index) =>
@@ -131,7 +131,7 @@ Deno.test("five pipelined responses that become ready at the same time are sent 
   });
 });
 
-Deno.test("a pipelined request starts only after earlier requests on its connection finish, unless overlapping cannot affect results", async () => {
+Deno.test("a pipelined request starts only after earlier requests on its connection finish, unless they are of the same API and may overlap", async () => {
   const log: string[] = [];
   const finish: (() => void)[] = [];
   const slowly = (name: string) => () => {
@@ -143,7 +143,7 @@ Deno.test("a pipelined request starts only after earlier requests on its connect
     handler(leaveGroup, async () => ({ ...await slowly("append")(), members: [] }), {
       overlap: "same",
     }),
-    handler(listGroups, async () => ({ ...await slowly("read")(), groups: [] }), { overlap: "all" }),
+    handler(listGroups, async () => ({ ...await slowly("read")(), groups: [] }), { overlap: "same" }),
   ];
   await withServer(handlers, async (connect) => {
     const connection = await connect();
@@ -152,8 +152,7 @@ Deno.test("a pipelined request starts only after earlier requests on its connect
     const read = frame(listGroups, 2, 0, {});
     const sent = [append, append, read, read, change, append];
     await connection.write(new Uint8Array(sent.flatMap((one) => [...one])));
-    // Reads change nothing, so that what follows them need not wait; they themselves see what was appended before.
-    for (const step of [["append", "append"], ["read", "read", "change"], ["append"]]) {
+    for (const step of [["append", "append"], ["read", "read"], ["change"], ["append"]]) {
       await until(() => log.length >= step.length, step.join());
       // Time for what must not begin yet.
       await platform.timers.sleep(10);

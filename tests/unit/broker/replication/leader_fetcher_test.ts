@@ -86,7 +86,7 @@ class World implements AsyncDisposable {
       }
       this.requests.push(request);
       return new Promise<FetchResponse>((resolve) => this.#waiting.push(resolve));
-    }, { overlap: "all" });
+    }, { overlap: "same" });
     const answerOffsets = handler(listOffsets, ({ topics }) => ({
       topics: topics.map(({ name, partitions }) => ({
         name,
