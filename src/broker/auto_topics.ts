@@ -131,7 +131,8 @@ export class AutoTopics {
   }
 
   /**
-   * Like {@link create}, for topics that a client requested. Resolves with an error code for each topic.
+   * Like {@link create}, for topics that a client requested. Resolves with an error code for each topic: that of the
+   * controller if it refuses the topic.
    *
    * `ask` sends the CreateTopics requests on behalf of the client, so that the client's permissions and quotas apply.
    *
@@ -269,16 +270,10 @@ export class AutoTopics {
       const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
       if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) return true;
       const refusal = { topic: name, reason: result?.errorMessage ?? errorCode };
-      if (errorCode === ErrorCode.POLICY_VIOLATION) {
-        // Clients repeat the request for as long as they run, so these lines are limited.
-        this.#events.info("refused to create a topic automatically", refusal, { subject: name });
-        settle(errorCode);
-        return false;
-      }
-      refusals.push(refusal);
-      // Every other error except an invalid name becomes LEADER_NOT_AVAILABLE, so that clients retry, for example until there
-      // are enough brokers.
-      settle(errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION ? errorCode : ErrorCode.LEADER_NOT_AVAILABLE);
+      // Clients repeat the request for as long as they run, so the lines about a policy are limited.
+      if (errorCode !== ErrorCode.POLICY_VIOLATION) refusals.push(refusal);
+      else this.#events.info("refused to create a topic automatically", refusal, { subject: name });
+      settle(errorCode);
       return false;
     });
     void this.#settleWhenLed(created);

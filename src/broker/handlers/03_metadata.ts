@@ -10,8 +10,8 @@
  * A client needs the DESCRIBE permission on a topic to see it in the list, or to learn whether it exists.
  *
  * If the request auto-creates a topic, the response waits briefly for the topic's leaders, and has LEADER_NOT_AVAILABLE
- * only if creation fails or takes longer. A topic that was just deleted is created again too, but is first reported as
- * unknown.
+ * only if creation takes longer. A topic that the controller refuses to create is unknown, as in Kafka. A topic that
+ * was just deleted is created again too, but is first reported as unknown.
  */
 
 import { mapSteps, type Steps, waitFor } from "../../core/work/steps.ts";
@@ -27,6 +27,7 @@ import { createTopics } from "../../protocol/messages/19_create_topics.ts";
 import { ResourceType } from "../../security/acl/names.ts";
 import { ClusterPermission, TopicPermission } from "../../security/acl/permissions.ts";
 import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access/access.ts";
+import { isSluiceClient } from "../../server/connection/connection_activity.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import { MAX_TOPICS_PER_REQUEST } from "../auto_topics.ts";
 import { brokerAddress } from "../broker_address.ts";
@@ -86,7 +87,27 @@ async function create(
       { ...clientFields(context), reason: "a client requested it, and auto.create.topics.enable=true" },
     ),
   );
-  return new Map([...refused, ...created]);
+  const codes = [...created].map(([name, errorCode]) => [name, creationError(errorCode, context)] as const);
+  return new Map([...refused, ...codes]);
+}
+
+/** The results of an automatic creation that every client gets unchanged. */
+const PLAIN_RESULTS: ReadonlySet<number> = new Set([
+  ErrorCode.NONE,
+  ErrorCode.LEADER_NOT_AVAILABLE,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.INVALID_TOPIC_EXCEPTION,
+]);
+
+/**
+ * Converts the result of an automatic creation to the error code of the response. Kafka reports a refused topic as
+ * unknown. After most other errors, KafkaJS keeps requesting the topic, and fails for all its topics. The Sluice client
+ * gives up at once if a policy refuses the topic, and otherwise retries, for example until there are enough brokers.
+ */
+function creationError(errorCode: number, { connection }: RequestContext): number {
+  if (PLAIN_RESULTS.has(errorCode)) return errorCode;
+  if (!isSluiceClient(connection)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  return errorCode === ErrorCode.POLICY_VIOLATION ? errorCode : ErrorCode.LEADER_NOT_AVAILABLE;
 }
 
 /**
