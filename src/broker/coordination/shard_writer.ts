@@ -48,6 +48,11 @@ export interface WrittenShard<Record> {
 
 /** The maximum size of a batch that several appends share. A lower `max.message.bytes` takes precedence. */
 const MAX_BATCH_BYTES = 512 * 1024;
+/**
+ * How long a write waits while too few replicas are in sync, before it is refused if they still are. Some clients retry
+ * at once, and each refused assignment rebalances its group.
+ */
+const REFUSAL_DELAY_MS = 1_000;
 
 export class ShardWriter<Record> {
   readonly #parts: RunnerParts;
@@ -79,11 +84,14 @@ export class ShardWriter<Record> {
    * are written afterwards.
    */
   async #writeQueued(): Promise<void> {
-    const what = `${this.#parts.partition.topic}: append`;
+    const { partition, timers } = this.#parts;
+    const what = `${partition.topic}: append`;
     this.#isWriting = true;
     try {
       while (this.#queued.length > 0) {
-        await this.#parts.timers.yield(true);
+        await (partition.isLeader && !partition.hasEnoughInSync
+          ? timers.sleep(REFUSAL_DELAY_MS)
+          : timers.yield(true));
         // Skips the write if the shard was unloaded. Its pending requests have already received an error.
         if (this.#shard.isUnloaded()) return;
         const queued = this.#queued;

@@ -242,6 +242,22 @@ Deno.test("shard runner: with too few in-sync replicas, a commit gets COORDINATO
   assert.deepEqual(await commit(runner, "g", 2), ["NONE"]);
 });
 
+Deno.test("shard runner: with too few in-sync replicas, a write waits, and succeeds if they return meanwhile", async () => {
+  const partition = new FakePartition();
+  const [waits, wake] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const sleep = () => {
+    waits.resolve();
+    return wake.promise;
+  };
+  const runner = await loaded(partition, { ...systemTimers, sleep });
+  partition.hasEnoughInSync = false;
+  const committed = commit(runner, "g", 1);
+  await Promise.race([waits.promise, committed]);
+  partition.hasEnoughInSync = true;
+  wake.resolve();
+  assert.deepEqual(await committed, ["NONE"]);
+});
+
 Deno.test("shard runner: commits pending when the shard is unloaded get NOT_COORDINATOR and are not written", async () => {
   const partition = new FakePartition();
   const runner = await loaded(partition);
