@@ -199,6 +199,15 @@ Deno.test("s3: objects are deleted 1,000 per request, and singly where DeleteObj
     ),
     { POST: 1, DELETE: 1_002 },
   );
+  let isFirst = true;
+  assert.deepEqual(
+    await requestsWith((request, serve) => {
+      if (!isFirst) return serve(request);
+      isFirst = false;
+      return refusal(200, "SlowDown");
+    }),
+    { POST: 3, DELETE: 0 },
+  );
   const withoutFirst = (body: Uint8Array) =>
     new TextEncoder().encode(new TextDecoder().decode(body).replace(/<Object>.*?<\/Object>/, ""));
   assert.deepEqual(

@@ -172,7 +172,15 @@ export class S3Store implements ObjectStore {
     const objects = keys.map((key) => `<Object><Key>${escaped(this.#prefix + key)}</Key></Object>`);
     const body = new TextEncoder().encode(`<Delete>${objects.join("")}</Delete>`);
     try {
-      const xml = await this.#client.text({ method: "POST", key: "", query: { delete: "" }, body });
+      // S3 can send an error document with status 200, which the client then retries.
+      const confirmation = "DeleteResult";
+      const xml = await this.#client.text({
+        method: "POST",
+        key: "",
+        query: { delete: "" },
+        body,
+        confirmation,
+      });
       return new Set(sectionsIn(xml, "Deleted").flatMap((one) => elementsIn(one, "Key")));
     } catch (error) {
       if (!(error instanceof StoreError) || error.isTransient) throw error;
