@@ -1,8 +1,8 @@
 /**
  * The audit log: a line in the node's log for each administrative request that changed something, with the principal,
  * the request and the resources. It has no rate limit, because a flood of changes could otherwise hide one. Requests of
- * anonymous clients are logged only if an authorizer is configured. The internal principal NODE and routine work, such
- * as a group member's offset commits, are not logged.
+ * anonymous clients are logged only if they delete data, or if an authorizer is configured. The internal principal NODE
+ * and routine work, such as a group member's offset commits, are not logged.
  */
 
 import type { Logger } from "../../core/logger.ts";
@@ -31,6 +31,15 @@ const BROKER_APIS: ReadonlySet<Api> = new Set<Api>([
   offsetCommit,
   alterShareGroupOffsets,
   deleteRecords,
+]);
+
+/** The requests that delete records or committed offsets. */
+const DELETIONS: ReadonlySet<string> = new Set([
+  "DeleteTopics",
+  "DeleteRecords",
+  "DeleteGroups",
+  "OffsetDelete",
+  "DeleteShareGroupOffsets",
 ]);
 
 interface AuditParts {
@@ -76,7 +85,9 @@ export class AuditLog {
    */
   begin(asker: Asker, api: Api, request: object): ((response: unknown) => boolean) | null {
     const changed = CHANGED_RESOURCES[api.key];
-    if (changed === undefined || !this.#isAudited(asker) || IS_CHANGE[api.key]?.(request) === false) {
+    if (
+      changed === undefined || !this.#isAudited(asker, api.name) || IS_CHANGE[api.key]?.(request) === false
+    ) {
       return null;
     }
     if ("validateOnly" in request && request.validateOnly === true) return null;
@@ -90,7 +101,7 @@ export class AuditLog {
 
   /** Logs a change. Use it directly for a change that a request's API and response do not describe. */
   note(asker: Asker, request: string, names: readonly string[], values: readonly string[] = []): void {
-    if (!this.#isAudited(asker)) return;
+    if (!this.#isAudited(asker, request)) return;
     const { principal, remote } = asker.connection;
     const { viaHost, forwardedBy } = principal;
     const via = impersonatorOf(principal);
@@ -107,9 +118,9 @@ export class AuditLog {
     }
   }
 
-  #isAudited({ connection: { principal } }: Asker): boolean {
+  #isAudited({ connection: { principal } }: Asker, request: string): boolean {
     if (principal === NODE) return false;
-    return this.#access.isRestricted ||
+    return this.#access.isRestricted || DELETIONS.has(request) ||
       [principal, principal.via, principal.forwardedBy].some(isAuthenticated);
   }
 
