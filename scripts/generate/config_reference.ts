@@ -72,8 +72,8 @@ Durations can be written as \`500ms\`, \`5s\`, \`10m\`, \`12h\`, \`7d\` or \`2w\
 (\`kB\`, \`MB\` and \`GB\` are thousands). Over Kafka's protocol values are plain numbers.
 
 The column \`changes\` says when a new value takes effect. Topic and group configs can change at any time.
-\`cluster-wide\` configs can change at run time for all brokers or for a single broker, and \`per-broker\` configs only for
-a single broker. All other configs require a restart.
+\`cluster-wide\` configs can change at run time for all brokers or for a single broker, \`cluster-only\` configs only for
+all brokers, and \`per-broker\` configs only for a single broker. All other configs require a restart.
 `;
 
 const WITHOUT_EFFECT = `## Configs without effect

@@ -381,7 +381,7 @@ export class Broker {
       rates: new PartitionRates(platform, () => replicas.partitions()),
       slowDirectories: () => this.#slowDisks.paths,
       nodeFindings: async () => (await Promise.all(this.findingSources.map((find) => find()))).flat(),
-      logMoves: new LogMoves({ config, logger, clock, logs, replicas, diskGuard }),
+      logMoves: new LogMoves({ disk: platform.disk, config, logger, clock, logs, replicas, diskGuard }),
       autoTopics,
       diskGuard,
       groups: new GroupCoordinator({ config, logger, ...platform, metadata, replicas, autoTopics }),
@@ -568,11 +568,11 @@ export class Broker {
 
   #directories() {
     const { replicas, diskGuard } = this.#context;
-    const { config } = this.#options;
+    const { config, platform } = this.#options;
     const ids = (paths: readonly string[]) => paths.flatMap((path) => this.#idOf(path) ?? []);
     return {
       offline: ids(replicas.logs.failedDirectories),
-      cordoned: ids(replicas.directories.filter((path) => isCordoned(config, path))),
+      cordoned: ids(replicas.directories.filter((path) => isCordoned(config, path, platform.disk))),
       full: ids(replicas.directories.filter((path) => diskGuard.isFull(path))),
       slow: ids(this.#slowDisks.paths),
     };

@@ -17,9 +17,10 @@ export type ConfigType =
 
 /**
  * How a broker config can be changed (KIP-226). "read-only" needs a restart. "per-broker" can be changed at run time
- * for an individual broker. "cluster-wide" can also be changed for the whole cluster.
+ * for an individual broker. "cluster-wide" can also be changed for the whole cluster. "cluster-only" can be changed only
+ * for the whole cluster, because the active controller reads it.
  */
-export type UpdateMode = "read-only" | "per-broker" | "cluster-wide";
+export type UpdateMode = "read-only" | "per-broker" | "cluster-wide" | "cluster-only";
 
 /** The unit of a number; it decides which readable forms (`7d`, `10MiB`) are allowed besides plain numbers. */
 export type Unit = "none" | "ms" | "seconds" | "minutes" | "hours" | "bytes";

@@ -7,6 +7,7 @@
  */
 
 import {
+  clusterOnlyProblem,
   hasRepeatedKeys,
   isInvalidSubscription,
   type ResourceKind,
@@ -305,7 +306,9 @@ function settingsProblem(
   const scope = isCluster ? "cluster" : "broker";
   const validationError = {
     "topic": () => validateTopicSettings(after) ?? view.tieringProblem(after, before),
-    "broker": () => validateBrokerSettings(after, scope, bound) ?? policiesProblem(before, after, scope),
+    "broker": () =>
+      validateBrokerSettings(after, scope, bound) ?? policiesProblem(before, after, scope) ??
+        (isCluster ? null : clusterOnlyProblem(before, after)),
     "group": () => validateGroupSettings(after, bound),
     "client-metrics": () => validateClientMetricsSettings(after),
   }[kind]();

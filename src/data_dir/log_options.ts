@@ -31,7 +31,7 @@ export function logManagerOptions(
     // After an unclean shutdown, internal topics are recovered first, because group and transaction coordinators need
     // them.
     checkLater: { isUrgent: isInternalTopic },
-    isCordoned: (directory) => isCordoned(config, directory),
+    isCordoned: (directory) => isCordoned(config, directory, platform.disk),
     lock: false,
     report: (event) => reports.take(event),
     producerIdCheckIntervalMs: config.get("producer.id.expiration.check.interval.ms"),

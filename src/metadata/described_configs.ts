@@ -4,9 +4,11 @@ import { ConfigResourceType, configsOf, type MetadataImage } from "./image.ts";
 import { type Neighbourhood, replicaPlaces } from "./machines.ts";
 import {
   AUTOMATIC_MIN_ISR,
+  AUTOMATIC_REPLICAS,
   automaticFactor,
   hasAutomaticMinIsr,
   hasMark,
+  isMinIsrNamed,
   namedTopicConfigs,
 } from "./replication_marks.ts";
 
@@ -23,6 +25,13 @@ export function describedConfigs(current: () => MetadataImage) {
     },
     automaticMinIsrOf: (topic: string) =>
       hasAutomaticMinIsr(current(), topic) ? AUTOMATIC_MIN_ISR : undefined,
+    automaticMinIsrOfNewTopics: ({ statics, clusterDefaults, values }: NodeConfig) => {
+      const cluster = { configs: clusterDefaults, namesMinIsr: hasMark(current(), ["namedMinIsr"]) };
+      const isChosen = values["default.replication.automatic"] && !isMinIsrNamed(statics, cluster);
+      return isChosen && values["default.replication.factor"] >= AUTOMATIC_REPLICAS
+        ? AUTOMATIC_MIN_ISR
+        : undefined;
+    },
   };
 }
 
@@ -30,7 +39,10 @@ export function describedConfigs(current: () => MetadataImage) {
 interface NodeConfig {
   readonly statics: ReadonlyMap<string, unknown>;
   readonly clusterDefaults: ReadonlyMap<string, string>;
-  readonly values: Neighbourhood & { readonly "default.replication.automatic": boolean };
+  readonly values: Neighbourhood & {
+    readonly "default.replication.automatic": boolean;
+    readonly "default.replication.factor": number;
+  };
   setDerivedDefaults(
     defaults: { "default.replication.automatic": boolean; "default.replication.factor": number },
   ): void;

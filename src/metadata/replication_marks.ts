@@ -146,3 +146,11 @@ export function namedTopicConfigs(image: MetadataImage, topic: string): Readonly
     ? new Map([...stored].filter(([name]) => name !== MIN_ISR))
     : stored;
 }
+
+/** Whether a user has set `min.insync.replicas` for the brokers: in a node's `statics`, or in the cluster's `configs`. */
+export function isMinIsrNamed(
+  statics: ReadonlyMap<string, unknown>,
+  { configs, namesMinIsr }: { readonly configs: ReadonlyMap<string, string>; readonly namesMinIsr: boolean },
+): boolean {
+  return namesMinIsr || statics.has(MIN_ISR) || Number(configs.get(MIN_ISR) ?? 1) !== 1;
+}

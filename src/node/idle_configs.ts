@@ -8,6 +8,7 @@ import { type BrokerConfigName, brokerTable, definitionIn } from "../config/tabl
 import { formatValue } from "../config/values.ts";
 import type { Logger } from "../core/logger.ts";
 import { configuredListeners } from "./listeners/listeners.ts";
+import { absolutePathOn, type Disk } from "../platform/disk.ts";
 
 /** Returns the names of the configs in `settings` that are set to a non-default value but have no effect. */
 function ineffectiveIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): string[] {
@@ -37,12 +38,14 @@ export function logIneffectiveConfigs(config: BrokerConfig, logger: Logger): voi
 }
 
 /** Logs a warning for each config that refers to an unknown listener or directory. */
-export function warnOfUnknownNames(config: BrokerConfig, logger: Logger): void {
+export function warnOfUnknownNames(config: BrokerConfig, logger: Logger, disk: Disk): void {
+  const absolute = (paths: readonly string[]) => paths.map((path) => absolutePathOn(disk, path));
   const listeners = configuredListeners(config, "broker").map(({ name }) => name);
-  const directories = [...config.get("log.dirs") ?? config.get("log.dir"), "*"];
+  const directories = absolute(config.get("log.dirs") ?? config.get("log.dir"));
+  const cordoned = absolute(config.get("cordoned.log.dirs").filter((one) => one !== "*"));
   const named = [
     ["inter.broker.listener.name", [config.get("inter.broker.listener.name")?.toUpperCase()], listeners],
-    ["cordoned.log.dirs", config.get("cordoned.log.dirs"), directories],
+    ["cordoned.log.dirs", cordoned, directories],
   ] as const;
   for (const [name, values, known] of named) {
     for (const value of values) {

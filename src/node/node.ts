@@ -175,7 +175,7 @@ export class Node {
       membership,
     );
     logIneffectiveConfigs(config, logger);
-    if (isBroker) warnOfUnknownNames(config, logger);
+    if (isBroker) warnOfUnknownNames(config, logger, platform.disk);
     warnOfLoopback(context, membership);
     const isLocal = await keepsControllerLocal(membership, {
       config,

@@ -199,3 +199,8 @@ export interface Disk {
    */
   lockDirectory(path: string): DirectoryLock;
 }
+
+/** Returns `path` as Kafka reports a log directory: absolute, unless the disk has no working directory. */
+export function absolutePathOn(disk: Disk, path: string): string {
+  return disk.absolutePath?.(path) ?? path;
+}

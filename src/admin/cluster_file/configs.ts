@@ -132,8 +132,9 @@ export class WantedConfigs {
     const kept = (await ownConfigs(cluster, ALL_BROKERS)).find(({ name }) => name === ALWAYS_SET);
     if (kept === undefined) return;
     const { effective } = await knownConfigs(cluster, ALL_BROKERS, []);
+    // A broker does not show the stored value as its source while the controller chooses the value.
     const inherited = effective.map((all) =>
-      all.find(({ name }) => name === ALWAYS_SET)?.synonyms
+      all.find(({ name, source }) => name === ALWAYS_SET && source === "cluster")?.synonyms
         ?.find(({ source }) => source === "file" || source === "default")?.value
     );
     if (inherited.every((value) => value === undefined || value === kept.value)) return;

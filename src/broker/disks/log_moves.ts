@@ -8,7 +8,7 @@ import { futureName } from "../../log/moves/future_logs.ts";
 import { LogMover } from "../../log/moves/log_mover.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Clock } from "../../platform/platform.ts";
-import { DiskError } from "../../platform/disk.ts";
+import { absolutePathOn, type Disk, DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import type { Logger } from "../../core/logger.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
@@ -16,6 +16,7 @@ import type { DiskGuard } from "./disk_guard.ts";
 import { isCordoned } from "../replica/log_configs.ts";
 
 export interface LogMovesParts {
+  readonly disk: Disk;
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly replicas: ReplicaManager;
@@ -82,14 +83,17 @@ export class LogMoves {
    * Starts to move a replica to a log directory; resolves with the error code of the response. A replica that is not on
    * this broker yet gets REPLICA_NOT_AVAILABLE, but is later created in that directory.
    */
-  async move(topic: string, index: number, path: string): Promise<number> {
-    const { logs, replicas, logger, config } = this.#parts;
-    const directory = logs.directories.find((one) => one.path === path);
+  async move(topic: string, index: number, target: string): Promise<number> {
+    const { logs, replicas, logger, config, disk } = this.#parts;
+    const directory = logs.directories.find(({ path }) =>
+      absolutePathOn(disk, path) === absolutePathOn(disk, target)
+    );
     const name = partitionDirectoryName(topic, index);
     if (futureName(name, ANY_ID) === null) return ErrorCode.INVALID_TOPIC_EXCEPTION;
     if (directory === undefined) return ErrorCode.LOG_DIR_NOT_FOUND;
+    const { path } = directory;
     if (logs.failedDirectories.includes(path)) return ErrorCode.KAFKA_STORAGE_ERROR;
-    if (isCordoned(config, path)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
+    if (isCordoned(config, path, disk)) return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
     const partition = replicas.find(topic, index);
     if (partition === undefined) {
       if (!logs.unchecked.has(name)) logs.prefer(topic, index, directory);

@@ -14,7 +14,7 @@ import { mapSteps, outcomeOf, type Steps } from "../../core/work/steps.ts";
 import { isMarked } from "../../log/files/directory_entries.ts";
 import { STRAY_DIRECTORY_SUFFIX } from "../../log/files/file_names.ts";
 import { type DeletionExtent, deletionExtent } from "../../log/retention/deletion_extent.ts";
-import { DiskError } from "../../platform/disk.ts";
+import { absolutePathOn, DiskError } from "../../platform/disk.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import {
   describeLogDirs,
@@ -68,24 +68,26 @@ export function describeLogDirsHandler(broker: BrokerContext): Handler {
     const slow = broker.slowDirectories();
     return {
       errorCode: ErrorCode.NONE,
-      results: yield* mapSteps([...byDirectory], ([logDir, topics]) => {
-        if (broker.replicas.logs.failedDirectories.includes(logDir)) {
+      results: yield* mapSteps([...byDirectory], ([directory, topics]) => {
+        const { disk } = broker.platform;
+        const logDir = absolutePathOn(disk, directory);
+        if (broker.replicas.logs.failedDirectories.includes(directory)) {
           return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir, topics: [] };
         }
-        const space = broker.platform.disk.space(logDir);
+        const space = disk.space(directory);
         return {
           errorCode: ErrorCode.NONE,
           logDir,
           topics: [...topics].map(([name, partitions]) => ({ name, partitions })),
           totalBytes: space.totalBytes,
           usableBytes: space.freeBytes,
-          isCordoned: isCordoned(broker.config, logDir),
-          isSlow: slow.includes(logDir),
+          isCordoned: isCordoned(broker.config, directory, disk),
+          isSlow: slow.includes(directory),
           isSaturated: broker.replicas.logs.directories.some(({ path, writeBack }) =>
-            path === logDir && writeBack.isSaturated
+            path === directory && writeBack.isSaturated
           ),
-          unopened: unopened.get(logDir) ?? [],
-          ...(request.strays && { strays: straysIn(broker, logDir) }),
+          unopened: unopened.get(directory) ?? [],
+          ...(request.strays && { strays: straysIn(broker, directory) }),
         };
       }),
       clockMs: request.storage ? Math.round(broker.platform.clock.wallMs()) : 0,

@@ -4,6 +4,7 @@ import type { BrokerConfig } from "../../config/broker_config.ts";
 import type { TopicConfig } from "../../config/table.ts";
 import type { LogConfig } from "../../log/log_config.ts";
 import { keepsDeadLetters } from "../../config/changes/disk_losses.ts";
+import { absolutePathOn, type Disk } from "../../platform/disk.ts";
 
 export function logConfigOf(topic: TopicConfig): LogConfig {
   let config = known.get(topic);
@@ -76,10 +77,11 @@ function insteadOf(sign: number, value: number, other: number): number {
   return value === sign ? other : value;
 }
 
-/** Whether a log directory takes no new replicas (KIP-1066). */
-export function isCordoned(config: BrokerConfig, directory: string): boolean {
-  const cordoned = config.get("cordoned.log.dirs");
-  return cordoned.includes("*") || cordoned.includes(directory);
+/** Whether a log directory takes no new replicas (KIP-1066). The config may name it by a relative or absolute path. */
+export function isCordoned(config: BrokerConfig, directory: string, disk: Disk): boolean {
+  return config.get("cordoned.log.dirs").some((one) =>
+    one === "*" || absolutePathOn(disk, one) === absolutePathOn(disk, directory)
+  );
 }
 
 /** Converts a percentage config to a number, or to null for -1 (no limit). */

@@ -258,3 +258,18 @@ export function applyChanges(
 export function hasRepeatedKeys(configs: readonly { readonly name: string }[]): boolean {
   return new Set(configs.map(({ name }) => name)).size < configs.length;
 }
+
+/**
+ * Returns an error message if a change of a single broker sets a config that only the active controller reads. A value
+ * that is already stored may stay, so that it does not block other changes.
+ */
+export function clusterOnlyProblem(
+  before: ReadonlyMap<string, string>,
+  after: RequestedSettings,
+): string | null {
+  for (const [name, text] of after) {
+    if (text === before.get(name) || definitionIn(brokerTable, name)?.update !== "cluster-only") continue;
+    return `${name} applies to the whole cluster; set it for all brokers (--all-brokers)`;
+  }
+  return null;
+}

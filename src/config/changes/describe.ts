@@ -204,7 +204,7 @@ function describeResource(kind: ResourceKind, settings: ReadonlyMap<string, stri
 
 /**
  * Describes all configs of a topic. `overrides` are the topic's own settings. `minIsr` is a `min.insync.replicas` that
- * the controller has chosen. It is shown as a default, so that tools neither copy nor prune it.
+ * the controller has chosen.
  */
 export function describeTopic(
   config: BrokerConfig,
@@ -217,6 +217,11 @@ export function describeTopic(
     synonymsOf: (_name, { broker }) => broker === undefined ? [] : brokerSynonyms(config, broker),
     defaultOf: (name) => brokerDefault(config.values, name as TopicConfigName),
   }, overrides);
+  return withChosenMinIsr(rows, minIsr);
+}
+
+/** Shows a `min.insync.replicas` that the controller chooses as a default, so that tools neither copy nor prune it. */
+export function withChosenMinIsr(rows: ConfigRow[], minIsr: string | undefined): ConfigRow[] {
   if (minIsr === undefined) return rows;
   const chosen = { name: "min.insync.replicas", value: minIsr, source: ConfigSource.default };
   return rows.map((row) => row.name === chosen.name ? { ...row, ...chosen, synonyms: [chosen] } : row);

@@ -37,12 +37,17 @@ export const nodeConfigs = {
       "cluster grows, and whether min.insync.replicas defaults to 2 for a topic with 3 or more replicas. " +
       "The default is true in a new cluster, and false in one that Kafka or an earlier release has formed.",
     false,
-    { update: "cluster-wide", acts: true, own: true },
+    { update: "cluster-only", acts: true, own: true },
   ),
   "min.insync.replicas": int(
     "The minimum number of in-sync replicas for a write with acks=all to succeed.",
     1,
-    { min: 1, update: "cluster-wide", acts: true },
+    {
+      min: 1,
+      update: "cluster-wide",
+      acts: true,
+      differs: "With default.replication.automatic, the default is 2 for a topic with 3 or more replicas.",
+    },
   ),
   "fetch.max.bytes": int("The maximum bytes of records in one Fetch response.", 57_671_680, {
     min: 1024,

@@ -31,7 +31,7 @@ export const sluiceConfigs = {
     "When the cluster rebalances replicas automatically: never (off), after a broker has joined or left " +
       "permanently (join), or always.",
     "join",
-    { choices: ["off", "join", "always"], update: "cluster-wide", acts: true, own: true },
+    { choices: ["off", "join", "always"], update: "cluster-only", acts: true, own: true },
   ),
   "rebalance.delay.ms": long(
     "How long the set of brokers must be unchanged before replicas are rebalanced automatically.",

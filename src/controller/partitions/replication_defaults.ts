@@ -9,7 +9,13 @@
 
 import type { BrokerConfig } from "../../config/broker_config.ts";
 import { brokerConfigs, type MetadataImage } from "../../metadata/image.ts";
-import { AUTOMATIC_MIN_ISR, AUTOMATIC_REPLICAS, hasMark, MIN_ISR } from "../../metadata/replication_marks.ts";
+import {
+  AUTOMATIC_MIN_ISR,
+  AUTOMATIC_REPLICAS,
+  hasMark,
+  isMinIsrNamed,
+  MIN_ISR,
+} from "../../metadata/replication_marks.ts";
 
 const SWITCH = "default.replication.automatic";
 
@@ -38,10 +44,9 @@ export function replicationDefaults(
   const isOn = text === undefined
     ? hasMark(image, ["formedAutomatic"])
     : text.trim().toLowerCase() === "true";
-  const isMinIsrSet = namesMinIsr || statics.has(MIN_ISR) || Number(configs.get(MIN_ISR) ?? 1) !== 1;
   return {
     choosesFactor: isOn && !statics.has("default.replication.factor"),
-    choosesMinIsr: isOn && !isMinIsrSet,
+    choosesMinIsr: isOn && !isMinIsrNamed(statics, { configs, namesMinIsr }),
   };
 }
 

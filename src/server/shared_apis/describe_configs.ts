@@ -11,6 +11,7 @@ import {
   describeClusterDefaults,
   describeGroup,
   describeTopic,
+  withChosenMinIsr,
 } from "../../config/changes/describe.ts";
 import { fitsString } from "../../core/bytes/bytes.ts";
 import { eachOnceInSteps } from "../../core/collections/lists.ts";
@@ -25,6 +26,8 @@ import {
 } from "../../protocol/messages/32_describe_configs.ts";
 import type { Access, Asker } from "../access/access.ts";
 import { configsError } from "../access/config_access.ts";
+import { isSluiceClient } from "../connection/connection_activity.ts";
+import type { ConnectionInfo } from "../handlers.ts";
 import { loggerRows } from "./loggers.ts";
 
 type Result = DescribeConfigsResponse["results"][number];
@@ -46,10 +49,15 @@ export interface ConfigSource {
   readonly configsOf: (type: number, name: string) => ReadonlyMap<string, string>;
   /** The `min.insync.replicas` that the controller has chosen for a topic. `configsOf` omits it. */
   readonly automaticMinIsrOf: (topic: string) => string | undefined;
+  /** The `min.insync.replicas` that the controller chooses for a new topic with the default replication factor. */
+  readonly automaticMinIsrOfNewTopics: (config: BrokerConfig) => string | undefined;
 }
 
 /** The client, and the version of its request. */
-export type DescribeAsker = Asker & { readonly apiVersion: number };
+export type DescribeAsker = Asker & {
+  readonly apiVersion: number;
+  readonly connection: Pick<ConnectionInfo, "activity">;
+};
 
 /** Returns one result for each distinct resource in the request, after checking the client's permission on it. */
 export function* describeConfigsOf(
@@ -78,7 +86,7 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
       : "";
     let configs = isDefaultTopic ? shared.get(kind) : undefined;
     if (configs === undefined) {
-      const rows = rowsOf(source, resource);
+      const rows = rowsOf(source, resource, asker);
       if (!Array.isArray(rows)) return { resourceType, resourceName, ...NO_CONFIGS, ...rows };
       const keys = new Set(configurationKeys);
       const wanted = keys.size === 0 ? null : keys;
@@ -125,6 +133,7 @@ function describeRow(
 function rowsOf(
   { config, nodeId, ...source }: ConfigSource,
   { resourceType, resourceName }: Resource,
+  { connection }: DescribeAsker,
 ): ConfigRow[] | { errorCode: number; errorMessage: string } {
   switch (resourceType) {
     case ResourceType.TOPIC:
@@ -143,14 +152,22 @@ function rowsOf(
       return describeTopic(config, source.configsOf(resourceType, resourceName), {
         minIsr: source.automaticMinIsrOf(resourceName),
       });
-    case ResourceType.BROKER:
-      if (resourceName === "") return describeClusterDefaults(config);
-      if (resourceName === String(nodeId)) return describeBroker(config);
+    case ResourceType.BROKER: {
+      const minIsr = source.automaticMinIsrOfNewTopics(config);
+      if (resourceName === String(nodeId)) return withChosenMinIsr(describeBroker(config), minIsr);
+      if (resourceName === "") {
+        // Sluice's tools export and compare the stored value. Applying the chosen one would end the automatic choice.
+        return withChosenMinIsr(
+          describeClusterDefaults(config),
+          isSluiceClient(connection) ? undefined : minIsr,
+        );
+      }
       return {
         errorCode: ErrorCode.INVALID_REQUEST,
         errorMessage:
           `describe configs: this is broker ${nodeId}; send the request to broker "${resourceName}"`,
       };
+    }
     case ResourceType.BROKER_LOGGER:
       return resourceName === String(nodeId) ? loggerRows(source.logger) : {
         errorCode: ErrorCode.INVALID_REQUEST,

@@ -84,7 +84,7 @@ export const replicationConfigs = {
   "unclean.leader.election.enable": boolean(
     "Whether an out-of-sync replica may become leader when no other is left, which can lose records.",
     false,
-    { update: "cluster-wide", acts: true },
+    { update: "cluster-only", acts: true },
   ),
   "unclean.leader.election.interval.ms": long(
     "How often an unclean election is attempted for partitions without a leader.",

@@ -26,6 +26,7 @@ Deno.test("before version 4, DescribeConfigs returns null for a value too long t
     hasTopic: () => false,
     hasAutomaticFactor: () => false,
     automaticMinIsrOf: () => undefined,
+    automaticMinIsrOfNewTopics: () => undefined,
     configsOf: () => new Map<string, string>(),
   };
   const request = {
