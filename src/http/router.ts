@@ -8,6 +8,7 @@ import { Problem } from "../admin/problem.ts";
 import type { Permission } from "../security/acl/permissions.ts";
 import { pathOf } from "./origin/url.ts";
 import { anybody, type Sender, type SentHandler } from "./sender.ts";
+import type { HttpRequestInfo } from "../platform/http.ts";
 import type { HttpRequest, HttpResponse } from "../platform/http_messages.ts";
 
 /** A request that matched an endpoint. */
@@ -16,6 +17,7 @@ export interface Call {
   /** The decoded parameters of the endpoint's path. */
   readonly params: Readonly<Record<string, string>>;
   readonly sender: Sender;
+  readonly onDisconnect?: HttpRequestInfo["onDisconnect"];
 }
 
 /** One method and path, with its permissions and its handler. `Context` holds the handler's dependencies. */
@@ -53,11 +55,11 @@ export function routerOf(
   otherwise: (request: HttpRequest, sender: Sender) => HttpResponse | Promise<HttpResponse>,
 ): SentHandler {
   const match = matcherOf(endpoints);
-  return (request, { sender = anybody }) => {
+  return (request, { sender = anybody, onDisconnect }) => {
     const found = match(request.method, pathOf(request.url));
     if (found === null) return otherwise(request, sender);
     const { entry, params, methods } = found;
-    if (entry !== null) return entry.handle({ request, params, sender });
+    if (entry !== null) return entry.handle({ request, params, sender, onDisconnect });
     const detail = `the method ${request.method} is not supported here; expected ${methods.join(" or ")}`;
     throw new Problem(405, detail, { headers: { allow: methods.join(", ") } });
   };

@@ -14,6 +14,11 @@ export class NotSentError extends Error {}
 export interface HttpRequestInfo {
   /** The address of the client. */
   readonly remote: Address;
+  /**
+   * Calls `task` if the client closes the connection before the handler has returned. A later call replaces the task.
+   * Call it only after the request's body has been read.
+   */
+  readonly onDisconnect?: (task: () => void) => void;
 }
 
 /** Handles one request. An error becomes an empty response with status 500. */
@@ -35,11 +40,11 @@ export interface HttpServer {
    */
   stop(graceMs: number): Promise<void>;
   /**
-   * Closes idle connections, where the runtime can. Returns whether it closed any. A new connection gets
+   * Closes idle connections. Returns whether it closed any. A new connection gets
    * `firstRequestMs` for its first request, because clients do not repeat that one.
    */
   closeIdle(firstRequestMs?: number): boolean;
-  /** Called when a connection was closed because it speaks the Kafka protocol. Deno.serve does not report that. */
+  /** Called when a connection was closed because it speaks the Kafka protocol. */
   onKafkaClient?: (remote: Address) => void;
 }
 
@@ -57,17 +62,26 @@ export function isEventStream(response: HttpResponse): boolean {
   return response.headers.get("content-type")?.startsWith(EVENT_STREAM) === true;
 }
 
-/** Ends a stream of events before the first event for which `goesOn` is false. Other responses stay as they are. */
+/**
+ * Ends a stream of events before the first event for which `goesOn` is false, or as soon as `ended` is aborted. Other
+ * responses stay as they are.
+ */
 export function streamedWhile(
   response: HttpResponse,
   goesOn: () => boolean | Promise<boolean>,
+  ended?: AbortSignal,
 ): HttpResponse {
   if (response instanceof TextResponse || !isEventStream(response) || response.body === null) return response;
+  let end = () => {};
   const checks = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
-    transform: async (events, controller) =>
-      await goesOn() ? controller.enqueue(events) : controller.terminate(),
+    start: (controller) => void (end = () => controller.terminate()),
+    transform: async (events, controller) => await goesOn() ? controller.enqueue(events) : end(),
   });
-  return new Response(response.body.pipeThrough(checks), response);
+  ended?.addEventListener("abort", end);
+  const forget = () => ended?.removeEventListener("abort", end);
+  // The reader of the response gets a failure through the stream.
+  response.body.pipeTo(checks.writable).then(forget, forget);
+  return new Response(checks.readable, response);
 }
 
 /** The client certificate and the trusted CAs for an HTTPS request. They replace the runtime's defaults. */
@@ -103,7 +117,7 @@ export interface Http {
   /**
    * Starts a server. Rejects with `NetworkError` when the address is unavailable.
    *
-   * Except for plaintext HTTP on Deno, the server closes a connection after two minutes without traffic. It keeps the
+   * The server closes a connection after two minutes without traffic. It keeps the
    * connection open while a handler is running, and while it sends a response of the type {@link EVENT_STREAM}.
    */
   serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer>;

@@ -112,6 +112,24 @@ export const httpCases: readonly Case[] = [
     },
   },
   {
+    name: "a handler that waits hears when its client leaves",
+    async run(subject) {
+      const [began, left] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+      const server = await serve(subject, async (_, { onDisconnect }) => {
+        onDisconnect!(left.resolve);
+        began.resolve();
+        await left.promise;
+        return new Response();
+      });
+      const connection = await subject.platform.network.connect(server.address);
+      await connection.write(bytesOf(request("GET", "/")));
+      await began.promise;
+      connection.close();
+      await left.promise;
+      await server.stop(0);
+    },
+  },
+  {
     name: "stopping lets answers under way end, and takes no more requests",
     async run(subject) {
       const asked = Promise.withResolvers<void>();

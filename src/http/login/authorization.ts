@@ -74,7 +74,7 @@ export class Authorization {
       const isDeleted = this.#parts.watchDeletions();
       const principal = await identify(request, info);
       if (principal instanceof Response) {
-        return isOpen ? await handler(request, { remote: info.remote, sender: UNAUTHENTICATED }) : principal;
+        return isOpen ? await handler(request, { ...info, sender: UNAUTHENTICATED }) : principal;
       }
       const client = { principal, remote: info.remote };
       const isRestRoute = Boolean(matchRoute(request.method, pathname)?.entry);
@@ -82,7 +82,7 @@ export class Authorization {
       const missing = needs.filter((need) => !this.#parts.allows(client, need));
       if (missing.length > 0) return refuse(request, principal, missing);
       const sender = this.#senderOf(client, request.method, pathname, isDeleted);
-      const response = await handler(request, { remote: info.remote, sender });
+      const response = await handler(request, { ...info, sender });
       // A waiting read may have found records from after the deletion. A change that was made still gets its result.
       if (request.method === "GET" && isDeleted(principal.name)) {
         await fetchResponseOf(response).body?.cancel();

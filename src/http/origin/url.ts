@@ -1,6 +1,6 @@
 /**
  * Normalizes the URL of a request once, so that authentication, the permission check and the router all see the same
- * path. Runtimes provide the URL in different forms, and two parsers may read the same text differently. For example,
+ * path. Two parsers may read the same text differently. For example,
  * some parsers read `/a/..\health` as `/health`.
  */
 
@@ -15,10 +15,8 @@ const PLAIN = /^https?:\/\/[\w.:[\]-]+(?:\/[\w-][\w.-]*)*\/?(?:\?[\w=&.-]*)?$/;
  */
 export function normalizedUrl(sent: string): string | null {
   if (PLAIN.test(sent)) return sent;
-  // If the request has no Host header, Bun provides only the path instead of a full URL.
-  const text = sent.startsWith("/") ? `http://localhost${sent}` : sent;
-  if (!URL.canParse(text)) return null;
-  const url = new URL(text);
+  if (!URL.canParse(sent)) return null;
+  const url = new URL(sent);
   url.hash = "";
   url.pathname = url.pathname.replaceAll(/%(?![0-9A-Fa-f]{2})/g, "%25");
   try {

@@ -8,8 +8,9 @@
 import { Cluster } from "../../client/cluster.ts";
 import type { ReadableRecords } from "../../registry/reading/readable_records.ts";
 import type { RouteContext } from "../context.ts";
+import type { Call } from "../router.ts";
 import type { Sender } from "../sender.ts";
-import { serverStopping } from "../../admin/problem.ts";
+import { Problem, serverStopping } from "../../admin/problem.ts";
 import type { BodyReader } from "./body/body.ts";
 import type { Memberships } from "./groups/memberships.ts";
 import type { Limiter } from "./limiter.ts";
@@ -103,15 +104,29 @@ export class RestContext {
    *
    * Use this for slow requests, such as a waiting Fetch, a JoinGroup, or a request to an unreachable controller.
    * Brokers respond in order, so on a shared client a slow request would block all later requests.
+   *
+   * With `onDisconnect`, the work is cancelled when the HTTP client leaves, which frees the slot.
    */
-  async alone<T>(use: (cluster: Cluster) => Promise<T>, limiter = this.controlling): Promise<T> {
+  async alone<T>(
+    use: (cluster: Cluster) => Promise<T>,
+    limiter = this.controlling,
+    onDisconnect: Call["onDisconnect"] = undefined,
+  ): Promise<T> {
     const release = limiter.enter(this.user);
     const cluster = this.#idle.pop() ?? this.#open();
+    let isCancelled = false;
     try {
-      return await use(cluster);
+      return await new Promise<T>((resolve, reject) => {
+        use(cluster).then(resolve, reject);
+        onDisconnect?.(() => {
+          isCancelled = true;
+          reject(new Problem(400, "the client closed the connection while its request was waiting"));
+        });
+      });
     } finally {
       release();
-      this.#idle.push(cluster);
+      if (isCancelled) this.#close(cluster);
+      else this.#idle.push(cluster);
     }
   }
 

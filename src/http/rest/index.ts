@@ -19,8 +19,8 @@ export const restEndpoints: readonly Endpoint<UserContexts>[] = [
     method: route.method,
     path: route.path,
     needs: route.needs,
-    handle: ({ request, params, sender }, contexts) =>
-      contexts.use(sender, (rest) => new RouteServer(route, rest).handle(request, params, sender)),
+    handle: (call, contexts) =>
+      contexts.use(call.sender, (rest) => new RouteServer(route, rest).handle(call)),
   })),
   get(
     "/openapi.json",

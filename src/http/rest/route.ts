@@ -1,6 +1,7 @@
 /** A route of the REST interface: its parameters, its response and its handler, in one declaration. */
 
 import type { Permission } from "../../security/acl/permissions.ts";
+import type { Call } from "../router.ts";
 import type { Sender } from "../sender.ts";
 import type { ProblemStatus } from "../../admin/problem.ts";
 import type { RestContext } from "./context.ts";
@@ -16,6 +17,7 @@ export interface RouteInput<P extends Shape, Q extends Shape, B> {
   readonly body: B;
   readonly request: HttpRequest;
   readonly sender: Sender;
+  readonly onDisconnect?: Call["onDisconnect"];
 }
 
 /** The handler's result: a value for the response schema, or a complete response. */

@@ -11,6 +11,7 @@ import { pathOf } from "../origin/url.ts";
 import { jsonPieceSteps } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
 import { contentTypeOf, parseJson } from "./body/body.ts";
+import type { Call } from "../router.ts";
 import type { Sender } from "../sender.ts";
 import { MAX_BODY_BYTES, type RestContext } from "./context.ts";
 import { type FieldFault, Problem, problemOf } from "../../admin/problem.ts";
@@ -22,7 +23,7 @@ import type { HttpRequest } from "../../platform/http_messages.ts";
 const JSON_TYPE = "application/json";
 const NO_STORE = { "content-type": JSON_TYPE, "cache-control": "no-store" };
 
-/** Serves the requests of one route. `params` are the decoded path segments. */
+/** Serves the requests of one route. */
 export class RouteServer {
   readonly #route: Route;
   readonly #rest: RestContext;
@@ -32,28 +33,21 @@ export class RouteServer {
     this.#rest = rest;
   }
 
-  async handle(
-    request: HttpRequest,
-    params: Readonly<Record<string, string>>,
-    sender: Sender,
-  ): Promise<Response> {
+  async handle(call: Call): Promise<Response> {
     try {
       this.#rest.checkServing();
-      return await this.#run(request, params, sender);
+      return await this.#run(call);
     } catch (error) {
-      return errorResponse(this.#rest, this.#route.operationId, error, request.url);
+      return errorResponse(this.#rest, this.#route.operationId, error, call.request.url);
     }
   }
 
-  async #run(
-    request: HttpRequest,
-    params: Readonly<Record<string, string>>,
-    sender: Sender,
-  ): Promise<Response> {
+  async #run({ request, params, sender, onDisconnect }: Call): Promise<Response> {
     const route = this.#route;
     const input = {
       request,
       sender,
+      onDisconnect,
       params: parseParameters(
         route.params ?? {},
         new Map(Object.entries(params).map(([name, text]) => [name, [text]])),

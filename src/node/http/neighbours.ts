@@ -35,7 +35,7 @@ export function onlyFromNeighbours(handler: HttpHandler, { key }: Neighbours): H
   return (request, info) => {
     if (request.headers.get(KEY_HEADER) === key) {
       const host = request.headers.get(HOST_HEADER) ?? info.remote.host;
-      return handler(request, { remote: { ...info.remote, host } });
+      return handler(request, { ...info, remote: { ...info.remote, host } });
     }
     const problem = new Problem(
       403,

@@ -83,8 +83,6 @@ testWithFewFiles(
 
 requires(PRLIMIT).test({
   name: "open files: idle HTTP connections leave enough file descriptors for logs and Kafka clients",
-  // Deno closes no idle connections.
-  ignore: Deno.env.get("SLUICE_BINARY") === undefined,
   sanitizeOps: false,
   sanitizeResources: false,
   fn: async () => {

@@ -4,6 +4,7 @@
  * `consumerId` works only on the node where the member registered, which remembers those two ids in memory.
  */
 
+import type { Call } from "../../router.ts";
 import { NetworkError } from "../../../platform/network/network.ts";
 import { ErrorCode } from "../../../protocol/error_codes.ts";
 import { heartbeat } from "../../../protocol/messages/12_heartbeat.ts";
@@ -113,7 +114,7 @@ export const registerMemberRoute = route({
     }),
   },
   problems: [404, 409, 422],
-  async handle({ params: { group }, body }, rest) {
+  async handle({ params: { group }, body, onDisconnect }, rest) {
     const { memberships } = rest;
     // Rejects topics that the sender may not describe. A broker would accept the member and assign it nothing.
     await mustSeeTopics(rest.reading, body.topics ?? []);
@@ -132,7 +133,7 @@ export const registerMemberRoute = route({
         sessionTimeoutMs: body.sessionTimeoutMs,
         rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       });
-    }, rest);
+    }, { rest, onDisconnect });
     memberships.keep(group, { user: rest.user, name: body.consumerId }, membership);
     const { grouping } = rest;
     const coordinator = new CoordinatorClient(grouping, group, { shared: true });
@@ -156,10 +157,10 @@ export const registerMemberRoute = route({
 async function joinOnOwnClient<T>(
   group: string,
   join: (cluster: Cluster) => Promise<T>,
-  rest: RestContext,
+  { rest, onDisconnect }: { readonly rest: RestContext } & Pick<Call, "onDisconnect">,
 ): Promise<T> {
   try {
-    return await rest.alone(join, rest.waiting);
+    return await rest.alone(join, rest.waiting, onDisconnect);
   } catch (error) {
     if (!(error instanceof NetworkError) || error.code !== "closed") throw error;
     throw new Problem(503, `group "${group}" did not finish its rebalance within ${REBALANCE_TIMEOUT_MS} ms`);

@@ -80,7 +80,12 @@ export const consumeRoute = route({
   },
   problems: [404, 409, 422],
   async handle(
-    { params, query: { offset, topicId: expected, timeout, limit, isolation, ...choice }, sender },
+    {
+      params,
+      query: { offset, topicId: expected, timeout, limit, isolation, ...choice },
+      sender,
+      onDisconnect,
+    },
     rest,
   ) {
     const view = rest.viewFor(sender, choice);
@@ -116,7 +121,9 @@ export const consumeRoute = route({
         (bytes) => bytes > FREE_BYTES && rest.http.load.checkMemory(rest.user),
       ).catch(explain);
     } else if (timeout > 0) {
-      await rest.alone((cluster) => read.waitForRecords(cluster, timeout), rest.waiting).catch(explain);
+      await rest.alone((cluster) => read.waitForRecords(cluster, timeout), rest.waiting, onDisconnect).catch(
+        explain,
+      );
     } else {
       // No Fetch request is sent that a broker could refuse.
       sender.demand(TopicPermission.READ, place.topic);

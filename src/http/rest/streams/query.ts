@@ -82,15 +82,22 @@ export const queryStoreRoute = route({
     }),
   },
   problems: [404, 422],
-  async handle({ params: { application, store }, query: { since, until, limit, ...keys } }, rest) {
+  async handle(
+    { params: { application, store }, query: { since, until, limit, ...keys }, onDisconnect },
+    rest,
+  ) {
     await mustSeeTopics(rest.reading, [queriesTopic(application)]);
     const query = { store, ...keys, limit: limit + 1, timeoutMs: TIMEOUT_MS };
-    const rows = await rest.alone((cluster) => {
-      const [sinceMs, untilMs] = [since, until].map((one) =>
-        millisecondsOf(one, cluster.options.clock.wallMs())
-      );
-      return queryStore(cluster, application, { ...query, sinceMs, untilMs });
-    }, rest.waiting).catch(
+    const rows = await rest.alone(
+      (cluster) => {
+        const [sinceMs, untilMs] = [since, until].map((one) =>
+          millisecondsOf(one, cluster.options.clock.wallMs())
+        );
+        return queryStore(cluster, application, { ...query, sinceMs, untilMs });
+      },
+      rest.waiting,
+      onDisconnect,
+    ).catch(
       (error) => {
         throw error instanceof QueryError ? new Problem(statuses[error.kind], error.message) : error;
       },

@@ -1,7 +1,8 @@
 /**
- * An HTTP/1.1 server over a {@link Network}, used on Bun and Node, and for TLS on Deno. Each connection handles its
- * requests one at a time. Bun's own server is not used, because it cannot handle pipelining. It closes the connection
- * if a second request arrives while the first is still being processed.
+ * The HTTP/1.1 server of all runtimes, over a {@link Network}. Each connection handles its requests one at a time.
+ *
+ * `node:http` takes a third more CPU time for a small request on Bun, and half more on Deno. `Bun.serve` cannot handle
+ * pipelining, and `Deno.serve` ends the process when no file descriptor is left.
  */
 
 import { type HttpResponse, ReceivedRequest } from "../../http_messages.ts";
@@ -42,7 +43,7 @@ class ServedConnection {
   readonly #connection: Connection;
   readonly #serving: Serving;
   readonly #input: Http1Input;
-  /** Cancels the response that is being streamed; null if there is none. */
+  /** Cancels the handler's wait or the response that is being streamed; null if there is none. */
   #cancel: (() => void) | null = null;
   #isDisconnected = false;
   /** True while the connection waits for the next request. */
@@ -126,19 +127,22 @@ class ServedConnection {
     } catch {
       response = new Response(null, { status: 500 });
     }
+    this.#cancel = null;
     const isKept = head.isKept && incoming.isRead && response.headers.get("connection") !== "close" &&
       !this.#serving.isStopping();
     if (!isEventStream(response)) this.#lastProgressMs = systemClock.monotonicMs();
-    await this.#send(response, head, isKept, (cancel) => {
-      this.#cancel = cancel;
-      if (this.#isDisconnected) cancel();
-      else if (incoming.isRead) void this.#watchForDisconnect();
-    });
+    await this.#send(response, head, isKept, (cancel) => this.#cancelOnDisconnect(cancel, incoming));
     this.#cancel = null;
     return isKept || (!incoming.isRead && await this.#linger());
   }
 
-  #handle(head: RequestHead, { body }: Incoming): HttpResponse | Promise<HttpResponse> {
+  #cancelOnDisconnect(cancel: () => void, { isRead }: Incoming): void {
+    this.#cancel = cancel;
+    if (this.#isDisconnected) cancel();
+    else if (isRead) void this.#watchForDisconnect();
+  }
+
+  #handle(head: RequestHead, incoming: Incoming): HttpResponse | Promise<HttpResponse> {
     const { method, target, headers } = head;
     const path = target.replaceAll(/[\x80-\xff]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
     const url = path.startsWith("/") ? this.#serving.base + path : path;
@@ -146,11 +150,14 @@ class ServedConnection {
     if (!METHODS.has(method) || (url === path && !URL.canParse(url))) {
       return new Response(`${method} ${target} is not supported\n`, { status: 400 });
     }
-    const content = method === "GET" || method === "HEAD" ? null : body;
+    const content = method === "GET" || method === "HEAD" ? null : incoming.body;
     const request = content instanceof ReadableStream
       ? new Request(url, { method, headers: [...headers], body: content, duplex: "half" } as RequestInit)
       : new ReceivedRequest(url, head, content);
-    return this.#serving.handler(request, { remote: this.#connection.remote });
+    return this.#serving.handler(request, {
+      remote: this.#connection.remote,
+      onDisconnect: (task) => this.#cancelOnDisconnect(task, incoming),
+    });
   }
 
   #send(
@@ -176,7 +183,7 @@ class ServedConnection {
     }
   }
 
-  /** Aborts a streaming response when its client closes the connection. */
+  /** Notices that the client closes the connection while its request waits or its response streams. */
   async #watchForDisconnect(): Promise<void> {
     if (this.#isWatched) return;
     this.#isWatched = true;
@@ -241,6 +248,7 @@ class Http1Server implements HttpServer {
   readonly #listener: Listener;
   readonly #serving: Serving;
   readonly #connections = new Set<ServedConnection>();
+  readonly #accepting: Promise<void>;
   #isStopping = false;
   readonly #timer = every(
     { clock: systemClock, timers: systemTimers },
@@ -259,7 +267,7 @@ class Http1Server implements HttpServer {
       isStopping: () => this.#isStopping,
       onKafkaClient: (remote) => this.onKafkaClient(remote),
     };
-    void this.#accept();
+    this.#accepting = this.#accept();
   }
 
   async #accept(): Promise<void> {
@@ -304,6 +312,8 @@ class Http1Server implements HttpServer {
     this.#isStopping = true;
     this.#timer.cancel();
     this.#listener.close();
+    // Deno releases the port only when the pending accept has ended.
+    await this.#accepting;
     this.closeIdle();
     if (this.#connections.size === 0) return;
     const empty = Promise.withResolvers<void>();

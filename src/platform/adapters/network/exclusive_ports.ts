@@ -27,7 +27,7 @@ function isInUse(network: Network, address: Address): boolean {
 }
 
 /** Throws "address-in-use" if `address` would share its clients with another listener. */
-export function refuseOverlap(network: Network, address: Address, system = process.platform): void {
+function refuseOverlap(network: Network, address: Address, system = process.platform): void {
   const { port } = address;
   if (system !== "darwin" || port === 0) return;
   if (overlappingHosts(address.host).some((host) => isInUse(network, { host, port }))) {

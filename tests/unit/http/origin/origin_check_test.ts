@@ -76,7 +76,6 @@ Deno.test("request URLs are normalized to a canonical form, and a URL with inval
       ["/é?é#f", "/%C3%A9?%C3%A9"],
     ] as const
   ) assert.equal(normalizedUrl(at(sent)), at(url), sent);
-  assert.equal(normalizedUrl("/topics"), "http://localhost/topics");
   assert.equal(normalizedUrl(at("/%ff")), null);
 });
 
