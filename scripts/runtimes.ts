@@ -53,6 +53,9 @@ export function bunPath(): string {
   return path;
 }
 
+/** The words that start the newest Node that is tested. */
+export const NEWEST_NODE_COMMAND: readonly [string, ...string[]] = [...NPX, "-y", "node@26.15.1"];
+
 /** The words that start a Node as old as package.json allows: that of the PATH, or else npm's. */
 export function oldestNodeCommand(): readonly [string, ...string[]] {
   const [oldest, major] = /(\d+)\.\d+/.exec(npm.engines.node)!;

@@ -1,5 +1,7 @@
 /** A small program over the adapter of whatever runtime starts it: what the tests of processes and locks talk to. */
 
+import assert from "node:assert/strict";
+import { closeSync, openSync } from "node:fs";
 import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
 import { currentPlatform, currentProcess } from "../../src/platform/adapters/current.ts";
 import { DiskError } from "../../src/platform/disk.ts";
@@ -44,6 +46,35 @@ const modes: Readonly<Record<string, (process: Process) => Promise<number>>> = {
       stderr.writeNow(encodeUtf8("broken pipe"));
       return 5;
     }
+  },
+
+  /** Prints 500,000 numbers in one write, and reports SIGUSR2. */
+  async count({ stdout, stderr, onSignal }) {
+    onSignal("SIGUSR2", () => void stderr.write(encodeUtf8("signalled\n")));
+    await stdout.write(encodeUtf8(Array.from({ length: 500_000 }, (_, index) => `${index}\n`).join("")));
+    return 0;
+  },
+
+  /** Uses up its descriptors while a client waits to be accepted, frees them, and sends itself an HTTP request. */
+  async exhaust({ stdout }) {
+    const { network, http, timers } = await currentPlatform();
+    const server = await http!.serve(
+      { host: "127.0.0.1", port: 0 },
+      () => new Response(null, { status: 204 }),
+    );
+    const files: number[] = [];
+    assert.throws(() => {
+      while (true) files.push(openSync("/dev/null", "r"));
+    });
+    const refusal = await network.connect(server.address).then(() => "connected", (error) => error.name);
+    closeSync(files.pop()!);
+    const waiting = await network.connect(server.address).catch(() => null);
+    await timers.sleep(300);
+    waiting?.close();
+    for (const file of files) closeSync(file);
+    const { status } = await http!.fetch(new Request(`http://127.0.0.1:${server.address.port}/`));
+    await stdout.write(encodeUtf8(`${refusal}, then ${status}`));
+    return 0;
   },
 
   /** Tells how reading and writing fail. */
@@ -100,7 +131,14 @@ const modes: Readonly<Record<string, (process: Process) => Promise<number>>> = {
     return 0;
   },
 
-  /** The same when it is told. */
+  /** Starts itself again without its variables. */
+  async "again-cleared"(process) {
+    const child = process.startAgain(["copy-once"], {}, { clearsEnvironment: true, inheritsStdout: true });
+    await child.write(encodeUtf8("x"));
+    return await child.ended;
+  },
+
+  /** Like "again", when it is told. */
   async "again-later"(process) {
     await process.stdout.write(encodeUtf8("ready"));
     await process.stdin.read(new Uint8Array(1));

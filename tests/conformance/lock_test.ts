@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { textOf } from "./case.ts";
-import { type Runtime, runtimes, startChild } from "./surroundings.ts";
+import { runtimes, startChild } from "./children.ts";
+import type { Runtime } from "./surroundings.ts";
 
 async function withDirectory(task: (directory: string) => Promise<void>): Promise<void> {
   const directory = Deno.makeTempDirSync({ prefix: "sluice-lock-" });

@@ -1,10 +1,11 @@
-/** What the process adapters of Deno and Bun must do, seen from outside. */
+/** What the process adapter must do on every runtime, seen from outside. */
 
 import assert from "node:assert/strict";
 import { debianPackage } from "../harness/requirements.ts";
 import { requires } from "../harness/requires.ts";
 import { textOf } from "./case.ts";
-import { bun, type Runtime, runtimes, startChild } from "./surroundings.ts";
+import { runtimes, startChild } from "./children.ts";
+import type { Runtime } from "./surroundings.ts";
 
 const decodeOutput = async (child: Deno.ChildProcess) => {
   const { code, stdout, stderr } = await child.output();
@@ -69,7 +70,8 @@ for (const { name, command } of runtimes) {
 }
 
 Deno.test("process on bun: with nohup, the process outlives its terminal", async () => {
-  const child = startChild({ name: "nohup", command: ["nohup", ...bun.command] }, ["describe"]);
+  const { command } = runtimes.find(({ name }) => name === "bun")!;
+  const child = startChild({ name: "nohup", command: ["nohup", ...command] }, ["describe"]);
   await child.stdin.close();
   const { stdout, stderr } = await decodeOutput(child);
   assert.equal(JSON.parse(stdout || stderr).outlivesTerminal, true);
@@ -150,5 +152,67 @@ eachRuntime(
     assert.match(textOf(value!), /"codes":\[9,137\]/);
     await Promise.all([child.status, reader.cancel(), child.stderr.cancel()]);
     await Deno.remove(folder, { recursive: true });
+  },
+);
+
+/** Runs a command with an output of some kind, and reads that output only after the command has got SIGUSR2. */
+const STALLED_READER = `
+import os, signal, socket, subprocess, sys
+kind, mode, *command = sys.argv[1:]
+mine, its = os.pipe() if kind == "pipe" else [end.detach() for end in socket.socketpair()]
+os.set_blocking(its, mode == "blocking")
+child = subprocess.Popen(command, stdout=its, stderr=subprocess.PIPE)
+os.close(its)
+sys.stdout.buffer.write(os.read(mine, 1))
+child.send_signal(signal.SIGUSR2)
+assert child.stderr.readline() == b"signalled\\n"
+while part := os.read(mine, 65536): sys.stdout.buffer.write(part)
+sys.exit(child.wait())
+`;
+
+for (const { name, command } of runtimes) {
+  for (const kind of ["pipe", "socket"]) {
+    for (const mode of ["blocking", "non-blocking"]) {
+      requires(debianPackage("python3")).test(
+        `process on ${name}: a stalled reader of a ${mode} ${kind} delays no signal, and then gets every byte once`,
+        async () => {
+          const reader = ["timeout", "60", "python3", "-c", STALLED_READER, kind, mode] as const;
+          const child = startChild({ name, command: [...reader, ...command] }, ["count"]);
+          await child.stdin.close();
+          const { code, stdout, stderr } = await decodeOutput(child);
+          assert.equal(code, 0, stderr);
+          assert(stdout === Array.from({ length: 500_000 }, (_, index) => `${index}\n`).join(""));
+        },
+      );
+    }
+  }
+
+  requires(debianPackage("python3")).test(
+    `process on ${name}: a pipe is blocking again for the next command of a script`,
+    async () => {
+      const script = '{ "$@"; python3 -c "import os; print(os.get_blocking(1))"; } | cat';
+      const child = startChild({ name, command: ["sh", "-c", script, "sh", ...command] }, ["describe"]);
+      await child.stdin.close();
+      assert.match((await decodeOutput(child)).stdout, /\}True\n$/);
+    },
+  );
+
+  requires(debianPackage("util-linux", ["prlimit"])).test(
+    `process on ${name}: connecting and accepting fail without descriptors, and work again afterwards`,
+    async () => {
+      const child = startChild({ name, command: ["prlimit", "--nofile=200", ...command] }, ["exhaust"]);
+      await child.stdin.close();
+      const { code, stdout, stderr } = await decodeOutput(child);
+      assert.deepEqual([code, stdout], [0, "NetworkError, then 204"], stderr);
+    },
+  );
+}
+
+eachRuntime(
+  "a child process gets only the given variables if its environment is cleared",
+  async (runtime) => {
+    const child = startChild(runtime, ["again-cleared"], { SLUICE_TEST: "inherited" });
+    await child.stdin.close();
+    assert.equal((await decodeOutput(child)).stdout, "undefined: x");
   },
 );

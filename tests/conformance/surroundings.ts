@@ -1,6 +1,5 @@
 /** What the suite needs of the machine and no interface gives: a peer that never answers, a disk that is full. */
 
-import { fileURLToPath } from "node:url";
 import { bunPath } from "../../scripts/runtimes.ts";
 import type { Address } from "../../src/platform/network/network.ts";
 
@@ -54,25 +53,3 @@ export interface Runtime {
 
 /** Bun, for the tests that run on both runtimes. */
 export const bun: Runtime = { name: "bun", command: [bunPath()] };
-
-/** What Sluice runs on. */
-export const runtimes: readonly Runtime[] = [
-  { name: "deno", command: [Deno.execPath(), "run", "-A"] },
-  bun,
-];
-
-/** Starts `child.ts` on `runtime` with its streams piped. */
-export function startChild(
-  { command: [command, ...before] }: Runtime,
-  args: readonly string[],
-  env: Readonly<Record<string, string>> = {},
-): Deno.ChildProcess {
-  const script = fileURLToPath(new URL("child.ts", import.meta.url));
-  return new Deno.Command(command, {
-    args: [...before, script, ...args],
-    env,
-    stdin: "piped",
-    stdout: "piped",
-    stderr: "piped",
-  }).spawn();
-}

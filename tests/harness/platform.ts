@@ -1,7 +1,7 @@
 /** The platform of nodes and commands that run in the process of a test. */
 
 import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import { startDenoChild } from "../../src/platform/adapters/deno/deno_child.ts";
+import { startChild } from "../../src/platform/adapters/process/children.ts";
 import type { Platform } from "../../src/platform/platform.ts";
 
 /** Helper processes are those of SLUICE_BINARY, if it is set. They start ten times as fast as the sources. */
@@ -10,6 +10,6 @@ export function testPlatform(): Platform {
   if (binary === undefined) return denoPlatform();
   return {
     ...denoPlatform(),
-    startHelper: (args, environment = {}) => startDenoChild([binary, ...args], environment),
+    startHelper: (args, environment = {}) => startChild([binary, ...args], environment),
   };
 }

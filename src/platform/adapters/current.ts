@@ -20,12 +20,7 @@ export async function currentPlatform(): Promise<Platform> {
   return nodePlatform();
 }
 
-/** Returns the `Process` implementation of the current runtime. */
+/** Returns the `Process` implementation. Libraries load it only when they need it. */
 export async function currentProcess(): Promise<Process> {
-  if ("Deno" in globalThis) {
-    const { denoProcess } = await import("./deno/deno_process.ts");
-    return denoProcess();
-  }
-  const { nodeProcess } = await import("./node/node_process.ts");
-  return nodeProcess();
+  return (await import("./process/system_process.ts")).systemProcess();
 }

@@ -6,13 +6,13 @@ import { awsProviders } from "../aws_providers.ts";
 import { applyInThread } from "../byte_threads.ts";
 import { withAllInterfaces } from "../network/all_interfaces.ts";
 import { withExclusivePorts } from "../network/exclusive_ports.ts";
+import { startHelper } from "../process/children.ts";
 import { bunNetwork } from "./bun_network.ts";
 import type { BunSockets } from "./bun_sockets.ts";
 import { driveFlush, FULL_FSYNC } from "./drive_flush.ts";
 import { FsDisk } from "../disk/fs_disk.ts";
 import { http1 } from "../http/http1_server.ts";
 import { isCached } from "../linux_calls.ts";
-import { startNodeHelper } from "../node/node_child.ts";
 import { nodeLockDirectory } from "../node/node_lock.ts";
 import { systemLookUp } from "../network/system_lookup.ts";
 import { systemRandom } from "../system_random.ts";
@@ -38,7 +38,7 @@ export function bunPlatform(): Platform {
       open: async (...args) => (await import("./bun_datagrams.ts")).bunDatagrams.open(...args),
     },
     tls: bunTls,
-    startHelper: startNodeHelper,
+    startHelper,
     http: http1(network),
     applyInThread,
     aws: awsProviders,

@@ -5,11 +5,11 @@ import { awsProviders } from "../aws_providers.ts";
 import { applyInThread } from "../byte_threads.ts";
 import { withAllInterfaces } from "../network/all_interfaces.ts";
 import { withExclusivePorts } from "../network/exclusive_ports.ts";
-import { startDenoHelper } from "./deno_child.ts";
-import { denoHttp } from "./deno_http.ts";
+import { startHelper } from "../process/children.ts";
 import { denoLockDirectory } from "./deno_lock.ts";
 import { denoNetwork } from "./deno_network.ts";
 import { FsDisk } from "../disk/fs_disk.ts";
+import { http1 } from "../http/http1_server.ts";
 import { isCached } from "../linux_calls.ts";
 import { NetworkPoll } from "./network_poll.ts";
 import { nodeDatagrams } from "../node/node_datagrams.ts";
@@ -27,19 +27,18 @@ const turnQueue = new TurnQueue({
 
 /** The platform implementation for Deno. */
 export function denoPlatform(): Platform {
+  const network = withAllInterfaces(withExclusivePorts(denoNetwork));
   return {
     clock: systemClock,
     timers: { ...systemTimers, yield: (isShort) => turnQueue.next(isShort) },
     random: systemRandom,
     disk: new FsDisk(denoLockDirectory, isCached),
-    network: withAllInterfaces(withExclusivePorts(denoNetwork)),
+    network,
     lookUp: systemLookUp,
     datagrams: nodeDatagrams,
     tls: denoTls,
-    ...(Deno.permissions.querySync({ name: "run" }).state === "granted"
-      ? { startHelper: startDenoHelper }
-      : {}),
-    http: denoHttp,
+    ...(Deno.permissions.querySync({ name: "run" }).state === "granted" ? { startHelper } : {}),
+    http: http1(network),
     applyInThread,
     aws: awsProviders,
     databases: async () => await (await import("../sqlite.ts")).sqliteDatabases(),

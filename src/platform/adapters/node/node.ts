@@ -7,7 +7,7 @@ import { FsDisk } from "../disk/fs_disk.ts";
 import { http1 } from "../http/http1_server.ts";
 import { withAllInterfaces } from "../network/all_interfaces.ts";
 import { withExclusivePorts } from "../network/exclusive_ports.ts";
-import { startNodeHelper } from "./node_child.ts";
+import { startHelper } from "../process/children.ts";
 import { nodeDatagrams } from "./node_datagrams.ts";
 import { nodeLockDirectory } from "./node_lock.ts";
 import { nodeNetwork } from "./node_network.ts";
@@ -28,7 +28,7 @@ export function nodePlatform(): Platform {
     lookUp: systemLookUp,
     datagrams: nodeDatagrams,
     tls: systemTls,
-    startHelper: startNodeHelper,
+    startHelper,
     http: http1(network),
     applyInThread,
     aws: awsProviders,

@@ -1,15 +1,15 @@
-/** Child processes in Bun and Node. */
+/** Child processes that run this program, on all runtimes. */
 
 import { constants } from "node:os";
 import process from "node:process";
+import type { Readable } from "node:stream";
+import type { ChildOptions, ChildProcess, ChildSignal } from "../../process.ts";
 import { childProcess } from "../builtins.ts";
-import type { ChildOptions, ChildProcess } from "../../process.ts";
-import { readerOf } from "../process/child_output.ts";
-import { hasProcessGroups, killGroup, signalChild } from "../process/child_signals.ts";
+import { ReadableSource } from "../node/readable_source.ts";
 import { programEntry, runningExecutable } from "../program_entry.ts";
+import { hasProcessGroups, killGroup, signalChild } from "./child_signals.ts";
 
-/** The virtual location of the files of a program that Bun compiled. */
-const COMPILED = /^(\/\$bunfs\/|[A-Z]:[\\/]~BUN)/;
+const { Deno: deno } = globalThis as { readonly Deno?: { readonly build: { readonly standalone: boolean } } };
 
 /**
  * The path of the executable, read once at startup. After an upgrade has replaced the file, the system reports a path
@@ -17,39 +17,46 @@ const COMPILED = /^(\/\$bunfs\/|[A-Z]:[\\/]~BUN)/;
  */
 const EXECUTABLE = process.execPath;
 
-/** The command line that starts this program: the executable, or the runtime with its main module. */
-function thisProgram(): readonly string[] {
-  const [runtime = EXECUTABLE, script = ""] = process.argv;
-  return COMPILED.test(script) || script === "" ? [EXECUTABLE] : [runtime, ...process.execArgv, script];
+/** The arguments that make the runtime run `entry`; none if this program is compiled into the executable. */
+function runArguments(entry: string | null, options: readonly string[] = []): readonly string[] {
+  const [, script = ""] = process.argv;
+  // Bun keeps the files of a compiled program at a virtual location.
+  if (deno?.build.standalone === true || /^(\/\$bunfs\/|[A-Z]:[\\/]~BUN)/.test(script)) return [];
+  return [...deno === undefined ? options : ["run", "-A"], entry ?? script];
 }
 
 /** See `Process.startAgain`. */
-export function startNodeAgain(
+export function startAgain(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
   options?: ChildOptions,
 ): ChildProcess {
-  return start([...thisProgram(), ...args], environment, options);
+  return startChild([EXECUTABLE, ...runArguments(null, process.execArgv), ...args], environment, options);
 }
 
 /**
  * See `Platform.startHelper`. The helper does not inherit the runtime's options, because they may be meant for a
  * debugger or test runner.
  */
-export function startNodeHelper(
+export function startHelper(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
 ): ChildProcess {
-  const [, script = ""] = process.argv;
-  const entry = COMPILED.test(script) ? [] : [programEntry() ?? script];
-  return start([runningExecutable(EXECUTABLE), ...entry, ...args], {
+  return startChild([runningExecutable(EXECUTABLE), ...runArguments(programEntry()), ...args], {
     NODE_OPTIONS: "",
     BUN_OPTIONS: "",
     ...environment,
   });
 }
 
-function start(
+/** `stream` is null for an output that is not piped. A failed read ends the output. */
+function readerOf(stream: Readable | null): ChildProcess["stdout"] {
+  const source = stream && new ReadableSource(stream);
+  return { read: async (target) => Math.max(await source?.read(target) ?? 0, 0) };
+}
+
+/** Starts a command line as a child process. */
+export function startChild(
   [command, ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
   { isGroup = false, inheritsStdout = false, clearsEnvironment = false }: ChildOptions = {},
@@ -70,6 +77,16 @@ function start(
       (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])),
     );
   });
+  // On Deno, `child.kill` sends only the first signal.
+  const kill = (signal: ChildSignal) => {
+    try {
+      if (child.pid !== undefined && child.exitCode === null && child.signalCode === null) {
+        process.kill(child.pid, signal);
+      }
+    } catch {
+      // The process has just exited.
+    }
+  };
   return {
     pid: child.pid ?? -1,
     stdout: readerOf(child.stdout),
@@ -79,6 +96,6 @@ function start(
       new Promise((resolve) => {
         input.write(bytes, () => resolve());
       }),
-    signal: (signal) => signalChild({ kill: (one) => child.kill(one), endInput: () => input.end() }, signal),
+    signal: (signal) => signalChild({ kill, endInput: () => input.end() }, signal),
   };
 }
