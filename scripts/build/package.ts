@@ -8,6 +8,7 @@ import { taskArguments } from "../arguments.ts";
 import { exists, root } from "../checks/check.ts";
 import { formatted } from "../generate/generated_files.ts";
 import { withoutConfigDescriptions } from "./config_descriptions.ts";
+import { lateModules } from "./late_modules.ts";
 import { rareParts } from "./rare_parts.ts";
 import { DECLARATIONS, fingerprint } from "./sources.ts";
 
@@ -34,7 +35,7 @@ async function writeCode(): Promise<void> {
     // It only finds the command, which the client never starts. Users' bundlers would warn about it.
     define: { "import.meta.url": '""' },
   });
-  await bundle(others, { folder: `${root}${FOLDER}/sluice`, external: ["rolldown"] });
+  await bundle(others, { folder: `${root}${FOLDER}/sluice`, external: ["rolldown"], plugins: [lateModules] });
 }
 
 async function writeDeclarations(): Promise<void> {

@@ -4,10 +4,12 @@
  */
 
 import type { BrokerConfig } from "../config/broker_config.ts";
+import { messageOf } from "../core/errors.ts";
 import type { NodeId } from "../core/ids.ts";
 import type { Logger } from "../core/logger.ts";
+import { lazily } from "../core/work/lazily.ts";
 import { mirrorsOf } from "../metadata/mirrors.ts";
-import type { Platform } from "../platform/platform.ts";
+import type { Platform, Timer } from "../platform/platform.ts";
 import type {
   AlterMirrorRequest,
   DescribeMirrorsRequest,
@@ -71,10 +73,12 @@ export interface Mirroring {
 
 export type LoadMirroring = (broker: MirrorBroker) => Promise<Mirroring>;
 
+const RETRY_MS = 5_000;
+
 export class MirrorHost {
   readonly #broker: MirrorBroker;
   readonly #load: LoadMirroring;
-  #loading: Promise<Mirroring> | null = null;
+  #retry: Timer | undefined;
   #loaded: Mirroring | null = null;
   #isStopped = false;
 
@@ -87,14 +91,12 @@ export class MirrorHost {
     return mirrorsOf(this.#broker.metadata.image).mirror.size > 0;
   }
 
-  load(): Promise<Mirroring> {
-    return this.#loading ??= this.#load(this.#broker).then((loaded) => {
-      this.#loaded = loaded;
-      if (this.#isStopped) loaded.stop();
-      else loaded.onChange();
-      return loaded;
-    });
-  }
+  readonly load: () => Promise<Mirroring> = lazily(async () => {
+    const loaded = this.#loaded = await this.#load(this.#broker);
+    if (this.#isStopped) loaded.stop();
+    else loaded.onChange();
+    return loaded;
+  });
 
   samples(): MirrorSample[] {
     return this.#loaded?.samples() ?? [];
@@ -102,7 +104,17 @@ export class MirrorHost {
 
   onMetadata(): void {
     if (this.#loaded !== null) this.#loaded.onChange();
-    else if (this.hasMirrors) void this.load();
+    else if (this.hasMirrors) this.load().catch((error) => this.#retryLater(error));
+  }
+
+  /** The code cannot be loaded while the process has no file descriptor left. */
+  #retryLater(error: unknown): void {
+    if (this.#isStopped || this.#retry !== undefined) return;
+    this.#broker.logger.warn("could not start the mirrors; retrying", { reason: messageOf(error) });
+    this.#retry = this.#broker.platform.timers.after(RETRY_MS, () => {
+      this.#retry = undefined;
+      this.onMetadata();
+    });
   }
 
   readonly onLateRole = ({ settings }: Partition): void => {
@@ -111,6 +123,7 @@ export class MirrorHost {
 
   stop(): void {
     this.#isStopped = true;
+    this.#retry?.cancel();
     this.#loaded?.stop();
   }
 }

@@ -9,6 +9,7 @@
 import { messageOf } from "../core/errors.ts";
 import type { Logger } from "../core/logger.ts";
 import { FairSlots } from "../core/work/fair_slots.ts";
+import { lazily } from "../core/work/lazily.ts";
 import type { App } from "./app.ts";
 import { pathOf } from "./origin/url.ts";
 import type { HttpLoad } from "./load.ts";
@@ -67,12 +68,12 @@ export interface GateParts {
 /** Creates a handler that loads its routes on first use. */
 export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts): SentHandler {
   const slots = new FairSlots(() => limits.maxRequests);
-  let probes: Promise<App> | undefined;
-  let all: Promise<App> | undefined;
+  const probes = lazily(apps.probes);
+  const all = lazily(apps.all);
   let loaded: App | undefined;
   const appFor = async (request: HttpRequest) => {
-    if (isProbe(request)) return await (probes ??= apps.probes());
-    return loaded = await (all ??= apps.all());
+    if (isProbe(request)) return await probes();
+    return loaded = await all();
   };
   const handle: SentHandler = async (request, info) => {
     const app = loaded ?? await appFor(request);

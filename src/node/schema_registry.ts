@@ -3,6 +3,7 @@
  * code and topic are loaded on first use.
  */
 
+import { lazily } from "../core/work/lazily.ts";
 import type { Cluster } from "../client/cluster.ts";
 import { replicaPlaces } from "../metadata/machines.ts";
 import type { SchemaHelperSample } from "../metrics/samples.ts";
@@ -18,16 +19,12 @@ export class NodeSchemaRegistry {
   readonly #clients: Cluster[] = [];
   #registry: Registry | null = null;
   #isClosed = false;
-  #opened: Promise<Registry> | null = null;
-  #forRecords: Promise<RegisteredSchemas> | null = null;
 
   constructor(context: NodeContext) {
     this.#context = context;
   }
 
-  open(): Promise<Registry> {
-    return this.#opened ??= this.#open();
-  }
+  readonly open: () => Promise<Registry> = lazily(() => this.#open());
 
   async #open(): Promise<Registry> {
     const { openRegistry } = await import("../registry/open.ts");
@@ -46,9 +43,7 @@ export class NodeSchemaRegistry {
   }
 
   /** Opens the schema registry, and returns the interface that the broker uses to validate records. */
-  forRecords(): Promise<RegisteredSchemas> {
-    return this.#forRecords ??= this.#openForRecords();
-  }
+  readonly forRecords: () => Promise<RegisteredSchemas> = lazily(() => this.#openForRecords());
 
   async #openForRecords(): Promise<RegisteredSchemas> {
     const [registry, { registeredSchemas }] = await Promise.all([

@@ -9,6 +9,7 @@
 
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerConfig } from "../../config/broker_config.ts";
+import { messageOf } from "../../core/errors.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { VERSION } from "../../core/version.ts";
 import { TurnGate } from "../../core/work/turn_gate.ts";
@@ -243,7 +244,19 @@ export class NodeHttp {
     this.#sample();
     this.#timer = every(this.#context.platform, SAMPLE_INTERVAL_MS, () => this.#sample());
     if (this.#server === null) return;
-    this.#historyTimer = this.#context.platform.timers.after(HISTORY_AFTER_MS, () => void whole());
+    this.#startHistoryLater(whole);
+  }
+
+  /** Retries if the modules cannot be loaded, as when no file descriptor is left. */
+  #startHistoryLater(start: () => Promise<unknown>): void {
+    const { platform, logger } = this.#context;
+    this.#historyTimer = platform.timers.after(HISTORY_AFTER_MS, () =>
+      void start().catch((error) => {
+        logger.warn("could not start to record the dashboard's history; retrying", {
+          reason: messageOf(error),
+        });
+        if (!this.#serving!.stopping.signal.aborted) this.#startHistoryLater(start);
+      }));
   }
 
   /**

@@ -97,8 +97,9 @@ export class RemoteEnds {
 
   async #refreshAll(): Promise<void> {
     const wanted = [...this.#wanted.values()];
-    const { boundsOf } = await import("../../client/group/lag.ts");
-    const boundsAt = await boundsOf(this.#parts.cluster(), wanted).catch((error) => {
+    const listBounds = async () =>
+      (await import("../../client/group/lag.ts")).boundsOf(this.#parts.cluster(), wanted);
+    const boundsAt = await listBounds().catch((error) => {
       this.#parts.logger.debug("failed to list the end offsets of partitions", { reason: messageOf(error) });
       return () => undefined;
     });

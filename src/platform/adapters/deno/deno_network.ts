@@ -3,6 +3,8 @@
  * node:net.
  */
 
+import { lazily } from "../../../core/work/lazily.ts";
+import { openFilesLimit } from "../disk/fs_disk.ts";
 import { hasLinuxCalls, sendNow } from "../linux_calls.ts";
 import { DirectFileWriter } from "../network/direct_file_writer.ts";
 import { assert } from "../../../core/assert.ts";
@@ -110,9 +112,17 @@ class DirectConnection extends DenoConnection {
   }
 }
 
+/** The last descriptors are not given to clients. Deno panics if it has none left when it loads a source file. */
+const RESERVED_DESCRIPTORS = 8;
+const filesLimit = lazily(() => openFilesLimit() || Infinity);
+
 function accepted(conn: Deno.TcpConn): DenoConnection {
   const key = Object.getOwnPropertySymbols(conn).find(({ description }) => description === DESCRIPTOR_KEY);
   const descriptor: unknown = key && Reflect.get(conn, key);
+  if (typeof descriptor === "number" && descriptor >= filesLimit() - RESERVED_DESCRIPTORS) {
+    conn.close();
+    throw new Error("too many open files");
+  }
   const isDirect = typeof descriptor === "number" && descriptor > 0 && hasLinuxCalls();
   return isDirect ? new DirectConnection(conn, descriptor) : new DenoConnection(conn);
 }

@@ -37,7 +37,7 @@ export type LockDirectory = (path: string) => DirectoryLock;
  * Returns this process's soft limit of open files, or 0 if unknown. Deno and Bun raise it as far as they can at
  * startup.
  */
-function openFilesLimit(): number {
+export function openFilesLimit(): number {
   if (process.platform === "darwin") return darwinFilesLimit();
   try {
     const limits = fs.readFileSync("/proc/self/limits", "utf8");
