@@ -13,7 +13,7 @@ import type { VersionRange } from "../protocol/versions.ts";
 import type { Principal } from "../security/principal.ts";
 import type { LoginGate } from "./access/login_gate.ts";
 import type { ConnectionActivity } from "./connection/connection_activity.ts";
-import type { ResponseRoom } from "./limits/unsent_responses.ts";
+import type { Reserving, ResponseRoom } from "./limits/unsent_responses.ts";
 
 /** Sends unsolicited responses (server push). Only Sluice's own APIs have them. */
 export interface Pushes {
@@ -83,7 +83,8 @@ export interface ConnectionInfo {
   /** Stops reading requests for `durationMs`, to throttle the client. Responses are still sent. */
   mute(durationMs: number): void;
   /**
-   * Calls `task` once when the connection closes, or immediately if it is already closed. Returns a function that
+   * Calls `task` once when the connection closes or the client closes its sending side, or immediately if that has
+   * happened. In the second case {@link closed} is still false, and responses are still sent. Returns a function that
    * cancels the task. Call that function when the request is done. Otherwise the task keeps the request in memory until
    * the connection closes.
    */
@@ -96,7 +97,7 @@ export function isFromNode({ isInternal = false, principal }: ConnectionInfo): b
 }
 
 /** The context of a request. */
-export interface RequestContext {
+export interface RequestContext extends Reserving {
   readonly apiVersion: number;
   readonly correlationId: number;
   readonly clientId: string | null;

@@ -169,6 +169,7 @@ class RoundBuilder implements Round {
    * count.
    */
   #leftCopiedBytes: number;
+  #copiedBytes = 0;
 
   constructor(
     broker: RoundParts,
@@ -205,17 +206,31 @@ class RoundBuilder implements Round {
       : wanted.fetchOffset;
     const isInGap = fetchOffset !== wanted.fetchOffset;
     plan.session?.links.listen(wanted, replica && reader.placeAt(replica, fetchOffset));
+    const maxBytes = Math.min(this.#leftBytes, this.#leftCopiedBytes, Math.max(0, wanted.maxBytes));
+    const minOneBatch = this.bytes === 0 && !this.lacksMemory;
     const read = readPartition(this.#broker, isInGap ? { ...wanted, fetchOffset } : wanted, {
       reader,
       replica,
-      maxBytes: Math.min(this.#leftBytes, this.#leftCopiedBytes, Math.max(0, wanted.maxBytes)),
-      minOneBatch: this.bytes === 0 && !this.lacksMemory,
+      maxBytes,
+      minOneBatch,
       byTopicId: plan.byTopicId,
       isFirst: this.#isFirst,
     });
     // Only a read that has records waits for the disk.
-    if (!isInGap || read instanceof Promise) return read;
+    if (read instanceof Promise) {
+      this.#reserve(
+        Math.max(maxBytes, minOneBatch ? Math.min(replica!.log.config.maxMessageBytes, COPIED_BYTES) : 0),
+      );
+      return read;
+    }
+    if (!isInGap) return read;
     return withGapBatch(read, { gapEnd: fetchOffset, apiVersion: this.#fetch.context.apiVersion });
+  }
+
+  /** Counts a consumer's records in memory, and `comingBytes` more, toward the limit for unsent responses. */
+  #reserve(comingBytes: number): void {
+    const { context, reader } = this.#fetch;
+    if (!reader.isReplica) context.connection.unsent?.reserve(context, this.#copiedBytes + comingBytes);
   }
 
   add(read: PartitionRead): void {
@@ -232,7 +247,9 @@ class RoundBuilder implements Round {
     this.#leftBytes = whatIsLeft(this.#leftBytes - size, this.#limitBytes);
     if (!this.#fetch.context.connection.sendsFiles || read.records?.staysInFile !== true) {
       this.#leftCopiedBytes = whatIsLeft(this.#leftCopiedBytes - size, COPIED_BYTES);
+      this.#copiedBytes += size;
     }
+    this.#reserve(0);
     const isRefused = read.errorCode !== ErrorCode.NONE || read.divergingEpoch !== undefined;
     if (isRefused || read.preferredReadReplica >= 0) this.urgent = true;
     if (isComing) this.isComing = true;

@@ -153,6 +153,8 @@ function waitThenRespond(broker: BrokerContext, fetch: Fetch, first: Round): Pro
   const { context, plan, reader } = fetch;
   const links = plan.session?.links;
   if (links !== undefined) keepNews(links, first);
+  // The records of the first round are read again after the wait.
+  context.connection.unsent?.reserve(context, 0);
   return new Promise((resolve, reject) => {
     const wait: FetchWait = {
       missingBytes: fetch.minBytes - first.bytes,
@@ -163,6 +165,7 @@ function waitThenRespond(broker: BrokerContext, fetch: Fetch, first: Round): Pro
     const unwatchMemory = first.lacksMemory
       ? context.connection.unsent?.whenFree(() => watch.finish())
       : undefined;
+    let unwatchConnection = () => {};
     const leave = () => {
       unwatchMemory?.();
       if (links?.waiting === watch) links.waiting = null;
@@ -181,11 +184,12 @@ function waitThenRespond(broker: BrokerContext, fetch: Fetch, first: Round): Pro
         reject(error);
       }
     });
-    const unwatchConnection = context.connection.onClose(() => {
+    if (links !== undefined) links.waiting = watch;
+    unwatchConnection = context.connection.onClose(() => {
+      if (!context.connection.closed) return watch.finish();
       watch.abandon();
       leave();
     });
-    if (links !== undefined) links.waiting = watch;
   });
 }
 

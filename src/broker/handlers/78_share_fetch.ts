@@ -181,6 +181,10 @@ async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]
     if (fetched.byteLength > 0 && session.partitions.delete(key)) session.partitions.set(key, partition);
   }
   if (session.fetch === running) session.fetch = null;
+  context.connection.unsent?.reserve(
+    context,
+    results.reduce((sum, { fetched }) => sum + fetched.byteLength, 0),
+  );
   return results;
 }
 

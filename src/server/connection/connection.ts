@@ -135,6 +135,9 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** The throttle that a quota imposes; undefined when there is none. */
   #muted: { readonly untilMs: number; readonly timer: Timer } | undefined;
   readonly #closeTasks = new Set<() => void>();
+  /** Whether the connection is closed, or the client has closed its sending side. */
+  #hasEnded = false;
+  #onClosed: (() => void) | undefined;
   /** Undefined until the first request has arrived. */
   #nodeClaim: NodeClaim | null | undefined;
   #isInternal: boolean;
@@ -179,6 +182,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
         if (name !== null) stats.loginsAccepted++;
       }
       await this.#reader.run();
+      if (!this.closed && !this.idle && !this.isDraining && !this.#isInternal) await this.#finishRequests();
     } catch (error) {
       this.fail(error);
     } finally {
@@ -477,7 +481,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   onClose(task: () => void): () => void {
-    if (this.closed) task();
+    if (this.#hasEnded) task();
     else this.#closeTasks.add(task);
     return () => void this.#closeTasks.delete(task);
   }
@@ -517,7 +521,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       return;
     }
     this.isDraining = true;
-    if (this.idle) this.close();
+    if (this.idle || this.#hasEnded) this.close();
   }
 
   /** Called when the last request in progress has completed. */
@@ -540,8 +544,26 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
     this.#stream.close();
     this.#wakeReader?.();
     this.#reader.close();
+    this.#runCloseTasks();
+    this.#unsent?.close();
+    this.#onClosed?.();
+  }
+
+  #runCloseTasks(): void {
+    this.#hasEnded = true;
     for (const task of this.#closeTasks) task();
     this.#closeTasks.clear();
+  }
+
+  /**
+   * Completes the requests in progress after the client has closed its sending side, because it may still read their
+   * responses. It is more likely gone, so requests stop waiting for records. Nodes never close only one side.
+   */
+  async #finishRequests(): Promise<void> {
+    const closed = new Promise<void>((resolve) => this.#onClosed = resolve);
+    this.isDraining = true;
+    this.#runCloseTasks();
+    if (!this.idle) await closed;
   }
 
   /** Whether the client has authenticated at least once. Always true on a listener that requires no authentication. */

@@ -19,7 +19,7 @@ import { type Dispatched, encodeLongResponse, encodeResponse } from "../dispatch
 import { holdingFor, memoryOf, releaseHeld, writeParts } from "./outgoing.ts";
 import { type Handler, NO_RESPONSE, type Pushes } from "../handlers.ts";
 import type { ApiStats, RequestTimes, ServerStats } from "../stats.ts";
-import type { UnsentResponse, UnsentResponses } from "../limits/unsent_responses.ts";
+import type { Reservation, UnsentResponse, UnsentResponses } from "../limits/unsent_responses.ts";
 import type { RequestLog } from "../request_log/request_log.ts";
 import { writeInPieces } from "../../platform/network/write_in_pieces.ts";
 
@@ -56,6 +56,8 @@ export class ResponseQueue implements Pushes {
   readonly #tools: ResponseTools;
   readonly #times: ConnectionTimes;
   readonly #pending: PendingResponse[] = [];
+  /** The reservations of the encoded responses. They last until those are written, or counted as unsent. */
+  readonly #reservations: Reservation[] = [];
   #writing = false;
   #isFlushDue = false;
   #whenWritten: (() => void) | null = null;
@@ -107,6 +109,7 @@ export class ResponseQueue implements Pushes {
   /** Sets the response of a request that was added without one, and writes the responses that are ready. */
   respond(pending: PendingResponse, body: unknown): void {
     if (body === NO_RESPONSE) {
+      pending.call?.context.reservation?.resize(0);
       this.#pending.splice(this.#pending.indexOf(pending), 1);
       this.#connection.onResponded();
       if (this.size === 0) this.#connection.onIdle();
@@ -225,6 +228,7 @@ export class ResponseQueue implements Pushes {
     const { stats, call, body } = pending;
     const hasErrors = stats.onResponse(body);
     if (call !== undefined) this.#tools.requestLog.onResponse(call, body, hasErrors);
+    if (call?.context.reservation !== undefined) this.#reservations.push(call.context.reservation);
     pending.body = undefined;
     pending.call = undefined;
     stats.responseBytes += bytes;
@@ -255,6 +259,7 @@ export class ResponseQueue implements Pushes {
   async #writeRest(writer: ByteWriter, count: number, done: number): Promise<void> {
     this.#writing = true;
     const unsent = this.#tools.unsent?.add(this.#unsentOf(writer));
+    this.#releaseReservations();
     const onProgress = () => {
       this.#times.lastActiveMs = this.#tools.clock.monotonicMs();
       if (unsent !== undefined) unsent.sinceMs = this.#times.lastActiveMs;
@@ -273,6 +278,10 @@ export class ResponseQueue implements Pushes {
     } catch (error) {
       this.#connection.fail(error);
     }
+  }
+
+  #releaseReservations(): void {
+    while (this.#reservations.length > 0) this.#reservations.pop()!.resize(0);
   }
 
   #unsentOf(writer: ByteWriter): UnsentResponse {
@@ -301,6 +310,7 @@ export class ResponseQueue implements Pushes {
     if (count === this.#pending.length) this.#pending.length = 0;
     else this.#pending.splice(0, count);
     this.#tools.buffers.releaseWriter(writer);
+    this.#releaseReservations();
     this.#connection.onResponded();
     if (this.#whenWritten !== null) void Promise.resolve().then(this.#runWhenWritten);
   }

@@ -1,7 +1,9 @@
 /**
  * Limits the memory of responses that clients have not read yet (`queued.max.response.bytes`). This protects the server
  * from hundreds of slow readers. The last remaining response is never dropped, however large it is. A user who
- * holds less than an equal share is not held back by the others. There are three stages:
+ * holds less than an equal share is not held back by the others. A fetch reserves its memory before it
+ * reads records, because many reads can be in progress and a connection can have several responses. There are three
+ * stages:
  * - As memory use approaches the limit, `responseBytes` shrinks, and fetch handlers return fewer records.
  * - Above the limit, a fetch whose first batch exceeds `responseBytes` waits for memory.
  * - Above the limit, a connection is also closed if its client has read nothing for several seconds.
@@ -28,38 +30,80 @@ export interface UnsentResponse {
   giveUp(): void;
 }
 
+/** The memory that one response takes before it is encoded. */
+export class Reservation {
+  readonly #budget: UnsentResponses;
+  readonly #holder: string;
+  readonly #ofConnection: Set<Reservation>;
+  #bytes = 0;
+
+  constructor(budget: UnsentResponses, holder: string, ofConnection: Set<Reservation>) {
+    this.#budget = budget;
+    this.#holder = holder;
+    this.#ofConnection = ofConnection;
+  }
+
+  resize(bytes: number): void {
+    const change = bytes - this.#bytes;
+    if (change === 0) return;
+    this.#bytes = bytes;
+    if (bytes === 0) this.#ofConnection.delete(this);
+    else this.#ofConnection.add(this);
+    this.#budget.adjust(this.#holder, change);
+  }
+}
+
+/** The part of a request's context that holds its reservation. The response queue releases it. */
+export interface Reserving {
+  reservation?: Reservation;
+}
+
+interface RoomUser {
+  readonly holder: string;
+  readonly closed?: boolean;
+}
+
 /**
- * The memory limit as one user sees it. Every fetch reads it, and the getters of an object literal would give each
+ * The memory limit as one connection sees it. Every fetch reads it, and the getters of an object literal would give each
  * connection its own hidden class.
  */
 export class ResponseRoom {
-  readonly #bytes: FairSlots;
-  readonly #waiting: Map<() => void, string>;
-  readonly #user: { readonly holder: string };
+  readonly #budget: UnsentResponses;
+  readonly #user: RoomUser;
+  readonly #reservations = new Set<Reservation>();
 
-  constructor(user: { readonly holder: string }, bytes: FairSlots, waiting: Map<() => void, string>) {
+  constructor(user: RoomUser, budget: UnsentResponses) {
     this.#user = user;
-    this.#bytes = bytes;
-    this.#waiting = waiting;
+    this.#budget = budget;
   }
 
   /** The preferred maximum size of the next response. */
   get responseBytes(): number {
-    return Math.max(MIN_RESPONSE_BYTES, Math.floor(this.#freeBytes * SHARE_OF_ROOM));
+    const freeBytes = this.#budget.freeBytesFor(this.#user.holder);
+    return Math.max(MIN_RESPONSE_BYTES, Math.floor(freeBytes * SHARE_OF_ROOM));
   }
 
   get isFull(): boolean {
-    return this.#freeBytes < 0;
+    return this.#budget.freeBytesFor(this.#user.holder) < 0;
   }
 
   /** Calls `wake` when it is the caller's turn to use freed memory. Returns a function that ends the wait. */
   whenFree(wake: () => void): () => void {
-    this.#waiting.set(wake, this.#user.holder);
-    return () => void this.#waiting.delete(wake);
+    return this.#budget.whenFree(this.#user.holder, wake);
   }
 
-  get #freeBytes(): number {
-    return this.#bytes.taken === 0 ? this.#bytes.limit : this.#bytes.roomFor(this.#user.holder);
+  /** Sets the bytes that the response to `request` counts toward the limit, until it is encoded. Small ones are free. */
+  reserve(request: Reserving, bytes: number): void {
+    if (this.#user.closed === true || (bytes <= MIN_RESPONSE_BYTES && request.reservation === undefined)) {
+      return;
+    }
+    request.reservation ??= new Reservation(this.#budget, this.#user.holder, this.#reservations);
+    request.reservation.resize(bytes);
+  }
+
+  /** Releases all reservations, because the connection has closed. */
+  close(): void {
+    for (const reservation of this.#reservations) reservation.resize(0);
   }
 }
 
@@ -77,8 +121,18 @@ export class UnsentResponses {
     this.#parts = parts;
   }
 
-  roomOf(user: { readonly holder: string }): ResponseRoom {
-    return new ResponseRoom(user, this.#bytes, this.#waiting);
+  roomOf(user: RoomUser): ResponseRoom {
+    return new ResponseRoom(user, this);
+  }
+
+  freeBytesFor(holder: string): number {
+    return this.#bytes.taken === 0 ? this.#bytes.limit : this.#bytes.roomFor(holder);
+  }
+
+  /** See {@link ResponseRoom.whenFree}. */
+  whenFree(holder: string, wake: () => void): () => void {
+    this.#waiting.set(wake, holder);
+    return () => void this.#waiting.delete(wake);
   }
 
   get #isFull(): boolean {
@@ -88,17 +142,22 @@ export class UnsentResponses {
   /** Adds a response and returns it. It counts toward the limit until it is removed. */
   add(response: UnsentResponse): UnsentResponse {
     this.#responses.add(response);
-    this.#bytes.take(response.holder, response.bytes);
-    if (this.#isFull) this.#watch();
+    this.adjust(response.holder, response.bytes);
     return response;
   }
 
   /** Called when the client has read the response, or its connection has closed. */
   remove(response: UnsentResponse): void {
-    if (!this.#responses.delete(response)) return;
-    this.#bytes.release(response.holder, response.bytes);
-    for (const [wake, holder] of this.#waiting) {
-      if (this.#bytes.roomFor(holder) < 0) continue;
+    if (this.#responses.delete(response)) this.adjust(response.holder, -response.bytes);
+  }
+
+  /** Counts more or fewer bytes for `holder`. Freed memory goes to the request that has waited longest. */
+  adjust(holder: string, changeBytes: number): void {
+    this.#bytes.take(holder, changeBytes);
+    if (changeBytes > 0 && this.#isFull) this.#watch();
+    if (changeBytes > 0 || this.#waiting.size === 0) return;
+    for (const [wake, waiter] of this.#waiting) {
+      if (this.#bytes.roomFor(waiter) < 0) continue;
       this.#waiting.delete(wake);
       return wake();
     }

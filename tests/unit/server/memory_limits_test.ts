@@ -198,3 +198,15 @@ Deno.test("one user's unread responses neither shrink, delay nor close those of 
   for (let second = 0; second < 20; second++) time.advance(1000);
   assert.deepEqual(closed, ["loud"]);
 });
+
+Deno.test("records that are still being read count toward the limit, until their connection closes", () => {
+  const time = new ManualTime();
+  const unsent = new UnsentResponses(MIB, { clock: time.clock, timers: time });
+  const [reading, waiting] = [unsent.roomOf(sender()), unsent.roomOf(sender())];
+  reading.reserve({}, 2 * MIB);
+  assert.equal(waiting.isFull, true);
+  let isWoken = false;
+  waiting.whenFree(() => isWoken = true);
+  reading.close();
+  assert.deepEqual([waiting.isFull, isWoken], [false, true]);
+});

@@ -122,7 +122,11 @@ Deno.test("a fetch returns without waiting for its timeout if records arrive on 
   const cold = {
     ...empty,
     highWatermark: 5,
-    log: { logStartOffset: 0, read: () => ({ kind: "cold", load: () => loading.promise }) },
+    log: {
+      logStartOffset: 0,
+      config: { maxMessageBytes: 1_000 },
+      read: () => ({ kind: "cold", load: () => loading.promise }),
+    },
   };
   const find = (_: string, index: number) => index === 0 ? empty : cold;
   Object.assign(broker.replicas, { leaderOf: find, find });
