@@ -14,6 +14,7 @@ import { type Group, type Leaf, type Route, route } from "./command_tree.ts";
 import { type CliContext, ExitCode, type JsonReport, print, say } from "./context.ts";
 import { exitCodeOf } from "./exit.ts";
 import { loadOptique } from "./load_optique.ts";
+import { withAbandonableOutput } from "./stalled_output.ts";
 
 /** Runs the command and resolves with its exit code. Rejects only if `loadPlatform` or the schema helper fails. */
 export async function main(process: Process, loadPlatform: () => Promise<Platform>): Promise<number> {
@@ -22,7 +23,13 @@ export async function main(process: Process, loadPlatform: () => Promise<Platfor
     return ExitCode.DONE;
   }
   const found = route(process.args, catalog);
-  const context: CliContext = { process, platform: await loadPlatform(), command: found.path.join(" ") };
+  const platform = await loadPlatform();
+  const own = withAbandonableOutput(process, platform.timers);
+  const code = await run(found, { process: own, platform, command: found.path.join(" ") });
+  return code === ExitCode.DONE && own.stdout.isAbandoned ? ExitCode.INTERRUPTED : code;
+}
+
+async function run(found: Route, context: CliContext): Promise<number> {
   try {
     return "load" in found.target
       ? await runLeaf(found.target, found, context)

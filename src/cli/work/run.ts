@@ -30,6 +30,7 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
   const counts = { accept: 0, release: 0, reject: 0, givenUp: 0, unused: 0 };
   const failures: unknown[] = [];
   let hasWarnedOfRepeatedHeader = false;
+  let runningJobs = 0;
   await withCluster(options, context, async (cluster) => {
     const worker: ShareWorker = new ShareWorker(cluster, {
       topic: topics,
@@ -49,12 +50,14 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
           }`;
           warn(context, [`${fact}; jobs get only the last value of a header`]).catch(() => {});
         }
+        runningJobs++;
         const outcome = await jobs.run(delivery, lock.signal).catch((error) => {
           // No job can run. This record is not at fault, so it is deferred without using a delivery attempt.
           failures.push(error);
           worker.stop();
           return { type: "defer" } as const;
         });
+        runningJobs--;
         // A job whose acquisition lock was lost is not counted: its outcome is not sent, and the worker has warned.
         if (outcome.type === "defer" || !lock.isHeld()) return outcome;
         if (outcome.type === "accept" || outcome.type === "unused") {
@@ -76,7 +79,7 @@ export async function runWork(options: WorkOptions, context: CliContext): Promis
       worker.stop();
       jobs.stop();
       sayOnTerminal(context, "Finishing the running jobs. Press Ctrl-C again to kill them.").catch(() => {});
-    }, () => jobs.kill());
+    }, { onForced: () => jobs.kill(), isBusy: () => runningJobs > 0 });
     const releases = listenForPauses(worker, context);
     try {
       await worker.run();

@@ -23,6 +23,8 @@ import { SupervisedBroker } from "../../../node/cores/supervised_broker.ts";
 import { directoriesOf } from "../../../node/cores/member_data.ts";
 import { withSettings } from "../../../node/cores/member_settings.ts";
 import { isService, Reload } from "./reload.ts";
+import { within } from "../../../platform/time/within.ts";
+import { STALLED_OUTPUT_MS } from "../../stalled_output.ts";
 
 /** The dependencies of a node, apart from its config. */
 export interface Run {
@@ -107,10 +109,12 @@ async function runWith(
     if (reason) logger.warn("the health check of the image cannot see this node", { reason });
   };
   writeHealthStatus(null);
+  // The node exits even if nobody reads its log.
+  const flushLog = () => within(context.platform.timers, STALLED_OUTPUT_MS, output.flush());
   process.onUncaught((error) => {
     const stack = error instanceof Error ? error.stack : undefined;
     logger.error("stopping: unhandled error", { error: messageOf(error), stack });
-    void output.flush().then(() => process.exit(ExitCode.FAILED));
+    void flushLog().then(() => process.exit(ExitCode.FAILED));
   });
   const run: Run = {
     logger,
@@ -140,7 +144,7 @@ async function runWith(
     reload?.release();
     stop.release();
     runCleanups(lastSteps);
-    await output.flush();
+    await flushLog();
   }
 }
 

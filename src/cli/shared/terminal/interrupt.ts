@@ -1,15 +1,27 @@
 /**
  * Handles Ctrl-C. The first press asks a command to stop, and the second ends it at once. Closing the terminal also
- * asks the command to stop, but never ends it at once.
+ * asks the command to stop, but never ends it at once. A command that cannot finish, as when a broker is frozen, ends a
+ * few seconds after it was asked to.
  */
 
-import { type CliContext, ExitCode } from "../../context.ts";
+import type { Timer } from "../../../platform/platform.ts";
+import { type CliContext, ExitCode, sayLine } from "../../context.ts";
 
 /**
  * Signals that arrive within this time count as one signal. The same signal can arrive twice: once through the process
  * group, and once more because `timeout` or npx forwards it.
  */
 export const SAME_SIGNAL_MS = 250;
+
+/** How long a stopping command may wait for others. Docker kills a container after 10 seconds. */
+const STOP_TIMEOUT_SECONDS = 8;
+
+interface StopOptions {
+  /** Called just before the process exits without waiting for the command. */
+  onForced?(): void;
+  /** Whether the command is finishing work of the user, for which there is no time limit. */
+  isBusy?(): boolean;
+}
 
 export interface Interrupts {
   /** Whether the command was asked to stop. */
@@ -27,14 +39,28 @@ export interface Interrupts {
 
 /**
  * Calls `onAsked` when the command is asked to stop: by the user (SIGINT), by the system (SIGTERM), or by a closed
- * terminal (SIGHUP). A command under nohup(1) keeps running when its terminal closes. Calls `onForced` just before a
- * second signal exits the process.
+ * terminal (SIGHUP). A command under nohup(1) keeps running when its terminal closes.
  */
 export function listenForInterrupts(
-  { process, platform: { clock } }: CliContext,
+  context: CliContext,
   onAsked: () => void = () => {},
-  onForced: () => void = () => {},
+  { onForced, isBusy }: StopOptions = {},
 ): Interrupts {
+  const { process, platform: { clock, timers } } = context;
+  let timer: Timer | undefined;
+  const exit = () => {
+    onForced?.();
+    process.exit(ExitCode.INTERRUPTED);
+  };
+  const countDown = (seconds: number) => {
+    if (seconds > 0) {
+      timer = timers.after(1_000, () => countDown(isBusy?.() ? STOP_TIMEOUT_SECONDS : seconds - 1));
+      return;
+    }
+    const reason =
+      `could not stop cleanly within ${STOP_TIMEOUT_SECONDS} s; the result of its last requests is unknown`;
+    void sayLine(context, `${context.command}: ${reason}`).then(exit, exit);
+  };
   let asked = false;
   let askedMs = 0;
   let stopWaiting = () => {};
@@ -42,14 +68,13 @@ export function listenForInterrupts(
     if (asked) return;
     asked = true;
     askedMs = clock.monotonicMs();
+    countDown(STOP_TIMEOUT_SECONDS);
     stopWaiting();
     onAsked();
   };
   const askOrExit = () => {
     if (!asked) return ask();
-    if (clock.monotonicMs() - askedMs < SAME_SIGNAL_MS) return;
-    onForced();
-    process.exit(ExitCode.INTERRUPTED);
+    if (clock.monotonicMs() - askedMs >= SAME_SIGNAL_MS) exit();
   };
   const releases = [process.onSignal("SIGINT", askOrExit), process.onSignal("SIGTERM", askOrExit)];
   // SIGHUP may come from both the terminal and the shell, so a second SIGHUP does not force an exit.
@@ -67,7 +92,10 @@ export function listenForInterrupts(
       });
     },
     ask,
-    release: () => releases.forEach((release) => release()),
+    release() {
+      timer?.cancel();
+      for (const release of releases) release();
+    },
   };
 }
 
