@@ -7,10 +7,11 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { manualPages, pageNamed, readPage } from "../../manual/pages.ts";
 import { ClusterPermission } from "../../security/acl/permissions.ts";
+import { ANONYMOUS } from "../../security/principal.ts";
 import type { ConsoleContext } from "../context.ts";
 import { jsonResponse } from "../json.ts";
 import { type Endpoint, get, withContext } from "../router.ts";
-import { type Sender, userOf } from "../sender.ts";
+import { identityOf, type Sender, userOf } from "../sender.ts";
 import { Problem } from "../../admin/problem.ts";
 import type { Session } from "./snapshot.ts";
 import { seriesFilter } from "./acl_filter.ts";
@@ -36,7 +37,10 @@ export const pageEndpoints: readonly Endpoint<Session>[] = [
     if (response === null) throw new Problem(404, "the dashboard has no such file; reload the page");
     return response;
   }),
-  get("/dashboard/session", [], (_, session) => jsonResponse(session)),
+  get("/dashboard/session", [], ({ sender }, session) => {
+    const { principal } = identityOf(sender);
+    return jsonResponse({ ...session, user: principal === ANONYMOUS ? undefined : principal.name });
+  }),
   get("/dashboard/manual", [], () => jsonResponse(manualPages.map(({ name, brief }) => ({ name, brief })))),
   get("/dashboard/manual/{page}", [], async ({ params }) => {
     const page = pageNamed(params["page"]!);

@@ -178,6 +178,8 @@ export interface Past {
 export interface Session {
   /** Whether the failure injection screen is available, which is the case only in `sluice demo`. */
   readonly demo: boolean;
+  /** The name of the logged-in user; omitted if there is no login. */
+  readonly user?: string | undefined;
   /** Set only when the page is served by `sluice dashboard`. */
   readonly remote?: {
     readonly isReadOnly: boolean;
@@ -185,7 +187,5 @@ export interface Session {
     /** The name of the shown cluster. `clusters` lists all clusters, with URLs relative to the page. */
     readonly cluster: string;
     readonly clusters: readonly { readonly name: string; readonly href: string }[];
-    /** The name of the logged-in user; null if there is no login. */
-    readonly user: string | null;
   };
 }

@@ -8,9 +8,9 @@ import { FairSlots } from "../../core/work/fair_slots.ts";
 import { messageOf } from "../../core/errors.ts";
 import type { Logger } from "../../core/logger.ts";
 import { perSecond, WarningLimiter } from "../../core/warning_limiter.ts";
-import type { HttpRequestInfo } from "../../platform/http.ts";
+import { type HttpRequestInfo, streamedWhile } from "../../platform/http.ts";
 import type { Clock, Random, Timers } from "../../platform/platform.ts";
-import type { HttpRequest } from "../../platform/http_messages.ts";
+import { fetchResponseOf, type HttpRequest, type HttpResponse } from "../../platform/http_messages.ts";
 import type { Principal } from "../../security/principal.ts";
 import type { CheckToken } from "../../security/sasl/oauth/oauth_bearer.ts";
 import { KeysUnavailable } from "../../security/sasl/oauth/provider_keys.ts";
@@ -29,8 +29,8 @@ export interface AuthenticatorParts {
   readonly refusalDelayMs: () => number;
   checkPassword(name: string, password: string): Promise<boolean>;
   readonly digestOf: DigestOf;
-  /** The name of the session cookie. Set it if one server has separate logins for several clusters. */
-  readonly cookieName?: string;
+  /** The start of the session cookie's name. It distinguishes the nodes or clusters that share a host and port. */
+  readonly cookieName: string;
   /** Validates a bearer token; null if bearer tokens are not accepted. */
   readonly checkToken: CheckToken | null;
   /** Returns a sentence to add to each refusal, or null. */
@@ -69,7 +69,7 @@ export class Authenticator {
     const pathname = pathOf(request.url);
     if (pathname === "/login") return await this.#onLogin(request, info);
     if (pathname === "/logout") return this.#onLogout(request);
-    const found = this.#sessions.find(request) ?? await this.#byHeader(request, info);
+    const found = this.#sessions.find(request)?.principal ?? await this.#byHeader(request, info);
     if (found === null) {
       return unauthorized(
         request,
@@ -79,6 +79,22 @@ export class Authenticator {
     }
     if (found instanceof Error) return unavailable(request, found);
     return typeof found === "string" ? await this.#refuse(request, info, found) : found;
+  }
+
+  /** Returns the response of `respond`, but delivers no data after the request's session has ended, if it has one. */
+  async withinSession(
+    request: HttpRequest,
+    respond: () => HttpResponse | Promise<HttpResponse>,
+  ): Promise<HttpResponse> {
+    const session = this.#sessions.find(request);
+    const response = await respond();
+    if (session === null) return response;
+    // A change that was made still gets its result.
+    if (request.method !== "GET" || session.isValid()) {
+      return streamedWhile(response, session.isValid, session.loggedOut);
+    }
+    await fetchResponseOf(response).body?.cancel();
+    return unauthorized(request, "/", "The session has ended.");
   }
 
   #byHeader(request: HttpRequest, info: HttpRequestInfo): Promise<AuthenticationResult> | null {
@@ -148,11 +164,11 @@ export class Authenticator {
     if (found instanceof Error) return unavailable(request, found);
     if (typeof found === "string") {
       await this.#logAndDelayFailure(info, found);
-      return loginPage(next, this.#withHint("Wrong name or password."));
+      return loginPage(next, this.#withHint("Wrong name or password."), name);
     }
     const headers = {
       location: relativePath(request, next),
-      "set-cookie": this.#sessions.begin({ principal: found, digest }, isSecure(request)),
+      "set-cookie": this.#sessions.begin(request, { principal: found, digest }, isSecure(request)),
     };
     return new Response(null, { status: 303, headers });
   }

@@ -15,13 +15,13 @@ function escaped(text: string): string {
 }
 
 /** Builds the login page. `next` is the page to open after the login; `problem` says why the last attempt failed. */
-export function loginPage(next: string, problem: string | null): Response {
+export function loginPage(next: string, problem: string | null, name = ""): Response {
   // The form has no action, so the browser posts to the page's own address. It then keeps the fragment, which names the
   // dashboard's page and never reaches the server.
   const form = `<form method="post">
 <h1>Log in to Sluice</h1>
 ${problem === null ? "" : `<p role="alert">${escaped(problem)}</p>`}
-<label>Name <input name="name" autocomplete="username" required autofocus></label>
+<label>Name <input name="name" value="${escaped(name)}" autocomplete="username" required autofocus></label>
 <label>Password <input name="password" type="password" autocomplete="current-password" required></label>
 <input type="hidden" name="next" value="${escaped(next)}">
 <button>Log in</button>

@@ -34,6 +34,14 @@ export type DigestOf = (name: string, password?: string) => string | null;
 
 interface Session extends LoggedIn {
   readonly endsMs: number;
+  readonly loggedOut: AbortController;
+}
+
+/** A session as one of its requests sees it. */
+export interface OpenSession {
+  readonly principal: Principal;
+  readonly loggedOut: AbortSignal;
+  isValid(): boolean;
 }
 
 export class Sessions {
@@ -47,7 +55,7 @@ export class Sessions {
     clock: Pick<Clock, "monotonicMs">,
     random: Random,
     digestOf: DigestOf,
-    cookieName = "sluice_session",
+    cookieName: string,
   ) {
     this.#cookie = cookieName;
     this.#clock = clock;
@@ -56,18 +64,24 @@ export class Sessions {
   }
 
   /** Begins a session and returns the header that sets its cookie. */
-  begin(user: LoggedIn, isSecure: boolean): string {
+  begin(request: HttpRequest, user: LoggedIn, isSecure: boolean): string {
     const id = toBase64(this.#random.bytes(33)).replaceAll("+", "-").replaceAll("/", "_");
-    this.#sessions.set(id, { ...user, endsMs: this.#clock.monotonicMs() + SESSION_MS }, user.principal.name);
-    return cookie(`${this.#cookie}=${id}`, SESSION_MS / 1000, isSecure);
+    const session = {
+      ...user,
+      endsMs: this.#clock.monotonicMs() + SESSION_MS,
+      loggedOut: new AbortController(),
+    };
+    this.#sessions.set(id, session, user.principal.name);
+    return cookie(`${this.#cookieOf(request)}=${id}`, SESSION_MS / 1000, isSecure);
   }
 
-  /** The user of a request's cookie; null when the request has no valid cookie. */
-  find(request: HttpRequest): Principal | null {
-    const id = idIn(request, this.#cookie);
+  /** The session of a request's cookie; null when the request has no valid cookie. */
+  find(request: HttpRequest): OpenSession | null {
+    const id = this.#idIn(request);
     const session = id === null ? undefined : this.#sessions.get(id);
     if (session === undefined) return null;
-    if (this.#isValid(session)) return session.principal;
+    const isValid = () => this.#sessions.get(id!) === session && this.#isValid(session);
+    if (isValid()) return { principal: session.principal, loggedOut: session.loggedOut.signal, isValid };
     this.#sessions.delete(id!);
     return null;
   }
@@ -78,19 +92,27 @@ export class Sessions {
 
   /** Ends the session of a request and returns the header that removes its cookie. */
   end(request: HttpRequest, isSecure: boolean): string {
-    const id = idIn(request, this.#cookie);
-    if (id !== null) this.#sessions.delete(id);
-    return cookie(`${this.#cookie}=`, 0, isSecure);
+    const id = this.#idIn(request);
+    if (id !== null) {
+      this.#sessions.get(id)?.loggedOut.abort();
+      this.#sessions.delete(id);
+    }
+    return cookie(`${this.#cookieOf(request)}=`, 0, isSecure);
   }
-}
 
-function idIn(request: HttpRequest, cookieName: string): string | null {
-  const header = request.headers.get("cookie") ?? "";
-  for (const part of header.split(";")) {
-    const [name, value] = part.trim().split("=", 2);
-    if (name === cookieName && value) return value;
+  /** A browser sends a host's cookies to all its ports, so the name contains the port that the browser uses. */
+  #cookieOf({ headers }: HttpRequest): string {
+    const port = /:(\d+)$/.exec(headers.get("host") ?? "")?.[1];
+    return port === undefined ? this.#cookie : `${this.#cookie}_${port}`;
   }
-  return null;
+
+  #idIn(request: HttpRequest): string | null {
+    for (const part of request.headers.get("cookie")?.split(";") ?? []) {
+      const [name, value] = part.trim().split("=", 2);
+      if (name === this.#cookieOf(request) && value) return value;
+    }
+    return null;
+  }
 }
 
 function cookie(nameAndValue: string, maxAgeSeconds: number, isSecure: boolean): string {

@@ -65,8 +65,8 @@ interface SiteProvider {
 interface UserSite {
   readonly site: Site;
   readonly user: string | null;
-  /** Whether the cluster still accepts the user's credentials. Omitted if all users share one set. */
-  readonly isLoggedIn?: () => Promise<boolean>;
+  /** Responds for as long as the user stays logged in. Omitted if all users share one set of credentials. */
+  whileLoggedIn?(respond: () => Promise<HttpResponse>): Promise<HttpResponse>;
 }
 
 export class RemoteServer {
@@ -114,8 +114,8 @@ export class RemoteServer {
     if (alwaysChanges(request.method, path, url.searchParams)) sender.demandChange();
     const clusters = names.map((name) => ({ name, href: `${prefix === "" ? "clusters" : ".."}/${name}/` }));
     const session = { isReadOnly, cluster: name, clusters, user: entered.user };
-    const response = await entered.site.handle(request, { remote: info.remote, sender }, session);
-    return entered.isLoggedIn === undefined ? response : streamedWhile(response, entered.isLoggedIn);
+    const respond = () => entered.site.handle(request, { ...info, sender }, session);
+    return await (entered.whileLoggedIn?.(respond) ?? respond());
   }
 
   /**
@@ -163,7 +163,12 @@ export class RemoteServer {
         return {
           site,
           user: principal.name,
-          isLoggedIn: async () => await logins.siteOf(principal.name) === site,
+          whileLoggedIn: (respond) =>
+            authenticator.withinSession(
+              request,
+              async () =>
+                streamedWhile(await respond(), async () => await logins.siteOf(principal.name) === site),
+            ),
         };
       },
       close: () => logins.close(),

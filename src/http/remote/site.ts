@@ -53,7 +53,7 @@ export interface SiteOptions {
   readonly isVisitor: boolean;
 }
 
-type RemoteSession = Omit<NonNullable<Session["remote"]>, "hasRegistry">;
+type RemoteSession = Omit<NonNullable<Session["remote"]>, "hasRegistry"> & { readonly user: string | null };
 
 export class Site {
   readonly #router: SentHandler;
@@ -112,12 +112,16 @@ export class Site {
     });
   }
 
-  async handle(request: HttpRequest, info: SentInfo, session: RemoteSession): Promise<HttpResponse> {
+  async handle(
+    request: HttpRequest,
+    info: SentInfo,
+    { user, ...session }: RemoteSession,
+  ): Promise<HttpResponse> {
     const path = pathOf(request.url);
     if (path.startsWith("/cluster/hanging-transactions")) await this.#demandAllTopics();
     if (path !== "/dashboard/session") return await this.#router(request, info);
     const remote = { ...session, hasRegistry: await this.#registry.exists() };
-    return jsonResponse({ demo: false, remote } satisfies Session);
+    return jsonResponse({ demo: false, user: user ?? undefined, remote } satisfies Session);
   }
 
   /** Resolves when the running REST writes have ended. */

@@ -1,5 +1,6 @@
 /** Puts the plan of an HTTP port into effect: authentication and authorization, with the users and ACLs of listeners. */
 
+import { lazily } from "../../core/work/lazily.ts";
 import type { Identify } from "../../http/login/authorization.ts";
 import { pathOf } from "../../http/origin/url.ts";
 import type { SentHandler } from "../../http/sender.ts";
@@ -35,14 +36,17 @@ export async function withAccessControl(
     const { tls: _, ...plan } = plans.now.http[index]!;
     if (planKey(plan) === key) return null;
     const ownKey = key = planKey(plan);
-    const making = handlerOf(handler, plan, parts);
-    current = async (request, info) => await (await making)(request, info);
-    return making.then((made) => {
+    const make = lazily(async () => {
+      const made = await handlerOf(handler, plan, parts);
       if (key === ownKey) current = made;
+      return made;
     });
+    current = async (request, info) => await (await make())(request, info);
+    return make;
   };
-  plans.onChange(() => void update());
-  await update();
+  // After a change, the next request makes the handler.
+  plans.onChange(update);
+  await update()!();
   return (request, info) => current(request, info);
 }
 
@@ -65,32 +69,36 @@ async function handlerOf(
     has: (client, need) => users.check("has", client, need),
     onSchemaChange: (connection, method, path) => users.audit.note({ connection }, method, [path]),
   });
-  const identify: Identify = login === null ? () => ANONYMOUS : await identifierOf(login, context);
-  return authorization.before(
-    handler,
-    (request, info) => forwardedUser(request, context.options.neighbours) ?? identify(request, info),
-  );
+  const guarded = (identify: Identify) =>
+    authorization.before(
+      handler,
+      (request, info) => forwardedUser(request, context.options.neighbours) ?? identify(request, info),
+    );
+  return login === null ? guarded(() => ANONYMOUS) : await withLogin(guarded, login, context);
 }
 
-async function identifierOf(
+async function withLogin(
+  guarded: (identify: Identify) => HttpHandler,
   { tokens, admitsMonitoring }: HttpLoginPlan,
   context: NodeContext,
-): Promise<Identify> {
+): Promise<HttpHandler> {
   const { platform, logger, accounts } = context;
   const { Authenticator } = await import("../../http/login/authenticator.ts");
   const authenticator = new Authenticator({
     ...platform,
     logger,
+    cookieName: `sluice_session_${context.config.get("node.id")}`,
     refusalDelayMs: () => context.config.get("connection.failed.authentication.delay.ms"),
     checkPassword: (name, password) => accounts.check(name, password),
     digestOf: (name) => accounts.digestOf(name),
     checkToken: tokens && context.tokens.checkOf(tokens),
     hint: () => context.image().scramCredentials.size === 0 ? NO_USER_HINT : null,
   });
-  return async (request, info) => {
+  const handler = guarded(async (request, info) => {
     const found = await authenticator.identify(request, info);
     const isMonitoring = admitsMonitoring && found instanceof Response &&
       !request.headers.has("authorization") && MONITORING_PATH.test(pathOf(request.url));
     return isMonitoring ? ANONYMOUS : found;
-  };
+  });
+  return (request, info) => authenticator.withinSession(request, () => handler(request, info));
 }

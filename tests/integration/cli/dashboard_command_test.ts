@@ -51,7 +51,6 @@ Deno.test("dashboard serves the reachable contexts when one context's cluster is
     hasRegistry: false,
     cluster: "up",
     clusters: [{ name: "up", href: "../up/" }, { name: "down", href: "../down/" }],
-    user: null,
   });
   await new Rest(`${dashboard.url}/clusters/down`).refused(503, "GET", "/topics");
   const { data } = await eventWhere(
@@ -170,7 +169,7 @@ Deno.test("dashboard requests are authorized as the logged-in user, not as the u
   const loggedIn = await fetch(`${dashboard.url}/login`, { method: "POST", body, redirect: "manual" });
   await loggedIn.body?.cancel();
   const headers = { cookie: loggedIn.headers.get("set-cookie")!.split(";")[0]! };
-  assert.equal((await as().ask("GET", "/dashboard/session", { headers })).body.remote.user, "alice");
+  assert.equal((await as().ask("GET", "/dashboard/session", { headers })).body.user, "alice");
   await as("admin:a").done("PATCH", "/users/alice", { password: "new" });
   assert.deepEqual(await namesOf(as("alice:new")), ["mine"]);
   await as().refused(401, "GET", "/topics", { headers });

@@ -151,11 +151,15 @@ Deno.test("http login: a session from the login page lasts until logout", async 
   const right = await logIn({ name: "alice", password: "pass:wörd", next: "//evil.example" });
   assert.deepEqual([right.status, right.headers.get("location")], [303, "./"]);
   const header = right.headers.get("set-cookie")!;
-  assert.match(header, /^sluice_session=[-\w]{44}; Path=\/; Max-Age=43200; HttpOnly; SameSite=Strict$/);
+  assert.match(header, /^sluice_session_1_\d+=[-\w]{44}; Path=\/; Max-Age=43200; HttpOnly; SameSite=Strict$/);
   const cookie = header.split(";")[0]!;
   assert.equal(await statusOf(ask("/topics", { cookie: `other=1; ${cookie}` })), 200);
   assert.equal(await statusOf(ask("/topics", { cookie: `${cookie}x` })), 401);
+  assert.equal((await (await ask("/dashboard/session", { cookie })).json()).user, "alice");
+  const events = await ask("/dashboard/events", { cookie });
+  assert.equal(events.status, 200);
   assert.equal(await statusOf(ask("/logout", { cookie }, { method: "POST" })), 303);
+  await events.text();
   assert.equal(await statusOf(ask("/topics", { cookie })), 401);
 });
 

@@ -21,6 +21,9 @@ export class ApiError extends Error {
   }
 }
 
+/** The failure of a request that changes something, after which the change may have been made or not. */
+export class UnknownOutcome extends ApiError {}
+
 /** Encloses the reason why a path is invalid. An escaped name cannot contain it. */
 const INVALID = "\0";
 
@@ -57,8 +60,7 @@ export async function request<T>(
   body?: unknown,
   signal?: AbortSignal,
 ): Promise<T> {
-  const response = await send(method, address, body, signal);
-  const text = await response.text();
+  const { response, text } = await send(method, address, body, signal);
   let result: unknown = null;
   try {
     result = text === "" ? null : parseGiven(text);
@@ -69,10 +71,25 @@ export async function request<T>(
   return result as T;
 }
 
-async function send(method: string, address: string, body: unknown, signal?: AbortSignal): Promise<Response> {
+/** Like {@link request}, for a request that changes something. Throws {@link UnknownOutcome} unless it was refused. */
+export async function write<T>(method: string, address: string, body?: unknown): Promise<T> {
+  try {
+    return await request<T>(method, address, body);
+  } catch (error) {
+    if (!(error instanceof ApiError) || (error.status >= 400 && error.status < 500)) throw error;
+    const reason = error.message.replace(/(?<![.?])$/, ".");
+    throw new UnknownOutcome(
+      `${reason} It is unknown whether the change was made.`,
+      error.status,
+      error.problem,
+    );
+  }
+}
+
+async function send(method: string, address: string, body: unknown, signal?: AbortSignal) {
   const url = here(address);
   try {
-    return await fetch(url, {
+    const response = await fetch(url, {
       method,
       headers: {
         accept: "application/json",
@@ -81,6 +98,7 @@ async function send(method: string, address: string, body: unknown, signal?: Abo
       ...(body === undefined ? {} : { body: printExact(body) }),
       ...(signal === undefined ? {} : { signal }),
     });
+    return { response, text: await response.text() };
   } catch (error) {
     if (signal?.aborted) throw error;
     throw new ApiError("The server of this page does not respond. Is it running?", 0);

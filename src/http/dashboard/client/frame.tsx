@@ -124,32 +124,34 @@ function StaleNote() {
   );
 }
 
-/** The top bar of `sluice dashboard`: links to the configured clusters, and the logout button. */
-function RemoteBar() {
-  const { remote } = session.value;
-  if (remote === undefined) return null;
+/** The top bar: the clusters of `sluice dashboard`, and the logged-in user. */
+function SessionBar() {
+  const { remote, user } = session.value;
+  if (remote === undefined && user === undefined) return null;
   return (
     <div class="remote row small">
-      <nav class="row" aria-label="Clusters">
-        {remote.clusters.map(({ name, href }) => (
-          <a
-            key={name}
-            class="button compact"
-            href={href}
-            aria-current={name === remote.cluster ? "true" : undefined}
-          >
-            {name}
-          </a>
-        ))}
-      </nav>
-      {remote.isReadOnly && <Chip>Read-only</Chip>}
-      {remote.user !== null && (
+      {remote !== undefined && (
+        <nav class="row" aria-label="Clusters">
+          {remote.clusters.map(({ name, href }) => (
+            <a
+              key={name}
+              class="button compact"
+              href={href}
+              aria-current={name === remote.cluster ? "true" : undefined}
+            >
+              {name}
+            </a>
+          ))}
+        </nav>
+      )}
+      {remote?.isReadOnly && <Chip>Read-only</Chip>}
+      {user !== undefined && (
         <button
           type="button"
           class="button compact"
           onClick={() => void fetch("logout", { method: "POST" }).finally(() => location.reload())}
         >
-          Log out {visible(remote.user)}
+          Log out {visible(user)}
         </button>
       )}
     </div>
@@ -191,7 +193,7 @@ export function Frame({ children }: { children: ComponentChildren }) {
         </footer>
       </aside>
       <main class="main" id="content">
-        <RemoteBar />
+        <SessionBar />
         <FollowersNote />
         <StaleNote />
         {children}

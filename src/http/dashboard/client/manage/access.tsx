@@ -9,7 +9,7 @@ import type { listQuotas } from "../../../../admin/access/quotas.ts";
 import type { listUsers } from "../../../../admin/access/users.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import { visible } from "../../../../core/text/visible.ts";
-import { path, request } from "../api.ts";
+import { path, write } from "../api.ts";
 import { Chip, Empty, Loaded, PageHead, Panel, Tabs } from "../parts/basics.tsx";
 import { ChangeDialog, ConfirmButton, DialogButton, FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice, TextField } from "../parts/fields.tsx";
@@ -73,7 +73,7 @@ function PasswordDialog({ user, onDone, onClose }: DialogProps & { user?: string
   const name = useSignal(user ?? "");
   const password = useSignal("");
   const save = () =>
-    request(user === undefined ? "POST" : "PATCH", path("users", name.value), { password: password.value })
+    write(user === undefined ? "POST" : "PATCH", path("users", name.value), { password: password.value })
       .then(onDone);
   return (
     <FormDialog

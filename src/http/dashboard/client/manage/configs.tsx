@@ -61,7 +61,9 @@ function EditConfig(
   const forAll = useSignal(config.source === "cluster");
   const isOfBroker = owner.source === "broker";
   const isForAll = isOfBroker && forAll.value;
-  const body = { configs: { [config.name]: unset.value ? null : value.value } };
+  const mayUnset = config.source === (isForAll ? "cluster" : owner.source);
+  const isUnset = mayUnset && unset.value;
+  const body = { configs: { [config.name]: isUnset ? null : value.value } };
   const change = { method: "PATCH", address: isForAll ? "/cluster/configs" : owner.address, body } as const;
   return (
     <ChangeDialog title={config.name} action="Set" change={change} onDone={onDone} onClose={onClose}>
@@ -69,13 +71,11 @@ function EditConfig(
         label="Value"
         type={config.isSensitive ? "password" : "text"}
         value={value}
-        disabled={unset.value}
+        disabled={isUnset}
         hint={documentationOf(config)}
       />
       {isOfBroker && <Check label="For all brokers" value={forAll} />}
-      {config.source === (isForAll ? "cluster" : owner.source) && (
-        <Check label="Reset to default" value={unset} />
-      )}
+      {mayUnset && <Check label="Reset to default" value={unset} />}
     </ChangeDialog>
   );
 }

@@ -114,7 +114,8 @@ export function TrimDialog(
   { topic, partitions, onClose }: { topic: string; partitions: number; onClose: () => void },
 ) {
   const kind = useSignal("latest");
-  const limit = useSignal("");
+  const entered = { time: useSignal(""), offset: useSignal(""), tail: useSignal("") };
+  const limit = entered[kind.value as keyof typeof entered];
   const partition = useSignal("");
   const positions: Readonly<Record<string, () => string>> = {
     latest: () => "latest",

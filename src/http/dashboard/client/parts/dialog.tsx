@@ -6,6 +6,7 @@ import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { messageOf } from "../../../../core/errors.ts";
 import { visible } from "../../../../core/text/visible.ts";
+import { UnknownOutcome } from "../api.ts";
 import { goTo } from "../state/route.ts";
 import { Note } from "./basics.tsx";
 import { TextField } from "./fields.tsx";
@@ -16,12 +17,28 @@ import { type ChangeRequest, usePlan } from "./plan.tsx";
  * key or a button.
  */
 export function FormDialog(
-  { title, action, danger, ready = true, wide, closing = "Cancel", onSubmit, onClose, children }: {
+  {
+    title,
+    action,
+    danger,
+    ready = true,
+    wide,
+    sendsRecords,
+    isStoppable,
+    closing = "Cancel",
+    onSubmit,
+    onClose,
+    children,
+  }: {
     title: string;
     action: string;
     danger?: boolean;
     ready?: boolean;
     wide?: boolean;
+    /** Whether only the button submits the form, and Enter in a field does not. A stored record cannot be undone. */
+    sendsRecords?: boolean;
+    /** Whether closing the dialog stops the work that it has begun. */
+    isStoppable?: boolean;
     /** The label of the button that closes the dialog. */
     closing?: string;
     /**
@@ -42,7 +59,7 @@ export function FormDialog(
     return () => opener?.isConnected && opener.focus();
   }, []);
   const busy = useSignal(false);
-  const problem = useSignal<string | null>(null);
+  const problem = useSignal<{ readonly error: unknown } | null>(null);
   const submit = async (event: Event) => {
     event.preventDefault();
     event.stopPropagation();
@@ -52,23 +69,43 @@ export function FormDialog(
     try {
       if (await onSubmit() !== "stay") onClose();
     } catch (error) {
-      problem.value = messageOf(error);
+      problem.value = { error };
     } finally {
       busy.value = false;
     }
   };
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key !== "Enter" || event.target instanceof HTMLTextAreaElement) return;
+    if (event.repeat || (sendsRecords && !(event.target instanceof HTMLButtonElement))) {
+      event.preventDefault();
+    }
+  };
+  // Closing would not take back a request that has been sent, but would hide its result.
+  const mustStay = busy.value && !isStoppable;
   return (
-    <dialog ref={element} class={wide ? "wide" : ""} aria-label={title} onClose={onClose}>
-      <form onSubmit={(event) => void submit(event)}>
+    <dialog
+      ref={element}
+      class={wide ? "wide" : ""}
+      aria-label={title}
+      onClose={onClose}
+      onCancel={(event) => mustStay && event.preventDefault()}
+    >
+      <form onSubmit={(event) => void submit(event)} onKeyDown={onKeyDown}>
         <h2>{visible(title)}</h2>
         {children}
-        {problem.value !== null && <Note tone="bad">{problem.value}</Note>}
+        {problem.value !== null && (
+          <Note tone={problem.value.error instanceof UnknownOutcome ? "warn" : "bad"}>
+            {messageOf(problem.value.error)}
+          </Note>
+        )}
         <div class="actions">
-          <button type="button" class="button" onClick={onClose}>{closing}</button>
+          <button type="button" class="button" disabled={mustStay} onClick={onClose}>{closing}</button>
           <button
             type="submit"
             class={`button main-action ${danger ? "danger" : ""}`}
             disabled={!ready || busy.value}
+            // The second click of a double click would repeat the action, or confirm a plan that nobody has read.
+            onClick={(event) => event.detail > 1 && event.preventDefault()}
           >
             {busy.value ? "Working…" : action}
           </button>

@@ -13,7 +13,7 @@ import { type ChangeResult, RISK_TEXTS, type ShownPlan } from "../../../../admin
 import { messageOf } from "../../../../core/errors.ts";
 import { printExact } from "../../../../core/text/exact_json.ts";
 import { visible } from "../../../../core/text/visible.ts";
-import { ApiError, request } from "../api.ts";
+import { ApiError, request, UnknownOutcome, write } from "../api.ts";
 import { count, plural } from "../format.ts";
 import { detailText, planText } from "../words.ts";
 import { Chip, Note, type Tone } from "./basics.tsx";
@@ -37,6 +37,8 @@ interface Shown {
   /** The results of a run that has failed in part. */
   readonly results?: readonly ChangeResult[];
   readonly problem?: string;
+  /** Whether the change may have been made despite `problem`. */
+  readonly isUnknown?: boolean;
   /** Whether an earlier run may have made a part of the change, so that `plan` is its rest. */
   readonly hasBegun?: boolean;
 }
@@ -80,7 +82,7 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
     }
     const { method, address, body } = change!;
     try {
-      const response = await request<PlanResponse>(
+      const response = await write<PlanResponse>(
         method,
         withQuery(address, `ifPlan=${plan.id}`),
         plan.input ?? body,
@@ -96,19 +98,18 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const { plan: newer, changes = [] } = error.problem;
-      const hasBegun = shown?.hasBegun === true || error.status === 0 || error.status >= 500 ||
+      const isUnknown = error instanceof UnknownOutcome;
+      const hasBegun = shown?.hasBegun === true || isUnknown ||
         changes.some(({ outcome }) => outcome === "done" || outcome === "unknown");
       // A partly applied change keeps its pinned input, so that a retry does not shift an offset twice. Any other
       // change is planned from the form again, because its pinned input may no longer be what the form says.
       const input = hasBegun ? plan.input ?? body : body;
       const remainingPlan = (input === (plan.input ?? body) ? newer : undefined) ??
         await fetchPlan({ method, address, body: input }).catch(() => undefined);
-      const problem = error.status === 0
-        ? `${error.message} It is unknown whether the change was made.`
-        : error.message;
       last.value = {
         key,
-        problem,
+        problem: error.message,
+        isUnknown,
         hasBegun,
         ...remainingPlan && { plan: remainingPlan },
         ...changes.length > 1 && { results: changes },
@@ -122,12 +123,12 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
 /** A rebalance reports refused reassignments in its response. */
 type PlanResponse = { readonly moves?: readonly { readonly problem?: { readonly detail: string } }[] } | null;
 
-function PlanView({ shown: { plan, results, problem, hasBegun } }: { shown: Shown }) {
+function PlanView({ shown: { plan, results, problem, isUnknown, hasBegun } }: { shown: Shown }) {
   const changes = results ?? plan?.changes;
   const warnings = new Set(changes?.flatMap(({ warning }) => warning ?? []));
   return (
     <>
-      {problem !== undefined && <Note tone="bad">{problem}</Note>}
+      {problem !== undefined && <Note tone={isUnknown ? "warn" : "bad"}>{problem}</Note>}
       {hasBegun && plan?.input !== undefined && (
         <Note>
           The first attempt may have partly succeeded, so a retry uses the same targets. Preview makes a new

@@ -103,6 +103,7 @@ export function ExportDialog(
   };
   return (
     <FormDialog
+      isStoppable
       title="Export all matches"
       action="Export"
       ready={!search.isEdited && refusals.length === 0}
@@ -205,6 +206,8 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
     : matches?.count ?? 0;
   return (
     <FormDialog
+      sendsRecords
+      isStoppable
       title="Send all matches again"
       action="Send"
       ready={!search.isEdited && target.topic !== "" && sendableCount > 0}

@@ -9,7 +9,7 @@ import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listTopics } from "../../../../admin/topics/describe.ts";
 import { toBase64 } from "../../../../core/bytes/base64.ts";
 import { visible } from "../../../../core/text/visible.ts";
-import { path, request } from "../api.ts";
+import { path, request, write } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice, TextArea } from "../parts/fields.tsx";
@@ -108,7 +108,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
       ...edits,
     }));
     type Outcome = { readonly problem?: Failure; readonly warning?: string };
-    const response = await request<{ records: readonly Outcome[] }>("POST", address, { records: copies });
+    const response = await write<{ records: readonly Outcome[] }>("POST", address, { records: copies });
     return response.records.map((one) => {
       if (one.warning) warnings.value = { [address]: one.warning, ...warnings.value };
       return one.problem ?? null;
@@ -191,6 +191,7 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
     const sendsNull = isTombstone.value && !(wasTombstone && value.isEdited);
     const staleHeader = sendsNull && !wasTombstone ? "__value_schema_id" : null;
     target.warnings.value = {};
+    sentTo.value = null;
     await target.store([record], {
       ...key.changes(),
       ...sendsNull
@@ -207,6 +208,7 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
     <FormDialog
       title="Send this record again"
       action="Send"
+      sendsRecords
       ready={target.topic !== "" && (record.transaction === undefined || commits.value)}
       closing={sentTo.value === null ? "Cancel" : "Close"}
       onSubmit={send}

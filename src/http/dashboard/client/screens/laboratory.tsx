@@ -3,7 +3,7 @@
 
 import { useSignal } from "@preact/signals";
 import type { DemoAction, DemoNode } from "../../../demo.ts";
-import { path, request } from "../api.ts";
+import { path, write } from "../api.ts";
 import { plural } from "../format.ts";
 import { Chip, Empty, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
@@ -70,7 +70,7 @@ function Confirm({ node, action, onDone, onClose }: {
 }) {
   const { label, effect, isDangerous } = actionDescriptions[action];
   const run = async () => {
-    await request("POST", path("demo", "nodes", node.id, action));
+    await write("POST", path("demo", "nodes", node.id, action));
     onDone();
   };
   return (

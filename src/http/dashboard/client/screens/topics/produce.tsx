@@ -6,7 +6,7 @@ import { messageOf } from "../../../../../core/errors.ts";
 import { parseGiven } from "../../../../../core/text/exact_json.ts";
 import { KEY_PLACEMENTS } from "../../../../../core/text/key_placements.ts";
 import { visible } from "../../../../../core/text/visible.ts";
-import { path, request } from "../../api.ts";
+import { path, write } from "../../api.ts";
 import { FormDialog } from "../../parts/dialog.tsx";
 import { Note } from "../../parts/basics.tsx";
 import { Check, Choice, TextArea, TextField } from "../../parts/fields.tsx";
@@ -118,9 +118,12 @@ export function ProduceDialog(
   const partitioner = useSignal("");
   const headers = useSignal<readonly Header[]>([]);
   const stored = useSignal<Stored | null>(null);
+  const allowsEmpty = useSignal(false);
+  const isEmpty = !isTombstone.value && value.value === "";
   const send = async () => {
+    stored.value = null;
     const query = partitioner.value && partition.value === "" ? `?partitioner=${partitioner.value}` : "";
-    stored.value = await request<Stored>("POST", `${path("topics", topic.name)}/produce${query}`, {
+    stored.value = await write<Stored>("POST", `${path("topics", topic.name)}/produce${query}`, {
       ...(key.value === "" ? {} : { key: key.value }),
       ...(isTombstone.value
         ? { value: null }
@@ -131,11 +134,19 @@ export function ProduceDialog(
       ...(partition.value === "" ? {} : { partition: Number(partition.value) }),
     });
     value.value = "";
+    isTombstone.value = allowsEmpty.value = false;
     onSent();
     return "stay" as const;
   };
   return (
-    <FormDialog title={`Send a record to ${topic.name}`} action="Send" onSubmit={send} onClose={onClose}>
+    <FormDialog
+      title={`Send a record to ${topic.name}`}
+      action="Send"
+      sendsRecords
+      ready={!isEmpty || allowsEmpty.value}
+      onSubmit={send}
+      onClose={onClose}
+    >
       <TextField label="Key" value={key} hint="Decides the partition; optional" />
       {!isTombstone.value && (
         <TextArea
@@ -147,6 +158,7 @@ export function ProduceDialog(
       {hasSchema && !isTombstone.value && (
         <Check label={`Write the value with the schema ${subject}`} value={usesSchema} />
       )}
+      {isEmpty && <Check label="Send an empty string" value={allowsEmpty} />}
       <Check label="Send as a tombstone" value={isTombstone} />
       <HeaderFields headers={headers} />
       <Choice

@@ -1,0 +1,78 @@
+/** The dashboard stores only what the user has asked for, and says truthfully what became of it. */
+
+import assert from "node:assert/strict";
+import { startBroker } from "../harness/broker.ts";
+import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { createTopic, offsetOf } from "../harness/requests.ts";
+import { requires } from "../harness/requires.ts";
+import { WireClient } from "../harness/wire.ts";
+import { dialog, logIn, press, shows, submit } from "./console/steps.ts";
+
+const browserPath = findBrowser();
+
+requires(BROWSER).test(
+  "dialogs send one record per decision, and only the fields that they show",
+  async (test) => {
+    await using broker = await startBroker({ http: "127.0.0.1:0" });
+    using client = await WireClient.connect(broker.address);
+    await createTopic(client, "t");
+    await using browser = await TestBrowser.open(browserPath!);
+    const { page } = await browser.show();
+    await page.goto(`${broker.httpUrl}/#/topics/t/partitions`);
+    await press(page, "Send a record");
+    const send = dialog(page).getByRole("button", { name: "Send", exact: true });
+
+    await test.step("Enter in the key field and a second click store nothing", async () => {
+      await dialog(page).getByLabel("Value", { exact: true }).fill("mistake");
+      await dialog(page).getByLabel("Key", { exact: true }).press("Enter");
+      await dialog(page).getByLabel("Value", { exact: true }).fill("first");
+      await send.dblclick();
+      await shows(page, "dialog", "at offset 0");
+      assert.ok(await send.isDisabled());
+      await submit(page, "Send", { Value: "second" });
+      await shows(page, "dialog", "at offset 1");
+      assert.equal(await offsetOf(client, { topic: "t" }, -1), 2);
+    });
+
+    await test.step("a write without a response is unknown, and the earlier success is gone", async () => {
+      await page.route("**/produce", (route) => route.abort());
+      await submit(page, "Send", { Value: "third" });
+      await shows(page, "dialog", "It is unknown whether");
+      assert.doesNotMatch(await dialog(page).innerText(), /Stored in/);
+      await press(page, "Cancel");
+    });
+
+    await test.step("a trim forgets the time when the user chooses an offset", async () => {
+      await press(page, "Trim");
+      await dialog(page).getByLabel("Delete", { exact: true }).selectOption("time");
+      await dialog(page).getByLabel("Time", { exact: true }).fill("2020-01-01T00:00");
+      await dialog(page).getByLabel("Delete", { exact: true }).selectOption("offset");
+      await dialog(page).getByLabel("First offset to keep").waitFor();
+      assert.ok(await dialog(page).getByRole("button", { name: "Preview" }).isDisabled());
+    });
+  },
+);
+
+requires(BROWSER).test(
+  "two nodes of one host keep separate sessions, and a logout ends all tabs of one",
+  async () => {
+    const options = {
+      http: "127.0.0.1:0",
+      configs: { "http.login": true, "cluster.first.users": "admin:a" },
+    };
+    await using one = await startBroker(options);
+    await using other = await startBroker(options);
+    await using browser = await TestBrowser.open(browserPath!);
+    const [first, second, third] = await browser.showTabs(3);
+    for (const [page, { httpUrl }] of [[first!, one], [second!, other]] as const) {
+      await page.goto(httpUrl);
+      await logIn(page, "admin", "a");
+      await shows(page, "button", "Log out admin");
+    }
+    await third!.goto(one.httpUrl);
+    await press(third!, "Log out admin");
+    await first!.waitForURL(/\/login/);
+    await second!.reload();
+    await shows(second!, "button", "Log out admin");
+  },
+);
