@@ -38,6 +38,8 @@ export interface Incompatibility {
    * words, because registry clients expect "new" and "old".
    */
   readonly description: string;
+  /** The names of the fields that lead to the incompatibility, such as "address.zip", if `path` has only numbers. */
+  readonly field?: string;
   /** Additional detail for some schema types, such as the field name or the missing enum symbols. */
   readonly info?: string;
 }

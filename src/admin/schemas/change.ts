@@ -85,7 +85,20 @@ export async function registerSchema(
   registry: RegistryApi,
   { subject, body, query = "" }: Registration,
 ): Promise<number> {
-  return (await registry.ask("POST", versionsPath(subject) + query, body) as SchemaEntry).id;
+  try {
+    return (await registry.ask("POST", versionsPath(subject) + query, body) as SchemaEntry).id;
+  } catch (error) {
+    if (codeOf(error) !== INCOMPATIBLE_SCHEMA) throw error;
+    // The registry's message is a dump that includes the old schema. It stays if the check has no other explanation.
+    const reasons = await incompatibilitiesOf(registry, { subject, body }).catch(() => null);
+    throw reasons?.length ? Object.assign(error as Error, { message: refusalText(subject, reasons) }) : error;
+  }
+}
+
+const INCOMPATIBLE_SCHEMA = 40901;
+
+function refusalText(subject: string, reasons: readonly string[]): string {
+  return `subject "${subject}" refuses the schema: ${reasons.join("; ")}`;
 }
 
 /** Plans the next version of a subject. The plan is empty if the subject has the schema. Its output is the id. */
@@ -117,7 +130,7 @@ export async function planRegistration(
     if (reasons === null) return;
     throw new OperationError(
       "conflict",
-      `subject "${target.subject}" refuses the schema: ${reasons.join("; ")}`,
+      refusalText(target.subject, reasons),
     );
   };
   const run = async () => id = await registerSchema(registry, { subject, body, query });

@@ -112,7 +112,34 @@ export async function incompatibilitiesOf(
     throw error;
   });
   const { is_compatible: isCompatible, messages } = isFields(response) ? response : {};
-  return isCompatible === true ? null : Array.isArray(messages) ? messages.map(String) : [];
+  return isCompatible === true
+    ? null
+    : Array.isArray(messages)
+    ? messages.map(String).flatMap(plainReason)
+    : [];
+}
+
+const REASON = /^\{errorType:['"]\w+['"], description:['"](.*?)['"](?:, additionalInfo:'(.*)')?\}$/s;
+
+/** Rewrites a message in the notation of Confluent's registry as a sentence. Leaves out the text of the old schema. */
+function plainReason(message: string): string[] {
+  if (message.startsWith("{oldSchema:")) return [];
+  const version = /^\{oldSchemaVersion: (\d+)\}$/.exec(message)?.[1];
+  if (version !== undefined) return [`the old schema is version ${version}`];
+  const level = /^\{validateFields: '\w+', compatibility: '(\w+)'\}$/.exec(message)?.[1];
+  if (level !== undefined) return [`the compatibility level is ${level}`];
+  const [, description, info = ""] = REASON.exec(message) ?? [];
+  if (description === undefined) return [message];
+  const [, text = description, field] = /^(.*) \(field ([^ ]+)\)$/s.exec(description) ?? [];
+  const sentence = text.replace(/^(The|A|An) /, (article) => article.toLowerCase());
+  const detail = info.replace(
+    /^reader type: (\w+) not compatible with writer type: (\w+)$/,
+    (_, reader, writer) => `${reader} cannot read ${writer}`.toLowerCase(),
+  );
+  const named = field === undefined
+    ? sentence
+    : `field ${field}: ${sentence.replace(/ \(path '[^']*'\)| at path '[^']*'/, "")}`;
+  return [text.includes(info) ? named : `${named} (${detail})`];
 }
 
 /** The registry's error code for a schema that it cannot parse. */

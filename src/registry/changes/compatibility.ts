@@ -148,10 +148,10 @@ async function incompatibilityMessages(
   const found = (await reader.incompatibilitiesWith(writer)).filter(({ rule }) =>
     !isLenient || !LENIENT.test(rule)
   );
-  return found.map(({ rule, path, description, info }) => {
+  return found.map(({ rule, path, field, description, info }) => {
     const text = description
       .replace(/(?<=[Tt]he )reader(?= schema)/g, names[0])
-      .replace(/(?<=[Tt]he )writer(?= schema)/g, names[1]);
+      .replace(/(?<=[Tt]he )writer(?= schema)/g, names[1]) + (field === undefined ? "" : ` (field ${field})`);
     return reader.source.type === "AVRO"
       ? `{errorType:'${rule}', description:'${text}', additionalInfo:'${info ?? path}'}`
       : `{errorType:"${rule}", description:"${text}"}`;

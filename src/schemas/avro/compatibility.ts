@@ -58,6 +58,8 @@ const SENTENCES = {
 
 class Comparison {
   readonly found: Incompatibility[] = [];
+  /** The names of the reader's fields that enclose the types being compared. */
+  readonly #fields: string[] = [];
   /**
    * Caches the result for each pair of reader type and writer type. A pair that is still being checked counts as
    * compatible, which stops endless recursion in recursive types.
@@ -97,7 +99,12 @@ class Comparison {
       const isSame = this.#hasName(reader, writer, path);
       return every(
         reader.fields,
-        (field, index) => this.#canFill(field, writer, below(path, `fields/${index}`)),
+        (field, index) => {
+          this.#fields.push(field.name);
+          const canFill = this.#canFill(field, writer, below(path, `fields/${index}`));
+          this.#fields.pop();
+          return canFill;
+        },
       ) && isSame;
     }
     if (reader.kind === "enum" && writer.kind === "enum") {
@@ -152,7 +159,8 @@ class Comparison {
   #report(rule: keyof typeof SENTENCES, path: string | null, info: string): false {
     if (path !== null) {
       const place = path === "" ? "/" : path;
-      this.found.push({ rule, path: place, description: SENTENCES[rule](place, info), info });
+      const field = this.#fields.length === 0 ? {} : { field: this.#fields.join(".") };
+      this.found.push({ rule, path: place, ...field, description: SENTENCES[rule](place, info), info });
     }
     return false;
   }

@@ -41,8 +41,10 @@ Deno.test("cli schema: register prints the new schema id, and check and register
   assert.equal(await done(["register", "orders-value", "-"], record("a")), "1\n");
   const refused = await run(["check", "orders-value", "-"], record("a", "b"));
   assert.equal(refused.code, 1);
-  assert.match(refused.stderr, /not compatible with orders-value\n.*READER_FIELD_MISSING_DEFAULT_VALUE/);
-  assert.equal((await run(["register", "orders-value", "-"], record("a", "b"))).code, 1);
+  assert.match(refused.stderr, /not compatible with orders-value\n.*field \w+: .* has no default value/);
+  const registered = await run(["register", "orders-value", "-"], record("a", "b"));
+  assert.equal(registered.code, 1);
+  assert.match(registered.stderr, /refuses the schema: field b: [^{]*the old schema is version 1/);
   const second = withDefault(record("a", "b"));
   assert.equal(await done(["register", "orders-value", "-"], second), "2\n");
   assert.equal(await done(["register", "orders-key", "-", "--type", "json"], `{"type":"string"}`), "3\n");

@@ -89,6 +89,7 @@ Deno.test("an incompatibility names the affected field or type", () => {
   assert.deepEqual([missing, others], [{
     rule: "READER_FIELD_MISSING_DEFAULT_VALUE",
     path: "/fields/0",
+    field: "a",
     description:
       "The field 'a' at path '/fields/0' in the reader schema has no default value and is missing in the " +
       "writer schema",
