@@ -42,7 +42,10 @@ const STORED =
 
 const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   README: {
-    skip: [[/^npm install/, "install/git_test.ts runs it"], [/task verify/, ".ci/run runs it"], [
+    skip: [[/task compile|^export PATH/, "install/fresh_clone_test.ts runs it"], [
+      /task verify/,
+      ".ci/run runs it",
+    ], [
       /task start/,
       "it is `sluice broker` from the sources",
     ]],

@@ -15,9 +15,11 @@ function documented(pattern: RegExp): string {
 }
 
 const METHODS = [{
-  name: "compiles the executable and the Debian package",
+  name: "puts the executable on the PATH, and builds the Debian package",
   commands: [
-    documented(/task compile/) + " --no-trial",
+    documented(/task compile/),
+    LINES.find((line) => line.startsWith("export PATH"))!,
+    'mkdir -p dist && cp "$(command -v sluice)" dist/sluice',
     documented(/task package-deb/),
     "dist/sluice --version",
   ],

@@ -11,7 +11,7 @@ import { cloneIn, freshPlace, NPM_VERSIONS, run } from "./place.ts";
 const only = sized({ gate: /dashboard|stream program/, long: /./ });
 
 const README = Deno.readTextFileSync(`${root}README.md`);
-const [README_COMMAND] = /^npm install .*git\+file.*/m.exec(README)!;
+const [README_COMMAND] = /npm install [^`]*git\+file[^`]*/.exec(README)!;
 const [README_DENO] = /npx -y deno@\S+/.exec(README)!;
 
 for (const version of NPM_VERSIONS) {
