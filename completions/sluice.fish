@@ -532,7 +532,7 @@ complete -c sluice -n '__sluice_in group wait' -l heads -d 'Print table headers 
 complete -c sluice -n '__sluice_in group wait' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in group wait' -a '(__sluice_names group)'
 complete -c sluice -n '__sluice_in group reset' -l topic -x -a '(__sluice_names topic)' -d 'A topic'
-complete -c sluice -n '__sluice_in group reset' -l all-topics -d 'All partitions with a committed offset of the group'
+complete -c sluice -n '__sluice_in group reset' -l all-topics -d 'All partitions of the topics in which the group has a committed offset'
 complete -c sluice -n '__sluice_in group reset' -l to -x -a 'start end' -d 'The new position'
 complete -c sluice -n '__sluice_in group reset' -l share -d 'If the group does not exist'
 complete -c sluice -n '__sluice_in group reset' -l dry-run -d 'Only show what would change'

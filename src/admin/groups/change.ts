@@ -75,7 +75,7 @@ export const resetGroup = changeOperation({
     group: groupId,
     topics: optional(list(chosenTopic, {
       description:
-        "By default all partitions with a committed offset; those of repartition topics then move only forward.",
+        "By default all partitions of the topics with a committed offset; those of repartition topics then move only forward.",
       minItems: 1,
       maxItems: 1_000,
     })),
@@ -114,7 +114,7 @@ export const resetGroup = changeOperation({
     }
     const committed = await admin.committed(type);
     const places = topics === undefined
-      ? await committedPlaces(cluster, group, committed)
+      ? await committedPlaces(cluster, group, committed, { wholeTopics: shift === undefined })
       : await chosenPlaces(cluster, topics);
     const [now, wanted] = [committed, offsets ?? []].map((all) =>
       new Map(all.map((one) => [keyOf(one), one.offset]))
@@ -420,17 +420,27 @@ function refuseOtherType({ groupId, state, protocolType }: GroupDescription, typ
   );
 }
 
-/** Returns the partitions for which the group has a committed offset. Partitions of deleted topics are left out. */
+/**
+ * Returns the partitions for which the group has a committed offset, and with `wholeTopics` also the other partitions of
+ * their topics. Partitions of deleted topics are left out.
+ */
 async function committedPlaces(
   cluster: Cluster,
   group: string,
   committed: readonly CommittedOffset[],
+  { wholeTopics }: { readonly wholeTopics: boolean },
 ): Promise<TopicPartition[]> {
   if (committed.length === 0) {
     const reason = "it has no committed offsets; name the topics to reset";
     throw new BrokerError(`cannot reset group "${group}"`, ErrorCode.GROUP_ID_NOT_FOUND, reason);
   }
-  await cluster.refresh([...new Set(committed.map(({ topic }) => topic))]);
+  const topics = [...new Set(committed.map(({ topic }) => topic))];
+  await cluster.refresh(topics);
+  if (wholeTopics) {
+    return topics.flatMap((topic) =>
+      cluster.known(topic)?.partitions.map((_, partition) => ({ topic, partition })) ?? []
+    );
+  }
   return committed.filter(({ topic, partition }) =>
     cluster.known(topic)?.partitions[partition] !== undefined
   );

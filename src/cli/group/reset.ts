@@ -36,7 +36,7 @@ const flags = {
   })),
   allTopics: toggle(
     "--all-topics",
-    message`All partitions with a committed offset of the group. Its repartition topics are never rewound.`,
+    message`All partitions of the topics in which the group has a committed offset. Its repartition topics are never rewound.`,
   ),
   to: option("--to", resetPosition, {
     description:

@@ -225,6 +225,17 @@ cliTest(
   },
 );
 
+cliTest(
+  "group reset --all-topics includes the partitions without a committed offset",
+  async (topic, group) => {
+    await done("group", "reset", group, "--topic", `${topic}:1`, "--to", "5");
+    const reset = async (to: string) =>
+      moves(await done("group", "reset", group, "--all-topics", "--to", to));
+    assert.deepEqual(await reset("shift:+1"), ["1: 5 to 6 (+1)"]);
+    assert.deepEqual(await reset("start"), ["0: - to 0 (new)", "1: 6 to 0 (-6)"]);
+  },
+);
+
 cliTest("group reset and delete refuse an active group, and list its members", async (topic, group) => {
   const env = { SLUICE_BOOTSTRAP: bootstrapOf(shared.address) };
   const child = spawnCommand(["consume", topic, "--group", group, "--from", "start"], env);
