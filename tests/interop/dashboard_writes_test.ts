@@ -3,10 +3,13 @@
 import assert from "node:assert/strict";
 import { startBroker } from "../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { commands } from "../harness/command.ts";
+import { becomes } from "../harness/eventually.ts";
+import { startNodes } from "../harness/node_cluster.ts";
 import { createTopic, offsetOf } from "../harness/requests.ts";
 import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";
-import { dialog, logIn, press, shows, submit } from "./console/steps.ts";
+import { dialog, go, logIn, press, shows, submit } from "./console/steps.ts";
 
 const browserPath = findBrowser();
 
@@ -74,5 +77,27 @@ requires(BROWSER).test(
     await first!.waitForURL(/\/login/);
     await second!.reload();
     await shows(second!, "button", "Log out admin");
+  },
+);
+
+requires(BROWSER).test(
+  "a reassignment is no fault, is shown with its progress, and can be cancelled",
+  async () => {
+    await using nodes = await startNodes(2, { "http.listen": "127.0.0.1:0", "rebalance.mode": "off", "rebalance.throttle.bytes.per.second": 1024 });
+    const { succeed, output } = commands(nodes);
+    await succeed("topic create t --replication-factor 1");
+    await succeed("produce t --compression none", `${"x".repeat(100_000)}\n`.repeat(100));
+    const [{ leaderId: leader }] = JSON.parse(await output("topic describe t -o json"))[0].partitions;
+    await succeed(`cluster reassign --partition t:0=${3 - leader} --execute`);
+    await using browser = await TestBrowser.open(browserPath!);
+    const { page } = await browser.show();
+    await page.goto(`http://127.0.0.1:${nodes.nodes[0]!.node.httpAddress!.port}/#/brokers`);
+    await shows(page, "table", /t-0.*\d%/);
+    await go(page, "#/quorum");
+    await shows(page, "main", "Every replica is in sync");
+    await go(page, "#/brokers");
+    await press(page, "Cancel the reassignment of t-0");
+    await submit(page, "Cancel reassignment");
+    await becomes(async () => JSON.parse(await output("cluster status -o json")).totals.reassigning, 0);
   },
 );

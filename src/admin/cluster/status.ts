@@ -1,12 +1,15 @@
 /** The operations that describe the whole cluster: its brokers, its controllers and its health. */
 
+import { listReassignments } from "../../client/admin/moves/reassignments.ts";
 import {
   type ClusterOverview,
   describeOverview,
   type ReassignmentProgress,
+  unlessRefused,
 } from "../../client/admin/overview.ts";
 import { withNewestView } from "../../client/admin/newest_view.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
 import { ClusterPermission, TopicPermission } from "../../security/acl/permissions.ts";
 import { partitionIndex } from "../fields.ts";
 import { operation, type OutputOf } from "../operation.ts";
@@ -19,6 +22,7 @@ import {
   nullable,
   number,
   oneOf,
+  optional,
   string,
   struct,
 } from "../schema.ts";
@@ -159,6 +163,7 @@ export const describeLayout = operation({
         leaderEpoch: integer(),
         replicas: list(integer()),
         isr: list(integer()),
+        adding: optional(list(integer(), { description: "The replicas that a reassignment is adding." })),
       })),
     })),
   }),
@@ -177,9 +182,20 @@ export const describeLayout = operation({
         return [...cluster.brokers].map(([id, address]) => ({ id, ...address, rack: null, isFenced: false }));
       },
     );
+    const moves = incomplete.length === 0
+      ? null
+      : await unlessRefused(cluster, listReassignments(cluster.forSlowRequests));
+    const adding = new Map(moves?.map((one) => [keyOf(one), one.adding]));
     return {
       brokers,
-      topics: topics.map((one) => ({ ...one, minInsyncReplicas: Number(minIsr.get(one.name) ?? 1) })),
+      topics: topics.map(({ name, partitions }) => ({
+        name,
+        minInsyncReplicas: Number(minIsr.get(name) ?? 1),
+        partitions: partitions.map((one) => {
+          const added = adding.get(keyOf({ topic: name, partition: one.index }));
+          return added === undefined ? one : { ...one, adding: added };
+        }),
+      })),
     };
   },
 });

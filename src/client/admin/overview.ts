@@ -1,5 +1,6 @@
 /** The state of a whole cluster, from its brokers and the leader of the quorum. */
 
+import { lacksReplicas } from "../../core/partition_health.ts";
 import { runSteps } from "../../core/work/runner.ts";
 import { within } from "../../platform/time/within.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
@@ -140,7 +141,7 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
 }
 
 /** Awaits the controller's response. Returns null if the request is rejected or times out. */
-async function unlessRefused<T>(cluster: Cluster, response: Promise<T>): Promise<T | null> {
+export async function unlessRefused<T>(cluster: Cluster, response: Promise<T>): Promise<T | null> {
   const { timers, connectTimeoutMs } = cluster.options;
   try {
     return await within(timers, connectTimeoutMs, response);
@@ -169,9 +170,7 @@ function* countPartitions(
   minIsr: ReadonlyMap<string, string>,
   moves: readonly Reassignment[],
 ): Generator<void, { readonly totals: Totals; readonly byBroker: ReadonlyMap<number, Hosted> }> {
-  // The number of replicas that a reassignment is adding, by partition. A partition does not count as under-replicated
-  // just because these replicas are not in sync yet.
-  const coming = new Map(moves.map((one) => [`${one.topic}-${one.partition}`, one.adding.length]));
+  const coming = new Map(moves.map((one) => [`${one.topic}-${one.partition}`, one.adding]));
   const byBroker = new Map<number, { leaders: number; replicas: number }>();
   const totals = { partitions: 0, replicas: 0, underReplicated: 0, underMinIsr: 0, offline: 0 };
   const of = (id: number) => {
@@ -182,11 +181,11 @@ function* countPartitions(
   for (const { name, partitions } of topics) {
     const minimum = Number(minIsr.get(name) ?? 1);
     for (const { index, replicas, isr, leaderId } of partitions) {
-      const wanted = replicas.length - (coming.get(`${name}-${index}`) ?? 0);
+      const sets = { replicas, isr, adding: coming.get(`${name}-${index}`) };
       totals.partitions++;
       totals.replicas += replicas.length;
-      if (isr.length < wanted) totals.underReplicated++;
-      if (isr.length < Math.min(wanted, minimum)) totals.underMinIsr++;
+      if (lacksReplicas(sets)) totals.underReplicated++;
+      if (lacksReplicas(sets, minimum)) totals.underMinIsr++;
       if (leaderId < 0) totals.offline++;
       else of(leaderId).leaders++;
       for (const id of replicas) of(id).replicas++;

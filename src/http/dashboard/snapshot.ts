@@ -12,6 +12,7 @@
 import type { OpenTransaction } from "../../admin/open_transactions.ts";
 import type { StoredReplica } from "../../admin/cluster/disks.ts";
 import type { Quorum } from "../../admin/cluster/quorum.ts";
+import type { ReplicaSets } from "../../core/partition_health.ts";
 import type { LiveSnapshot } from "../live/live.ts";
 
 /** A broker according to the newest metadata. */
@@ -24,13 +25,10 @@ export interface BrokerLayout {
   readonly isStopping: boolean;
 }
 
-export interface PartitionLayout {
+export interface PartitionLayout extends ReplicaSets {
   /** The broker id of the leader; -1 if there is none. */
   readonly leader: number;
   readonly leaderEpoch: number;
-  /** The broker ids of the replicas, with the preferred leader first. */
-  readonly replicas: readonly number[];
-  readonly isr: readonly number[];
 }
 
 export interface TopicLayout {
@@ -101,8 +99,6 @@ export interface ReplicaSnapshot {
   readonly topic: string;
   readonly partition: number;
   readonly sizeBytes: number;
-  /** The replica's lag, in records. */
-  readonly lag: number;
   /** The remote storage state. Only the leader reports it, and only if the partition uses remote storage. */
   readonly remote?: RemoteSnapshot;
 }

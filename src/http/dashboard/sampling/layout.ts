@@ -24,11 +24,12 @@ export function layoutOfImage(image: MetadataImage, { node, config }: HttpContex
     name,
     isInternal: isInternal(name),
     minInsyncReplicas: Number(topicConfigs(image, name).get("min.insync.replicas") ?? byDefault),
-    partitions: partitions.map(({ leader, leaderEpoch, replicas, isr }) => ({
+    partitions: partitions.map(({ leader, leaderEpoch, replicas, isr, addingReplicas }) => ({
       leader,
       leaderEpoch,
       replicas,
       isr,
+      ...addingReplicas.length > 0 && { adding: addingReplicas },
     })),
   }));
   const brokers = [...image.brokers.values()].map(brokerOf);
@@ -42,11 +43,12 @@ export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "v
     name,
     isInternal: isInternal(name),
     minInsyncReplicas,
-    partitions: partitions.map(({ leaderId: leader, leaderEpoch, replicas, isr }) => ({
+    partitions: partitions.map(({ leaderId: leader, leaderEpoch, replicas, isr, adding }) => ({
       leader,
       leaderEpoch,
       replicas,
       isr,
+      ...adding && { adding },
     })),
   }));
   return {

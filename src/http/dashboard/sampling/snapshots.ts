@@ -108,12 +108,11 @@ export async function storageOf(cluster: Cluster): Promise<StorageSnapshot> {
       usableBytes,
     })),
     replicas: directories.flatMap(({ replicas }) => replicas)
-      .map(({ brokerId, topic, partition, sizeBytes, offsetLag, remote }) => ({
+      .map(({ brokerId, topic, partition, sizeBytes, remote }) => ({
         broker: brokerId,
         topic,
         partition,
         sizeBytes,
-        lag: offsetLag,
         ...remote && { remote: { ...remote, failure: remote.failure ?? "" } },
       })),
   };

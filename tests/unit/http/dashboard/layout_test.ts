@@ -38,7 +38,7 @@ Deno.test("a new topic or config record changes the dashboard's view of the clus
 });
 
 Deno.test("the dashboard's cluster view has every topic, however many partitions there are", () => {
-  const partition = { leader: 1, leaderEpoch: 0, replicas: [1], isr: [1] };
+  const partition = { leader: 1, leaderEpoch: 0, replicas: [1], isr: [1], addingReplicas: [] };
   const sizes = { first: 1, huge: 5_000, last: 2 };
   const byName = new Map(
     Object.entries(sizes).map(([name, size]) => [name, { name, partitions: Array(size).fill(partition) }]),

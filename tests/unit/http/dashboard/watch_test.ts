@@ -74,7 +74,7 @@ Deno.test("a user who may describe only one topic and group gets no data on othe
     ...pulse,
     offsets: [{ starts: [0], ends: [77] }, { starts: [0], ends: [3] }],
     groups: [{ ...group, committed: places, ends: [77, 3], lags: [76, 2] }],
-    storage: { disks: [], replicas: [{ broker: 1, topic: "a", partition: 0, sizeBytes: 77, lag: 0 }] },
+    storage: { disks: [], replicas: [{ broker: 1, topic: "a", partition: 0, sizeBytes: 77 }] },
   });
   assert.deepEqual([filter.layout.topics.map(({ name }) => name), seen.offsets], [["b"], [{
     starts: [0],

@@ -8,9 +8,10 @@ import { quotaRows } from "../../../../admin/access/quota_rows.ts";
 import type { listQuotas } from "../../../../admin/access/quotas.ts";
 import type { listUsers } from "../../../../admin/access/users.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
+import { parseSize } from "../../../../config/units.ts";
 import { visible } from "../../../../core/text/visible.ts";
 import { path, write } from "../api.ts";
-import { Chip, Empty, Loaded, PageHead, Panel, Tabs } from "../parts/basics.tsx";
+import { Chip, Empty, Loaded, Note, PageHead, Panel, Tabs } from "../parts/basics.tsx";
 import { ChangeDialog, ConfirmButton, DialogButton, FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice, TextField } from "../parts/fields.tsx";
 import { type Column, ColumnTable } from "../parts/table.tsx";
@@ -50,7 +51,11 @@ function Listing<T>(
   return (
     <Panel flush>
       {shown.length === 0
-        ? <Empty title={`No ${label.toLowerCase().replace("acls", "ACLs")}`} />
+        ? (
+          <Empty
+            title={`No ${rows.length > 0 ? "matching " : ""}${label.toLowerCase().replace("acls", "ACLs")}`}
+          />
+        )
         : (
           <ColumnTable
             label={label}
@@ -222,15 +227,18 @@ function QuotaDialog({ onDone, onClose }: DialogProps) {
   const ip = useSignal("");
   const name = useSignal(QUOTAS[0]!);
   const limit = useSignal("");
+  const isSize = name.value.endsWith("byte_rate");
+  const amount = (isSize ? parseSize(limit.value) : null) ?? Number(limit.value);
+  const isValid = Number.isFinite(amount) && amount > 0;
   const body = {
     ...filled({ user: user.value, clientId: clientId.value, ip: ip.value }),
-    limits: { [name.value]: Number(limit.value) },
+    limits: { [name.value]: amount },
   };
   return (
     <ChangeDialog
       title="Set a quota"
       action="Set"
-      change={Number(limit.value) > 0 ? { method: "PATCH", address: "/quotas", body } : null}
+      change={isValid ? { method: "PATCH", address: "/quotas", body } : null}
       onDone={onDone}
       onClose={onClose}
     >
@@ -238,7 +246,16 @@ function QuotaDialog({ onDone, onClose }: DialogProps) {
       <TextField label="Client id" value={clientId} />
       <TextField label="Address" value={ip} />
       <Choice label="Quota" value={name} options={QUOTAS.map((one) => [one, one])} />
-      <TextField label="Limit" value={limit} hint="Limits apply per broker; rates are per second" />
+      <TextField
+        label="Limit"
+        value={limit}
+        hint={`${
+          isSize ? "Bytes per second, such as 10MiB. " : ""
+        }Limits apply per broker; rates are per second`}
+      />
+      {limit.value !== "" && !isValid && (
+        <Note tone="bad">The limit must be a {isSize ? "size" : "number"} above 0.</Note>
+      )}
     </ChangeDialog>
   );
 }

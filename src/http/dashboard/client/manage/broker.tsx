@@ -53,7 +53,7 @@ function ReassignmentDialog(
       {!hasStarted.value && view}
       {hasStarted.value && (
         <Note tone="good">
-          The reassignments have started. The Brokers page shows where the replicas are.
+          The reassignments have started. The Brokers page shows their progress.
         </Note>
       )}
     </FormDialog>

@@ -142,7 +142,7 @@ export function ChangeDialog(
       {...dialog}
       danger={danger}
       wide={showsPlan}
-      ready={change !== null && isConfirmed && !(showsPlan && !plan.view)}
+      ready={change !== null && isConfirmed && !(showsPlan && (plan.plan === null || plan.isRefused))}
       onSubmit={submit}
     >
       {children}

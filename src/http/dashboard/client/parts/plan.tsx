@@ -117,7 +117,8 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
     }
     return false;
   };
-  return { plan: shown?.plan ?? null, preview, run, view: shown && <PlanView shown={shown} /> };
+  const isRefused = shown?.plan?.changes.some(({ outcome }) => outcome === "refused") === true;
+  return { plan: shown?.plan ?? null, isRefused, preview, run, view: shown && <PlanView shown={shown} /> };
 }
 
 /** A rebalance reports refused reassignments in its response. */
@@ -126,8 +127,12 @@ type PlanResponse = { readonly moves?: readonly { readonly problem?: { readonly 
 function PlanView({ shown: { plan, results, problem, isUnknown, hasBegun } }: { shown: Shown }) {
   const changes = results ?? plan?.changes;
   const warnings = new Set(changes?.flatMap(({ warning }) => warning ?? []));
+  const refusal = results === undefined ? changes?.find(({ outcome }) => outcome === "refused") : undefined;
   return (
     <>
+      {problem === undefined && refusal !== undefined && (
+        <Note tone="bad">{visible(refusal.reason ?? "The change is refused.")}</Note>
+      )}
       {problem !== undefined && <Note tone={isUnknown ? "warn" : "bad"}>{problem}</Note>}
       {hasBegun && plan?.input !== undefined && (
         <Note>
@@ -137,7 +142,9 @@ function PlanView({ shown: { plan, results, problem, isUnknown, hasBegun } }: { 
       )}
       {[...warnings].map((text) => <Note key={text} tone="warn">{`Warning: ${text}.`}</Note>)}
       {changes?.length === 0 && <p role="status">Nothing would change.</p>}
-      {results === undefined && changes !== undefined && changes.length > 0 && <p>{planText(changes)}</p>}
+      {results === undefined && refusal === undefined && changes !== undefined && changes.length > 0 && (
+        <p>{planText(changes)}</p>
+      )}
       {changes !== undefined && changes.length > 0 && (
         <ColumnTable
           label="Changes"

@@ -50,7 +50,7 @@ function SchemaView(
   const address = subject === undefined || version === undefined
     ? path("schemas", "ids", id)
     : `${path("subjects", subjectSegment(subject), "versions", version)}?deleted=true`;
-  const { response, problem } = useResponse<{ readonly schema: string }>(address);
+  const { response, problem } = useResponse<{ readonly schema: string }>(address, { everyMs: Infinity });
   return (
     <div>
       <h3>{title}</h3>

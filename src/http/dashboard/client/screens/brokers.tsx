@@ -1,9 +1,14 @@
 /** @jsxImportSource preact */
 /** The topology: brokers in their racks, and what each broker holds. */
 
+import { computed } from "@preact/signals";
+import type { ClusterStatus, Reassignment } from "../../../../admin/cluster/status.ts";
 import { bytes, count } from "../format.ts";
-import { Bar, Chip, Empty, PageHead, Panel } from "../parts/basics.tsx";
+import { Bar, Chip, Empty, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { BalanceButton } from "../manage/broker.tsx";
+import { ConfirmButton } from "../parts/dialog.tsx";
+import { ColumnTable } from "../parts/table.tsx";
+import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 import { layout, storage } from "../state/live.ts";
 import { type BrokerView, brokerViews } from "../state/view.ts";
@@ -11,9 +16,22 @@ import { PartitionMap } from "./partition_map.tsx";
 
 const NO_RACK = "No rack";
 
-export function BrokerState({ broker: { isFenced, isStopping } }: { broker: BrokerView }) {
+/** Only a user who may describe the cluster gets its disks. */
+const mayDescribeCluster = computed(() => Boolean(storage.value?.disks.length));
+
+type BrokerStatus = ClusterStatus["brokers"][number];
+
+export function BrokerState(
+  { broker: { isFenced, isStopping }, state }: {
+    broker: BrokerView;
+    state?: BrokerStatus["state"] | undefined;
+  },
+) {
   if (isFenced) return <Chip tone="bad">Fenced</Chip>;
   if (isStopping) return <Chip tone="warn">Leaving</Chip>;
+  if (state === "draining" || state === "drained") {
+    return <Chip>{state === "drained" ? "Drained" : "Draining"}</Chip>;
+  }
   return <Chip tone="good">Ready</Chip>;
 }
 
@@ -53,7 +71,7 @@ function Partitions({ label, own, internal }: { label: string; own: number; inte
   );
 }
 
-function BrokerCard({ broker }: { broker: BrokerView }) {
+function BrokerCard({ broker, status }: { broker: BrokerView; status: ClusterStatus | null }) {
   const { id, host, port, outOfSync, isVoter, isActiveController, isServingPage } = broker;
   return (
     <article class={`broker ${broker.isFenced ? "fenced" : ""}`} aria-label={`Broker ${id}`}>
@@ -61,7 +79,7 @@ function BrokerCard({ broker }: { broker: BrokerView }) {
         <h3 class="broker-name">
           <a href={hrefOf(["brokers", id])}>Broker {id}</a>
         </h3>
-        <BrokerState broker={broker} />
+        <BrokerState broker={broker} state={status?.brokers.find((one) => one.id === id)?.state} />
       </div>
       <p class="row small">
         <code>{host}:{port}</code>
@@ -82,7 +100,47 @@ function BrokerCard({ broker }: { broker: BrokerView }) {
   );
 }
 
+function Reassignments({ moves, onDone }: { moves: readonly Reassignment[]; onDone: () => void }) {
+  const nameOf = ({ topic, partition }: Reassignment) => `${topic}-${partition}`;
+  const cancelButton = (move: Reassignment) => (
+    <ConfirmButton
+      label="Cancel reassignment"
+      name={`Cancel the reassignment of ${nameOf(move)}`}
+      change={{
+        method: "POST",
+        address: "/admin/rebalance",
+        body: { moves: [{ topic: move.topic, partition: move.partition, to: null }] },
+      }}
+      onDone={onDone}
+    >
+      The partition keeps its former replicas, and the copied data is deleted.
+    </ConfirmButton>
+  );
+  return (
+    <Panel title="Reassignments" flush>
+      <ColumnTable
+        label="Reassignments"
+        rows={moves}
+        keyOf={nameOf}
+        columns={[
+          { head: "Partition", class: "wrap", cell: nameOf },
+          { head: "Adding", cell: ({ adding }) => adding.join(", ") },
+          { head: "Removing", cell: ({ removing }) => removing.join(", ") },
+          {
+            head: "Progress",
+            class: "number",
+            cell: ({ progress }) => progress === null ? "unknown" : `${Math.floor(progress * 100)}%`,
+          },
+          { head: "Actions", isHeadHidden: true, cell: cancelButton },
+        ]}
+      />
+    </Panel>
+  );
+}
+
 export function Brokers() {
+  const status = useResponse<ClusterStatus>(mayDescribeCluster.value ? "/cluster/status" : null);
+  const moves = status.response?.reassignments ?? [];
   const brokers = brokerViews.value;
   const machines = new Set(brokers.map(({ host }) => host)).size;
   // Brokers without a rack are grouped by host name. This is done only if there are several hosts, and at least one of
@@ -109,11 +167,17 @@ export function Brokers() {
             <section key={rack} class="rack" aria-label={rack === NO_RACK ? rack : `Rack ${rack}`}>
               <h2 class={racks.size > 1 || rack !== NO_RACK ? "" : "hidden"}>{rack}</h2>
               <div class="rack-brokers">
-                {members.map((broker) => <BrokerCard key={broker.id} broker={broker} />)}
+                {members.map((broker) => (
+                  <BrokerCard key={broker.id} broker={broker} status={status.response} />
+                ))}
               </div>
             </section>
           ))}
         </div>
+        {status.problem !== null && (
+          <Note tone="warn">The reassignments could not be loaded: {status.problem}</Note>
+        )}
+        {moves.length > 0 && <Reassignments moves={moves} onDone={status.askAgain} />}
         {brokers.length > 0 && <PartitionMap />}
       </div>
     </>

@@ -69,7 +69,9 @@ function BlockView({ block }: { block: Block }) {
 }
 
 function Contents() {
-  const { response: pages, problem } = useResponse<readonly PageEntry[]>("/dashboard/manual");
+  const { response: pages, problem } = useResponse<readonly PageEntry[]>("/dashboard/manual", {
+    everyMs: Infinity,
+  });
   const query = useSignal("");
   const isSearching = query.value.trim() !== "";
   return (
@@ -104,7 +106,9 @@ function Contents() {
 }
 
 function Page({ name }: { name: string }) {
-  const { response, problem } = useResponse<readonly Block[]>(`/dashboard/manual${path(name)}`);
+  const { response, problem } = useResponse<readonly Block[]>(`/dashboard/manual${path(name)}`, {
+    everyMs: Infinity,
+  });
   const section = route.value.path[2];
   useEffect(() => document.getElementById(`${SECTION}${section}`)?.scrollIntoView(), [response, section]);
   if (problem) return <Note tone="bad">{problem}</Note>;

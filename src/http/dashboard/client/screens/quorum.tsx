@@ -2,13 +2,14 @@
 /** The metadata quorum and the replication of partitions: offsets, lag, epochs. */
 
 import type { QuorumReplica } from "../../../../admin/cluster/quorum.ts";
+import { sum } from "../../../../core/collections/lists.ts";
 import { bytes, count, duration } from "../format.ts";
 import { Chip, Empty, Figures, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { Chart, SpanChoice } from "../parts/chart.tsx";
 import { ColumnTable } from "../parts/table.tsx";
-import { beat, pulse, storage } from "../state/live.ts";
+import { beat, layout, pulse, storage } from "../state/live.ts";
 import { hrefOf } from "../state/route.ts";
-import { brokerViews, partitionShapes } from "../state/view.ts";
+import { brokerViews, isStale, partitionShapes, type PartitionView } from "../state/view.ts";
 import { Replicas } from "./topics/partition_table.tsx";
 
 const lineColours = ["--water", "--water-2", "--gold", "--good", "--bad"];
@@ -55,19 +56,36 @@ function QuorumTable() {
   );
 }
 
+/** The bytes that a broker's replicas outside the ISR have less than their leaders; -1 if a size is unknown. */
+function missingBytes(
+  broker: number,
+  behind: readonly PartitionView[],
+  sizes: ReadonlyMap<string, number>,
+): number {
+  const missing = behind.map(({ topic, index, leader }) => {
+    const sizeOn = (id: number) => sizes.get(`${topic}/${index}/${id}`) ?? NaN;
+    return Math.max(0, sizeOn(leader) - sizeOn(broker));
+  });
+  return missing.some(Number.isNaN) ? -1 : sum(missing);
+}
+
+/** A follower knows only its own high watermark, so its own figure for the lag is always about 0. */
 function Followers() {
-  const leaders = new Map(
-    partitionShapes.value.map(({ topic, index, leader }) => [`${topic}/${index}`, leader]),
-  );
-  const following = Map.groupBy(
-    (storage.value?.replicas ?? []).filter(({ broker, topic, partition }) =>
-      leaders.get(`${topic}/${partition}`) !== broker
-    ),
-    ({ broker }) => broker,
+  const sizes = new Map(
+    storage.value?.replicas.map((one) => [`${one.topic}/${one.partition}/${one.broker}`, one.sizeBytes]),
   );
   const rows = brokerViews.value.map(({ id, dataBytes }) => {
-    const lags = (following.get(id) ?? []).map(({ lag }) => Math.max(0, lag));
-    return { id, dataBytes, lags };
+    const followed = partitionShapes.value.filter(({ leader, replicas }) =>
+      leader !== id && replicas.includes(id)
+    );
+    const behind = followed.filter(({ isr }) => !isr.includes(id));
+    return {
+      id,
+      dataBytes,
+      follows: followed.length,
+      behind: behind.length,
+      missing: missingBytes(id, behind, sizes),
+    };
   });
   return (
     <ColumnTable
@@ -76,13 +94,12 @@ function Followers() {
       keyOf={({ id }) => id}
       columns={[
         { head: "Broker", cell: ({ id }) => `Broker ${id}` },
-        { head: "Follows", class: "number", cell: ({ lags }) => count(lags.length) },
-        { head: "Behind", class: "number", cell: ({ lags }) => count(lags.filter((lag) => lag > 0).length) },
-        { head: "Lag", class: "number", cell: ({ lags }) => count(lags.reduce((sum, lag) => sum + lag, 0)) },
+        { head: "Follows", class: "number", cell: ({ follows }) => count(follows) },
+        { head: "Not in sync", class: "number", cell: ({ behind }) => count(behind) },
         {
-          head: "Highest lag",
+          head: "Left to copy",
           class: "number",
-          cell: ({ lags }) => count(lags.reduce((most, lag) => Math.max(most, lag), 0)),
+          cell: ({ missing }) => missing < 0 ? "unknown" : bytes(missing),
         },
         { head: "Logs", class: "number", cell: ({ dataBytes }) => bytes(dataBytes) },
       ]}
@@ -92,7 +109,15 @@ function Followers() {
 
 function Troubled() {
   const troubled = partitionShapes.value.filter(({ health }) => health !== "well");
-  if (troubled.length === 0) return <Empty title="Every replica is in sync" />;
+  if (troubled.length === 0) {
+    return (
+      <Empty
+        title={isStale.value || layout.value === null
+          ? "The state of the replicas is unknown"
+          : "Every replica is in sync"}
+      />
+    );
+  }
   return (
     <ColumnTable
       label="Partitions that are not in sync"

@@ -3,13 +3,15 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { messageOf } from "../../../../core/errors.ts";
-import { request } from "../api.ts";
+import { ApiError, request } from "../api.ts";
 
 /** The time in milliseconds that brokers need to learn of a change after the controller has acknowledged it. */
 const SETTLE_MS = 700;
 
+const REFRESH_MS = 5_000;
+
 interface AskOptions {
-  /** Repeats the request at this interval. */
+  /** The pause before the request is repeated; Infinity for data that never changes. */
   readonly everyMs?: number;
   /** Repeats the request whenever this value changes. */
   readonly after?: unknown;
@@ -24,10 +26,14 @@ export interface ResponseState<T> {
   askAgain(): void;
 }
 
-/** Loads JSON from the URL `address`, and reloads it when `address` changes. A null address loads nothing. */
+/** New data could change the action of an open dialog, or remove the row that the dialog belongs to. */
+const isPaused = () =>
+  document.visibilityState === "hidden" || document.querySelector("dialog[open]") !== null;
+
+/** Loads JSON from the URL `address`, and keeps it up to date. A null address loads nothing. */
 export function useResponse<T>(
   address: string | null,
-  { everyMs, after }: AskOptions = {},
+  { everyMs = REFRESH_MS, after }: AskOptions = {},
 ): ResponseState<T> {
   // Each result is stored with its address, so that a screen never shows the previous address's data.
   const last = useSignal<
@@ -37,20 +43,27 @@ export function useResponse<T>(
   useEffect(() => {
     if (address === null) return;
     const stop = new AbortController();
-    const ask = async () => {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const ask = async (isRefresh: boolean) => {
+      const mayShow = () => !stop.signal.aborted && !(isRefresh && isPaused());
       try {
-        const response = await request<T>("GET", address, undefined, stop.signal);
-        if (!stop.signal.aborted) last.value = { address, response, problem: null };
+        const response = mayShow()
+          ? { value: await request<T>("GET", address, undefined, stop.signal) }
+          : null;
+        if (response !== null && mayShow()) last.value = { address, response: response.value, problem: null };
       } catch (error) {
         const response = last.value?.address === address ? last.value.response : null;
-        if (!stop.signal.aborted) last.value = { address, response, problem: messageOf(error) };
+        const problem = `${response === null ? "" : "This data could not be refreshed: "}${messageOf(error)}`;
+        if (mayShow()) last.value = { address, response, problem };
+        // Brokers log each denial.
+        if (error instanceof ApiError && error.status === 403) return;
       }
+      if (everyMs < Infinity && !stop.signal.aborted) timer = setTimeout(() => void ask(true), everyMs);
     };
-    void ask();
-    const timer = everyMs === undefined ? undefined : setInterval(ask, everyMs);
+    void ask(false);
     return () => {
       stop.abort();
-      clearInterval(timer);
+      clearTimeout(timer);
     };
   }, [address, everyMs, after, asked.value]);
   const { response = null, problem = null } = last.value?.address === address ? last.value : {};

@@ -1,6 +1,7 @@
 /** The data for the screens, combined from the cluster metadata (`layout`) and the newest live update (`pulse`). */
 
 import { computed } from "@preact/signals";
+import { lacksReplicas } from "../../../../core/partition_health.ts";
 import type {
   BrokerLayout,
   GroupSnapshot,
@@ -97,10 +98,10 @@ export const runsApplications = computed(() =>
   layout.value?.topics.some(({ name }) => name === APPLICATIONS_TOPIC) === true
 );
 
-function healthOf({ leader, isr, replicas }: PartitionLayout, minIsr: number): PartitionHealth {
-  if (leader < 0) return "offline";
-  if (isr.length < Math.min(minIsr, replicas.length)) return "under-min-isr";
-  return isr.length < replicas.length ? "under-replicated" : "well";
+function healthOf(partition: PartitionLayout, minIsr: number): PartitionHealth {
+  if (partition.leader < 0) return "offline";
+  if (lacksReplicas(partition, minIsr)) return "under-min-isr";
+  return lacksReplicas(partition) ? "under-replicated" : "well";
 }
 
 function topicsOf(
@@ -169,7 +170,7 @@ function brokersOf(
       replicas: here.filter(({ isInternal }) => !isInternal).length,
       internalLeaders: led.filter(({ isInternal }) => isInternal).length,
       internalReplicas: here.filter(({ isInternal }) => isInternal).length,
-      outOfSync: here.filter(({ isr }) => !isr.includes(id)).length,
+      outOfSync: here.filter(({ isr, adding }) => !isr.includes(id) && !adding?.includes(id)).length,
       dataBytes: own.length === 0 ? -1 : own.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
       isVoter: voters.has(id),
       isActiveController: now?.quorum?.leaderId === id,

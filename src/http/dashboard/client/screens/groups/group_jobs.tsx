@@ -78,7 +78,9 @@ export function GroupJobs({ groupId }: { groupId: string }) {
   return (
     <Panel title={response?.hasMore ? `First ${response.jobs.length} jobs` : "Jobs"} aside={choice} flush>
       {(problem === null ? response?.warnings : [problem])?.map((text) => <Note key={text}>{text}</Note>)}
-      {response?.jobs.length === 0 && <Empty title="No unfinished jobs" />}
+      {response?.jobs.length === 0 && (
+        <Empty title={`No ${state.value === "all" ? "unfinished" : state.value} jobs`} />
+      )}
       {response !== null && response.jobs.length > 0 && (
         <ColumnTable
           label="Jobs"

@@ -6,7 +6,6 @@
 
 import { useSignal } from "@preact/signals";
 import { path } from "../../api.ts";
-import { plural } from "../../format.ts";
 import { ChangeDialog, DeleteDialog } from "../../parts/dialog.tsx";
 import { Choice, TextField, TimeField } from "../../parts/fields.tsx";
 import type { GroupView } from "../../state/view.ts";
@@ -43,7 +42,7 @@ function useTopicPartitionFields(
         label="Topic"
         value={topic}
         class="grow"
-        options={options(offersAll ? `all ${plural(topics.length, "topic")}` : null, topics)}
+        options={options(offersAll ? "all topics with offsets" : null, topics)}
       />
       {named !== ALL && (
         <Choice label="Partition" value={partition} class="narrow" options={options("all", numbers)} />

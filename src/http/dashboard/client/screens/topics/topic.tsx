@@ -93,9 +93,9 @@ function DeleteTopic(
       list="topics"
       onClose={onClose}
     >
-      All{" "}
-      {records < 0 ? "" : `${count(records)} `}records ({sizeBytes < 0 ? "size unknown" : bytes(sizeBytes)})
-      are permanently deleted from every broker. A running producer may create the topic again.
+      All records ({records < 0 ? "" : `up to ${count(records)}, `}
+      {sizeBytes < 0 ? "size unknown" : bytes(sizeBytes)}) are permanently deleted from every broker. A
+      running producer may create the topic again.
     </DeleteDialog>
   );
 }

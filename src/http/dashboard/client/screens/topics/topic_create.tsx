@@ -33,7 +33,8 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
     replicationFactor: Number(replicas.value),
     configs: parsed,
   };
-  const isComplete = /^[\w.-]{1,249}$/.test(name.value) && problem === null;
+  const isNameValid = /^[\w.-]{1,249}$/.test(name.value);
+  const isComplete = isNameValid && problem === null;
   return (
     <ChangeDialog
       title="Create a topic"
@@ -48,6 +49,11 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
         required
         hint="ASCII letters, digits, dots, underscores, hyphens"
       />
+      {name.value !== "" && !isNameValid && (
+        <Note tone="bad">
+          A topic name has up to 249 ASCII letters, digits, dots, underscores and hyphens.
+        </Note>
+      )}
       <div class="row top">
         <TextField
           label="Partitions"
