@@ -236,8 +236,17 @@ export class BrokerProcess implements AsyncDisposable {
 
   /** The physical memory that the process uses now, in bytes. */
   residentBytes(): number {
+    return this.#statusBytes("VmRSS");
+  }
+
+  /** The most physical memory that the process has used, in bytes. */
+  peakResidentBytes(): number {
+    return this.#statusBytes("VmHWM");
+  }
+
+  #statusBytes(name: string): number {
     const status = Deno.readTextFileSync(`/proc/${this.pid}/status`);
-    return Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]) * 1024;
+    return Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, "m").exec(status)?.[1]) * 1024;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -83,7 +83,11 @@ requires(BROWSER).test(
 requires(BROWSER).test(
   "a reassignment is no fault, is shown with its progress, and can be cancelled",
   async () => {
-    await using nodes = await startNodes(2, { "http.listen": "127.0.0.1:0", "rebalance.mode": "off", "rebalance.throttle.bytes.per.second": 1024 });
+    await using nodes = await startNodes(2, {
+      "http.listen": "127.0.0.1:0",
+      "rebalance.mode": "off",
+      "rebalance.throttle.bytes.per.second": 1024,
+    });
     const { succeed, output } = commands(nodes);
     await succeed("topic create t --replication-factor 1");
     await succeed("produce t --compression none", `${"x".repeat(100_000)}\n`.repeat(100));

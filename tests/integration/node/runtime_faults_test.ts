@@ -53,10 +53,8 @@ async function answersHalfClosedClient({ address }: BrokerProcess): Promise<void
 }
 
 async function boundsUnreadResponses(broker: BrokerProcess): Promise<void> {
-  const peakBytes = () =>
-    Number(/^VmHWM:\s+(\d+)/m.exec(Deno.readTextFileSync(`/proc/${broker.pid}/status`))![1]) * 1024;
   using clients = new DisposableStack();
-  const before = peakBytes();
+  const before = broker.peakResidentBytes();
   const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 6 * MIB }];
   const request = { maxWaitMs: 100, minBytes: 1, maxBytes: 6 * MIB, topics: [{ topic: "t", partitions }] };
   for (let count = 0; count < 40; count++) {
@@ -66,7 +64,10 @@ async function boundsUnreadResponses(broker: BrokerProcess): Promise<void> {
   using other = await WireClient.connect(broker.address);
   // These round trips give the broker time to read the records.
   for (let trip = 0; trip < 500; trip++) await other.send(apiVersions, 0, {});
-  assert.ok(peakBytes() - before < 400 * MIB, `the memory grew by ${peakBytes() - before} bytes`);
+  assert.ok(
+    broker.peakResidentBytes() - before < 400 * MIB,
+    `the memory grew by ${broker.peakResidentBytes() - before} bytes`,
+  );
 }
 
 async function freesPlacesOfWaitingRequests(broker: BrokerProcess): Promise<void> {
