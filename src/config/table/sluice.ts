@@ -42,7 +42,7 @@ export const sluiceConfigs = {
     "How long a broker must be down before its replicas are rebuilt on the other brokers. Nothing is rebuilt " +
       "while several machines are down, or with rebalance.mode=off.",
     1_800_000,
-    { min: 0, update: "cluster-wide", acts: true, own: true },
+    { min: 0, update: "cluster-only", acts: true, own: true },
   ),
   "rebalance.max.concurrent.moves": int(
     "How many partitions automatic rebalancing moves at the same time.",

@@ -72,6 +72,7 @@ Deno.test("a config that only the controller reads is refused for a single broke
   for (
     const change of [
       "rebalance.mode=off",
+      "rebalance.replace.after.ms=60000",
       "default.replication.automatic=false",
       "unclean.leader.election.enable=false",
     ]
