@@ -18,7 +18,7 @@ import { type Endpoint, matcherOf } from "../router.ts";
 export interface Need {
   readonly permission: Permission;
   readonly name: string | null;
-  /** If set, a user who lacks `permission` is still allowed if the user has DESCRIBE on at least one topic. */
+  /** If set, a user who lacks `permission` is still allowed if the user may describe some topic, which need not exist. */
   readonly orAnyTopic?: true;
 }
 

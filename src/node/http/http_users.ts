@@ -12,6 +12,11 @@ import { Access } from "../../server/access/access.ts";
 import { AuditLog } from "../../server/access/audit_log.ts";
 import type { NodeContext } from "../node_context.ts";
 
+/** The permissions on a topic that include DESCRIBE. */
+const DESCRIBING = (["DESCRIBE", "READ", "WRITE", "DELETE", "ALTER"] as const).map((name) =>
+  TopicPermission[name]
+);
+
 /** The client id for which quotas count the work of an HTTP request. */
 export const REST_CLIENT_ID = "sluice-rest";
 
@@ -39,9 +44,7 @@ export class HttpUsers {
     if (!access.isRestricted) return true;
     const asker = { connection };
     const topics = () => [...this.#context.image().topics.byName.keys()];
-    if (orAnyTopic && topics().some((topic) => access.has(asker, TopicPermission.DESCRIBE, topic))) {
-      return true;
-    }
+    if (orAnyTopic && DESCRIBING.some((one) => access.hasAny(asker, one))) return true;
     return name === null && permission.resourceType === ResourceType.TOPIC
       ? topics().every((topic) => access[how](asker, permission, topic))
       : access[how](asker, permission, name ?? undefined);

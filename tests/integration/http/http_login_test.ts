@@ -163,6 +163,15 @@ Deno.test("http login: a session from the login page lasts until logout", async 
   assert.equal(await statusOf(ask("/topics", { cookie })), 401);
 });
 
+Deno.test("http login: a user with permissions on a prefix that has no topic yet gets the dashboard", async () => {
+  const bootstrap = ["--bootstrap", bootstrapOf(shared.address)];
+  const env = { SLUICE_NEW_PASSWORD: "d" };
+  assert.equal((await runCommand(["user", "create", "dora", ...bootstrap], { env })).code, 0);
+  await becomes(() => statusOf(ask("/", basic("dora:d"))), 403);
+  assert.equal((await runCommand(["acl", "add", "dora", "read", "topic:unused.*", ...bootstrap])).code, 0);
+  await becomes(() => statusOf(ask("/", basic("dora:d"))), 200);
+});
+
 Deno.test("http login: a session ends when its user is deleted or the password changes", async () => {
   const bootstrap = ["--bootstrap", bootstrapOf(shared.address)];
   const run = async (command: string, password = "") => {
