@@ -166,6 +166,13 @@ async function recordsAreFollowed({ page }: WatchedPage, url: string): Promise<v
     await page.waitForTimeout(100);
   }
   await seen;
+  await page.locator("tr.record .expand").first().click();
+  await shows(page, ".panel", "Paused");
+  const body = JSON.stringify({ value: "during the pause" });
+  const headers = { "content-type": "application/json" };
+  await (await fetch(`${url}topics/made-here/produce`, { method: "POST", headers, body })).text();
+  await page.getByRole("button", { name: "Resume" }).click();
+  await shows(page, ".records tbody", "during the pause");
   await page.getByRole("button", { name: "Stop" }).click();
   await page.getByRole("button", { name: "Stop" }).waitFor({ state: "detached" });
 }

@@ -118,6 +118,8 @@ export class RecordSearch {
   readonly progress = signal<Progress | null>(null);
   /** The number of matches received while following new records; null in a normal search. */
   readonly arrived = signal<number | null>(null);
+  /** The newest records while following is paused, which {@link showHeld} shows; null while it is not paused. */
+  readonly held = signal<readonly StoredRecord[] | null>(null);
   /** The records that the search or the stream could not test. */
   readonly unreadable = signal<UnreadableRecords | undefined>(undefined);
   /** The message about the latest offset reset of each followed partition. */
@@ -180,6 +182,7 @@ export class RecordSearch {
       this.unreadable.value = undefined;
       this.resets.value = new Map();
       this.arrived.value = isFollowing ? 0 : null;
+      this.held.value = null;
     });
     this.#query = { ...terms, ...this.#range };
     this.#pageSize = Math.min(BULK_PAGE, Math.max(PAGE, this.partition.value === ALL ? partitions : 0));
@@ -266,7 +269,7 @@ export class RecordSearch {
       stop.addEventListener("abort", resolve);
       const onRecords = (newest: readonly StoredRecord[], count: number) =>
         batch(() => {
-          this.found.value = newest;
+          (this.held.value === null ? this.found : this.held).value = newest;
           this.arrived.value = count;
         });
       const onUnreadable = (more: UnreadableRecords) =>
@@ -284,6 +287,18 @@ export class RecordSearch {
       );
     });
   }
+
+  /** Keeps the shown records in place while a topic is followed. New records are still received. */
+  readonly pause = (): void => {
+    if (this.arrived.value !== null && this.isBusy.value) this.held.value ??= this.found.value;
+  };
+
+  readonly showHeld = (): void => {
+    batch(() => {
+      this.found.value = this.held.value ?? this.found.value;
+      this.held.value = null;
+    });
+  };
 
   get #terms(): Query {
     const { value: partition } = this.partition;

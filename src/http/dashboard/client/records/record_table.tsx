@@ -48,10 +48,15 @@ function linkTo({ partition, offset }: StoredRecord): string {
   return hrefOf(route.value.path, query);
 }
 
-function RecordRows({ record, paths }: { record: StoredRecord; paths: readonly string[] }) {
+function RecordRows(
+  { record, paths, onOpen }: { record: StoredRecord; paths: readonly string[]; onOpen: () => void },
+) {
   const isSending = useSignal(false);
   const open = useSignal(false);
-  const toggle = () => open.value = !open.value;
+  const toggle = () => {
+    open.value = !open.value;
+    if (open.value) onOpen();
+  };
   const { partition, offset, headers } = record;
   return (
     <>
@@ -138,17 +143,29 @@ const heads = [
 ];
 
 /** Rows are only drawn again when their record or the columns change, so that long lists stay smooth. */
-function CachedRows({ record, columns }: { record: StoredRecord; columns: string }) {
-  return useMemo(() => <RecordRows record={record} paths={columnsIn(columns).paths} />, [record, columns]);
+function CachedRows(
+  { record, columns, onOpen }: { record: StoredRecord; columns: string; onOpen: () => void },
+) {
+  return useMemo(() => <RecordRows record={record} paths={columnsIn(columns).paths} onOpen={onOpen} />, [
+    record,
+    columns,
+  ]);
 }
 
 /** The table of records. `columns` is a comma-separated list of field paths to show as extra columns. */
-export function RecordTable({ records, columns }: { records: readonly StoredRecord[]; columns: string }) {
+export function RecordTable(
+  { records, columns, onOpen }: { records: readonly StoredRecord[]; columns: string; onOpen: () => void },
+) {
   const fields = columnsIn(columns).paths.map((head) => ({ head }));
   return (
     <Table label="Records" class="records" heads={headsOf([...heads, ...fields, { head: "Value" }])}>
       {records.map((record) => (
-        <CachedRows key={`${record.partition}/${record.offset}`} record={record} columns={columns} />
+        <CachedRows
+          key={`${record.partition}/${record.offset}`}
+          record={record}
+          columns={columns}
+          onOpen={onOpen}
+        />
       ))}
     </Table>
   );

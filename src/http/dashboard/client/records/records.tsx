@@ -71,6 +71,11 @@ function SearchForm(
       />
       <TextField label="Columns" value={columns} class="grow mono" placeholder="value.total, headers.trace" />
       <button type="submit" class="button main-action">{from.value === FOLLOW ? "Follow" : "Search"}</button>
+      {search.held.value !== null
+        ? <button type="button" class="button" onClick={search.showHeld}>Resume</button>
+        : search.isBusy.value && search.arrived.value !== null && (
+          <button type="button" class="button" onClick={search.pause}>Pause</button>
+        )}
       {search.isBusy.value && (
         <button type="button" class="button" onClick={() => search.stop()}>
           Stop
@@ -80,9 +85,11 @@ function SearchForm(
   );
 }
 
-function statusOf({ found, progress: { value: progress }, arrived, isBusy }: RecordSearch): string {
+function statusOf({ found, progress: { value: progress }, arrived, held, isBusy }: RecordSearch): string {
   if (arrived.value !== null) {
-    return `${plural(found.value.length, "record")} shown, ${count(arrived.value)} arrived`;
+    return `${held.value === null ? "" : "Paused: "}${plural(found.value.length, "record")} shown, ${
+      count(arrived.value)
+    } arrived`;
   }
   if (progress === null) return isBusy.value ? "Searching" : "";
   const matches = plural(found.value.length, "match", "matches");
@@ -195,7 +202,13 @@ export function Records({ topic }: { topic: TopicView }) {
       >
         <Pager search={search} />
         {found.length > 0
-          ? <RecordTable records={found.slice(first, first + MAX_DRAWN)} columns={columns.value} />
+          ? (
+            <RecordTable
+              records={found.slice(first, first + MAX_DRAWN)}
+              columns={columns.value}
+              onOpen={search.pause}
+            />
+          )
           : <Nothing search={search} />}
         {progress !== null && (
           <div class="more actions">
