@@ -17,7 +17,7 @@ import {
 } from "./state/live.ts";
 import { route } from "./state/route.ts";
 import { chooseTheme, type Theme, theme } from "./state/theme.ts";
-import { isStale, runsApplications, troubles } from "./state/view.ts";
+import { isClusterHidden, isStale, runsApplications, troubles } from "./state/view.ts";
 import { followers, MANY_FOLLOWERS } from "./state/tabs.ts";
 import { areFindingsHidden, findings } from "./state/findings.ts";
 
@@ -34,7 +34,7 @@ const navigationEntries: readonly {
   { path: "groups", label: "Groups", icon: "groups" },
   { path: "schemas", label: "Schemas", icon: "schemas", isShown: () => hasRegistry.value },
   { path: "programs", label: "Stream applications", icon: "programs", isShown: () => runsApplications.value },
-  { path: "access", label: "Access", icon: "access" },
+  { path: "access", label: "Access", icon: "access", isShown: () => !isClusterHidden.value },
   { path: "flow", label: "Flow", icon: "flow" },
   { path: "quorum", label: "Quorum", icon: "quorum", isShown: () => pulse.value?.isQuorumHidden !== true },
   { path: "manual", label: "Manual", icon: "manual" },

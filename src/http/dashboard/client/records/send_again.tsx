@@ -20,7 +20,7 @@ import { decodedOf, type Header, type StoredRecord } from "./stored_record.ts";
 import { topicShapes } from "../state/view.ts";
 import { withLineEnds } from "./line_ends.ts";
 import { type BinaryType, plainBytes } from "./plain_bytes.ts";
-import { type Failure } from "./bulk_send.ts";
+import type { Failure, Store } from "./bulk_send.ts";
 
 const UUID_TEXT_LENGTH = 36;
 
@@ -92,7 +92,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   );
   const address = `/${cluster.value}${path("topics", topic.value, "produce").slice(1)}`;
   /** Stores copies of records, with the fields in `edits` replaced. */
-  const store = async (records: readonly StoredRecord[], edits: object = {}) => {
+  const send = async (records: readonly StoredRecord[], edits: object = {}) => {
     const copies = records.map(({ key, keyBase64, value, valueBase64, headers, ...rest }) => ({
       key,
       keyBase64,
@@ -107,13 +107,19 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
       ...partitionFieldsOf(rest),
       ...edits,
     }));
-    type Outcome = { readonly problem?: Failure; readonly warning?: string };
+    type Outcome = {
+      readonly partition?: number;
+      readonly offset?: number;
+      readonly problem?: Failure;
+      readonly warning?: string;
+    };
     const response = await write<{ records: readonly Outcome[] }>("POST", address, { records: copies });
-    return response.records.map((one) => {
-      if (one.warning) warnings.value = { [address]: one.warning, ...warnings.value };
-      return one.problem ?? null;
-    });
+    for (const { warning } of response.records) {
+      if (warning) warnings.value = { [address]: warning, ...warnings.value };
+    }
+    return response.records;
   };
+  const store: Store = async (records) => (await send(records)).map(({ problem }) => problem ?? null);
   /** Fetches the current topic id of the target, which changes if the topic is recreated. */
   const currentId = async () => {
     const { topics } = await request<OutputOf<typeof listTopics>>("GET", `/${cluster.value}topics`);
@@ -123,7 +129,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   };
   const warning = warnings.value[address];
   const note = warning && <Note tone="warn">Warning: {visible(warning)}.</Note>;
-  return { topic: topic.value, currentId, address, fields, warnings, note, store };
+  return { topic: topic.value, currentId, address, fields, warnings, note, send, store };
 }
 
 /** The type that the page shows a key or value as; null if it shows the stored text or base64. */
@@ -192,7 +198,7 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
     const staleHeader = sendsNull && !wasTombstone ? "__value_schema_id" : null;
     target.warnings.value = {};
     sentTo.value = null;
-    await target.store([record], {
+    const [stored] = await target.send([record], {
       ...key.changes(),
       ...sendsNull
         ? { value: null, valueBase64: undefined, decodedValue: undefined }
@@ -201,7 +207,7 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
       // The user has confirmed that the copy is committed.
       ...record.transaction === "aborted" && { transaction: undefined },
     });
-    sentTo.value = target.topic;
+    sentTo.value = `${target.topic}. It is in partition ${stored!.partition} at offset ${stored!.offset}`;
     return "stay" as const;
   };
   return (

@@ -1,7 +1,6 @@
 /** @jsxImportSource preact */
 /** The topology: brokers in their racks, and what each broker holds. */
 
-import { computed } from "@preact/signals";
 import type { ClusterStatus, Reassignment } from "../../../../admin/cluster/status.ts";
 import { bytes, count } from "../format.ts";
 import { Bar, Chip, Empty, Note, PageHead, Panel } from "../parts/basics.tsx";
@@ -10,14 +9,11 @@ import { ConfirmButton } from "../parts/dialog.tsx";
 import { ColumnTable } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
-import { layout, storage } from "../state/live.ts";
-import { type BrokerView, brokerViews } from "../state/view.ts";
+import { layout, pulse, storage } from "../state/live.ts";
+import { type BrokerView, brokerViews, isClusterHidden } from "../state/view.ts";
 import { PartitionMap } from "./partition_map.tsx";
 
 const NO_RACK = "No rack";
-
-/** Only a user who may describe the cluster gets its disks. */
-const mayDescribeCluster = computed(() => Boolean(storage.value?.disks.length));
 
 type BrokerStatus = ClusterStatus["brokers"][number];
 
@@ -77,7 +73,7 @@ function BrokerCard({ broker, status }: { broker: BrokerView; status: ClusterSta
     <article class={`broker ${broker.isFenced ? "fenced" : ""}`} aria-label={`Broker ${id}`}>
       <div class="row">
         <h3 class="broker-name">
-          <a href={hrefOf(["brokers", id])}>Broker {id}</a>
+          {isClusterHidden.value ? `Broker ${id}` : <a href={hrefOf(["brokers", id])}>Broker {id}</a>}
         </h3>
         <BrokerState broker={broker} state={status?.brokers.find((one) => one.id === id)?.state} />
       </div>
@@ -139,7 +135,9 @@ function Reassignments({ moves, onDone }: { moves: readonly Reassignment[]; onDo
 }
 
 export function Brokers() {
-  const status = useResponse<ClusterStatus>(mayDescribeCluster.value ? "/cluster/status" : null);
+  const status = useResponse<ClusterStatus>(
+    pulse.value === null || isClusterHidden.value ? null : "/cluster/status",
+  );
   const moves = status.response?.reassignments ?? [];
   const brokers = brokerViews.value;
   const machines = new Set(brokers.map(({ host }) => host)).size;
@@ -153,7 +151,11 @@ export function Brokers() {
         title="Brokers"
         lead="The brokers with their leaders and replicas. The controllers form the metadata quorum; one controller is active."
       >
-        <a class="button" href={hrefOf(["brokers", "connections"])}>Connections</a>
+        {!isClusterHidden.value && (
+          <a class="button" href={hrefOf(["brokers", "connections"])}>
+            Connections
+          </a>
+        )}
         {brokers.length > 1 && <BalanceButton />}
       </PageHead>
       <div class="stack">

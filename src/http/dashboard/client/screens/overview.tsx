@@ -9,6 +9,7 @@ import { beat, groups, latestRate, layout, mayHideGroups, pulse } from "../state
 import {
   brokerViews,
   groupViews,
+  isClusterHidden,
   mayMissGroups,
   topicShapes,
   topicViews,
@@ -121,7 +122,7 @@ interface Shown extends ChartProps {
 const charts: readonly Shown[] = [
   {
     title: "Records per second",
-    aside: () => "whole cluster",
+    aside: () => isClusterHidden.value ? "the topics that you may see" : "whole cluster",
     format: rate,
     lines: [
       { series: "in", label: "Produced", colour: "--water" },

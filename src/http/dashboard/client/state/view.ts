@@ -202,6 +202,11 @@ export function withInternal(one: string, things: readonly { readonly isInternal
  */
 export const isStale = computed(() => connection.value === "lost" || hasNoController.value);
 
+/** Whether the user may not describe the cluster, and therefore gets neither its quorum nor its disks. */
+export const isClusterHidden = computed(() =>
+  pulse.value?.isQuorumHidden === true && !storage.value?.disks.length
+);
+
 const hasNoController = computed(() => pulse.value?.quorum === null && !pulse.value.isQuorumHidden);
 
 export interface Trouble {
