@@ -3,9 +3,8 @@
  * comes from --registry, SLUICE_REGISTRY or `schema.registry.url`, or else from the `http.listen` config of a broker.
  */
 
-import { describeBrokerConfigs } from "../../admin/configs/operations.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { BrokerError } from "../../client/errors.ts";
+import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { ClientConfig, forRegistry } from "../../config/client_config.ts";
 import { CommandError } from "../../core/command_error.ts";
 import {
@@ -30,6 +29,9 @@ import { RegistryClient, RegistryRefusal } from "./registry_client.ts";
 import { basicAuthOf, type RegistryAccess } from "../../admin/schemas/http_registry.ts";
 import { httpCredentials } from "../../security/client_security.ts";
 import { parseUrl } from "../../admin/schemas/registry_url.ts";
+import { ResourceType } from "../../client/admin/configs.ts";
+import { describeConfigs } from "../../protocol/messages/32_describe_configs.ts";
+import { REGISTRY_ADDRESS_CONFIGS } from "../../config/table/access/http.ts";
 
 export interface RegistryOptions extends ConnectionOptions {
   readonly registry: string | undefined;
@@ -140,8 +142,7 @@ async function loginOfFlags(settings: RegistrySettings, context: Caller): Promis
 /**
  * Chooses the credentials for a registry. Its own basic auth configs come first, except for a dashboard visitor at the
  * cluster's own registry. Otherwise the broker password goes to the cluster's own registry, and to another one with
- * SASL_INHERIT. A registry that the user has named gets it only after a challenge with Sluice's realm, because the user
- * may not be allowed to look up the address of the cluster's own.
+ * SASL_INHERIT. A registry that the user has named counts as the cluster's own only if a broker confirms its address.
  */
 async function loginOf(
   { config, options, named, isVisitor }: RegistrySettings,
@@ -157,14 +158,38 @@ async function loginOf(
     !namesBrokers;
   const inherits = config.get("basic.auth.credentials.source").toUpperCase() === "SASL_INHERIT";
   if (login === null || named === null || isForRegistry || inherits) return { login };
-  const advice = "set basic.auth.user.info=NAME:PASSWORD, or basic.auth.credentials.source=SASL_INHERIT";
   return {
     login: null,
-    loginOnRequest: (challenge) =>
-      challenge.includes('realm="sluice"') ? Promise.resolve(login) : Promise.reject(
-        new RegistryRefusal(`the schema registry needs its own credentials; ${advice}`, 40301),
-      ),
+    async loginOnRequest() {
+      if (await isServedByCluster(named, options, context)) return login;
+      throw new RegistryRefusal(
+        `the schema registry needs its own credentials, because no broker confirms that it serves ${named}; ` +
+          "set basic.auth.user.info=NAME:PASSWORD, or basic.auth.credentials.source=SASL_INHERIT",
+        40301,
+      );
+    },
   };
+}
+
+/** Whether a broker reports that its HTTP server, or its listener for the schema registry, has this address. */
+async function isServedByCluster(url: string, options: ConnectionOptions, context: Caller): Promise<boolean> {
+  const originOf = (text: string) => new URL(text).origin.replace("//localhost:", "//127.0.0.1:");
+  return await withCluster(options, context, async (cluster) => {
+    await cluster.refresh([]);
+    try {
+      for (const [id, broker] of [...cluster.brokers]) {
+        const { all } = await registryUrlsOf(cluster, id, broker);
+        if (all.some((one) => originOf(one) === originOf(url))) return true;
+      }
+    } catch (error) {
+      if (!isHidden(error)) throw error;
+    }
+    return false;
+  });
+}
+
+function isHidden(error: unknown): boolean {
+  return error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
 }
 
 /** Thrown when the user has named no registry, and the brokers do not tell of one. */
@@ -185,15 +210,14 @@ async function registryOfCluster(options: ConnectionOptions, context: Caller): P
     const url = await withCluster(options, context, async (cluster) => {
       await cluster.refresh([]);
       for (const [id, broker] of [...cluster.brokers]) {
-        const found = await httpOf(cluster, id, broker);
-        if (found !== null) return found;
+        const { main } = await registryUrlsOf(cluster, id, broker);
+        if (main !== null) return main;
       }
       return null;
     });
     if (url !== null) return url;
   } catch (error) {
-    const isRefused = error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-    if (!isRefused) throw error;
+    if (!isHidden(error)) throw error;
     throw new HiddenRegistry([
       "this user is not authorized to look up the address of the schema registry",
       advice,
@@ -202,14 +226,28 @@ async function registryOfCluster(options: ConnectionOptions, context: Caller): P
   throw new NoRegistry([...reason, advice]);
 }
 
-async function httpOf(cluster: Cluster, id: number, broker: Address): Promise<string | null> {
-  const input = { broker: id, documentation: false };
-  const { configs: entries } = await describeBrokerConfigs.run(cluster, input);
-  const value = (name: string) => entries.find((one) => one.name === name)?.value ?? "";
-  const place = httpPlace(value("http.listen"), broker);
-  return place === null
-    ? null
-    : `${value("http.tls") === "true" ? "https" : "http"}://${formatAddress(place)}`;
+/** Returns the URL of a broker's HTTP server (null if it is not reachable), and all URLs of its schema registry. */
+async function registryUrlsOf(
+  cluster: Cluster,
+  id: number,
+  broker: Address,
+): Promise<{ readonly main: string | null; readonly all: readonly string[] }> {
+  const resource = { resourceType: ResourceType.BROKER, resourceName: String(id) };
+  const { results } = await cluster.send(id, describeConfigs, {
+    resources: [{ ...resource, configurationKeys: REGISTRY_ADDRESS_CONFIGS }],
+  });
+  mustSucceed(`cannot describe the configs of broker ${id}`, results[0]!);
+  const value = (name: string) => results[0]!.configs.find((one) => one.name === name)?.value ?? "";
+  const items = (name: string) => value(name).split(",").map((one) => one.trim()).filter(Boolean);
+  const urlsOf = (listener: string) => {
+    const [scheme, listen = ""] = listener.split("://");
+    const place = httpPlace(listen, broker);
+    if (place === null) return [];
+    const hosts = [place.host, ...items("http.allowed.hosts").filter((host) => /^[\w.-]+$/.test(host))];
+    return hosts.map((host) => `${scheme}://${formatAddress({ host, port: place.port })}`);
+  };
+  const main = urlsOf(`${value("http.tls") === "true" ? "https" : "http"}://${value("http.listen")}`);
+  return { main: main[0] ?? null, all: [...main, ...items("schema.registry.listeners").flatMap(urlsOf)] };
 }
 
 /**

@@ -36,7 +36,7 @@ export interface RegistryAccess {
   readonly url: string;
   readonly login: PasswordLogin | null;
   /** Supplies credentials after a 401, if `login` is null. Called at most once, with the WWW-Authenticate header. */
-  loginOnRequest?(challenge: string): Promise<PasswordLogin>;
+  loginOnRequest?(): Promise<PasswordLogin>;
   /** Returns the certificates for the next request. */
   readonly credentials: (() => Promise<HttpCredentials | null>) | null;
   /** The user's `--timeout`. It can only lengthen the wait for a response, since its default is for connecting. */
@@ -73,13 +73,13 @@ export class HttpRegistry implements RegistryApi {
       headers.set("authorization", `Basic ${toBase64(encodeUtf8(`${login.user}:${password}`))}`);
     }
     const content = body === undefined ? {} : { body: printExact(body) };
-    const { status, text, challenge } = await this.#sendWithRetries(
+    const { status, text } = await this.#sendWithRetries(
       url + path,
       { method, headers, ...content },
       await credentials?.() ?? null,
     );
     if (status === 401 && login === null && loginOnRequest !== undefined) {
-      await (this.#requestedLogin ??= loginOnRequest(challenge));
+      await (this.#requestedLogin ??= loginOnRequest());
       return await this.ask(method, path, body);
     }
     if (status === 401 && mayRenew && (await login?.currentPassword?.(password) ?? password) !== password) {
@@ -117,7 +117,6 @@ export class HttpRegistry implements RegistryApi {
       return {
         status: response.status,
         retryAfterMs: 1_000 * Number(response.headers.get("retry-after")) || 0,
-        challenge: response.headers.get("www-authenticate") ?? "",
         text: new TextDecoder().decode(body),
       };
     } catch (error) {

@@ -29,6 +29,7 @@ import { configsError } from "../access/config_access.ts";
 import { isSluiceClient } from "../connection/connection_activity.ts";
 import type { ConnectionInfo } from "../handlers.ts";
 import { loggerRows } from "./loggers.ts";
+import { REGISTRY_ADDRESS_CONFIGS } from "../../config/table/access/http.ts";
 
 type Result = DescribeConfigsResponse["results"][number];
 type Resource = DescribeConfigsRequest["resources"][number];
@@ -77,7 +78,9 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
   const shared = new Map<string, Result["configs"]>();
   return (resource: Resource): Result => {
     const { resourceType, resourceName, configurationKeys } = resource;
-    const error = configsError(source.access, asker, { ...resource, operation: "DESCRIBE_CONFIGS" });
+    const error = isRegistryAddress(resource)
+      ? null
+      : configsError(source.access, asker, { ...resource, operation: "DESCRIBE_CONFIGS" });
     if (error !== null) return { resourceType, resourceName, ...NO_CONFIGS, ...error };
     const isDefaultTopic = resourceType === ResourceType.TOPIC && source.hasTopic(resourceName) &&
       source.configsOf(resourceType, resourceName).size === 0;
@@ -105,6 +108,11 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
       hasAutomaticFactor,
     };
   };
+}
+
+function isRegistryAddress({ resourceType, configurationKeys: keys }: Resource): boolean {
+  return resourceType === ResourceType.BROKER && keys !== null && keys.length > 0 &&
+    keys.every((key) => REGISTRY_ADDRESS_CONFIGS.includes(key));
 }
 
 function describeRow(

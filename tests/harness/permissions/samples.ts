@@ -8,6 +8,7 @@ import {
   GroupPermission,
   type Permission,
   TopicPermission,
+  TransactionPermission,
 } from "../../../src/security/acl/permissions.ts";
 import {
   APPLICATION_LOGS_TOPIC,
@@ -170,9 +171,7 @@ export const SAMPLES: Readonly<Record<string, Prepare>> = {
       ], [
         GroupPermission.READ,
         `${group}.redrive`,
-      ]],
-      // It commits its position before and after it sends.
-      lines: 2,
+      ], [TransactionPermission.WRITE, `${group}.redrive`]],
       stopsPartway: true,
     };
   },

@@ -26,12 +26,12 @@ function saveContexts(contexts: Readonly<Record<string, string>>) {
 }
 
 /** Starts a registry that requires authentication, and records the credentials that it receives. */
-function startRegistry(realm = "sluice") {
+function startRegistry() {
   const received: string[] = [];
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ headers }) => {
     const encoded = headers.get("authorization")?.split(" ")[1];
     if (encoded === undefined) {
-      return new Response("", { status: 401, headers: { "www-authenticate": `Basic realm="${realm}"` } });
+      return new Response("", { status: 401, headers: { "www-authenticate": 'Basic realm="sluice"' } });
     }
     received.push(atob(encoded));
     return Response.json([]);
@@ -92,18 +92,48 @@ Deno.test("a context's saved registry credentials are not sent to a schema regis
   assert.deepEqual(new Set(registry.received), new Set(["ann:of-own", "bob:given"]));
 });
 
-Deno.test("the password for the brokers goes to another vendor's registry only with SASL_INHERIT", async () => {
-  await using registry = startRegistry("other");
-  const list = (...configs: string[]) => {
-    const saved = saveContexts({
-      prod: [asUser("ann", "secret"), `schema.registry.url=${registry.url}`, ...configs].join("\n"),
+Deno.test("the password for the brokers goes to a named registry only if a broker confirms its address, or with SASL_INHERIT", async () => {
+  await using other = startRegistry();
+  const port = freePort();
+  await using node = await startNode({
+    "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
+    "http.listen": `127.0.0.1:${port}`,
+    "http.login": "true",
+    "cluster.first.users": "admin:of-admin,ann:secret",
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "super.users": "User:admin",
+  });
+  const list = (url: string, ...flags: string[]) =>
+    runCommand([
+      "schema",
+      "list",
+      "-b",
+      bootstrapOf(node.address),
+      "--user",
+      "ann",
+      "--registry",
+      url,
+      ...flags,
+    ], {
+      env: { SLUICE_PASSWORD: "secret" },
     });
-    return runCommand(["schema", "list", "--context", "prod", "--timeout", "2s"], { env: saved });
-  };
-  assert.match((await list()).stderr, /needs its own credentials/);
-  assert.deepEqual(registry.received, []);
-  await list("basic.auth.credentials.source=SASL_INHERIT");
-  assert.deepEqual(new Set(registry.received), new Set(["ann:secret"]));
+  const own = await list(`http://localhost:${port}`);
+  assert.equal(own.code, 0, own.stderr);
+  assert.match((await list(other.url)).stderr, /no broker confirms/);
+  assert.deepEqual(other.received, []);
+  await list(other.url, "--set", "basic.auth.credentials.source=SASL_INHERIT");
+  assert.deepEqual(new Set(other.received), new Set(["ann:secret"]));
+});
+
+Deno.test("the dashboard refuses to take passwords without TLS on a non-loopback address", async () => {
+  const { code, stderr } = await runCommand([
+    "dashboard",
+    "-b",
+    `127.0.0.1:${freePort()}`,
+    "--http",
+    "0.0.0.0:0",
+  ]);
+  assert.deepEqual([code, /would send passwords unencrypted/.test(stderr)], [2, true], stderr);
 });
 
 Deno.test("a context that was saved with sasl.mechanism=PLAIN keeps its choice of clear text", () => {

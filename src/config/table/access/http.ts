@@ -81,3 +81,14 @@ export const httpConfigs = {
     { min: 0, acts: true, own: true },
   ),
 } as const;
+
+/**
+ * The configs that state where a broker serves the schema registry. Every user may read them, because a command sends
+ * the user's password only to an address that a broker confirms.
+ */
+export const REGISTRY_ADDRESS_CONFIGS = [
+  "http.listen",
+  "http.tls",
+  "http.allowed.hosts",
+  "schema.registry.listeners",
+];
