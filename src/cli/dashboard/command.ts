@@ -23,6 +23,10 @@ const flags = {
   httpTls: optional(option("--http-tls", string({ metavar: "FILE" }), {
     description: message`Serve HTTPS with the certificate and the private key in this PEM file.`,
   })),
+  allowRemote: toggle(
+    "--allow-remote",
+    message`Accept passwords without TLS on a non-loopback address, for example behind a TLS proxy.`,
+  ),
   hosts: multiple(option("--allow-host", string({ metavar: "NAME" }), {
     description:
       message`A host name that browsers may use for the dashboard, in addition to localhost and this machine's name. May be repeated.`,

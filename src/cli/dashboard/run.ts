@@ -11,7 +11,7 @@ import type { HttpTls } from "../../platform/http.ts";
 import { ClientConfig } from "../../config/client_config.ts";
 import { sslConfigsOf } from "../../security/client_security.ts";
 import { ReloadingTls } from "../../security/reloading_tls.ts";
-import { type CliContext, print, sayLine } from "../context.ts";
+import { type CliContext, print } from "../context.ts";
 import { stderrLogger } from "../../access/loggers.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { clustersOf } from "./clusters.ts";
@@ -33,6 +33,12 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
   const hasLogin = options.login || (isNonLoopback && !options.noLogin);
   if (hasLogin && options.user !== undefined) {
     throw new UsageError("--user has no effect, because visitors log in with their own credentials");
+  }
+  if (isNonLoopback && hasLogin && options.httpTls === undefined && !options.allowRemote) {
+    throw new UsageError(
+      `cannot serve at ${formatAddress(address)}: browsers would send passwords unencrypted; ` +
+        "pass --http-tls FILE, or --allow-remote if a proxy adds TLS",
+    );
   }
   const certificates = options.httpTls === undefined ? undefined : await tlsOf(options.httpTls, context);
   const tls: HttpTls | undefined = certificates && {
@@ -65,9 +71,6 @@ export async function runDashboard(options: DashboardOptions, context: CliContex
   const { promise: stopped, resolve } = Promise.withResolvers<void>();
   const interrupts = listenForInterrupts(context, resolve);
   try {
-    if (isNonLoopback && hasLogin && tls === undefined) {
-      await sayLine(context, "warning: browsers send passwords unencrypted; --http-tls FILE serves HTTPS");
-    }
     await print(
       context,
       `the dashboard serves at ${tls === undefined ? "http" : "https"}://${formatAddress(server.address)}/\n`,
