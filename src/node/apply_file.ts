@@ -61,7 +61,6 @@ export async function applyAtStart(
     prune: false,
     scope: null,
     force: false,
-    resetSecrets: false,
     keepsReplicas: true,
     schemas: async () => storeOf(await node.openRegistry()),
     hasPassword: (user, password, mechanism) => node.hasPassword(user, password, mechanism),

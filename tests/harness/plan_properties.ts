@@ -115,7 +115,6 @@ function planFile(cluster: Cluster, file: string) {
     prune: true,
     scope: (name) => name.startsWith("cut-"),
     force: false,
-    resetSecrets: false,
     schemas: () => assert.fail("the file has no schemas"),
     hasPassword: () => Promise.resolve(true),
     note() {},

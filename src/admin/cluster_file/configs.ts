@@ -16,7 +16,7 @@ import { misspelling, plainValue } from "../../config/sources/human_values.ts";
 import { baseName } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table } from "../../config/table.ts";
 import type { Field } from "./field.ts";
-import { overwritesSecret, Secret, type Sources, type Variables } from "./secrets.ts";
+import { readSecret, type Sources, type Variables } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 import { accepted } from "./policies.ts";
 import type { Step } from "../plan.ts";
@@ -59,7 +59,10 @@ export function exportedConfigs(entries: readonly ConfigEntry[], variables: Vari
 export class WantedConfigs {
   readonly #table: Table;
   /** The wanted value of each config, by name. A null value resets the config to its default. */
-  readonly #values = new Map<string, { readonly field: Field; readonly value: string | Secret | null }>();
+  readonly #values = new Map<
+    string,
+    { readonly field: Field; readonly value: string | null; readonly isSecret: boolean }
+  >();
 
   constructor(configs: Field | undefined, table: Table, sources: Sources) {
     this.#table = table;
@@ -73,13 +76,14 @@ export class WantedConfigs {
       const text = () => field.oneOrMore().map((one) => one.text()).join();
       this.#values.set(name, {
         field,
-        value: field.isNull ? null : isSecret ? new Secret(field, sources) : text(),
+        value: field.isNull ? null : isSecret ? readSecret(field, sources) : text(),
+        isSecret,
       });
     }
   }
 
-  get entries(): { readonly name: string; readonly value: string | Secret | null }[] {
-    return [...this.#values].map(([name, { value }]) => ({ name, value }));
+  get entries(): { readonly name: string; readonly value: string | null; readonly isSecret: boolean }[] {
+    return [...this.#values].map(([name, { value, isSecret }]) => ({ name, value, isSecret }));
   }
 
   /**
@@ -96,7 +100,7 @@ export class WantedConfigs {
   /** Computes the changes for a resource. `own` lists the configs that are currently set on the resource itself. */
   changesOf(own: readonly ConfigEntry[], options: PlanOptions): WantedConfig[] {
     return [...this.#values.keys(), ...options.prune ? this.unnamed(own) : []].flatMap((name) =>
-      this.#changeOf(name, own.find((one) => one.name === name), options) ?? []
+      this.#changeOf(name, own.find((one) => one.name === name)) ?? []
     );
   }
 
@@ -143,22 +147,13 @@ export class WantedConfigs {
     );
   }
 
-  #changeOf(name: string, now: ConfigEntry | undefined, options: PlanOptions): WantedConfig | null {
-    const { field, value = null } = this.#values.get(name) ?? {};
+  #changeOf(name: string, now: ConfigEntry | undefined): WantedConfig | null {
+    const { field, value = null, isSecret } = this.#values.get(name) ?? {};
     if (value === null) return now === undefined ? null : { name, value };
-    if (value instanceof Secret) {
-      value.warn(options);
-      const stays = now !== undefined &&
-        (now.value === null
-          ? !value.overwrites(options)
-          : isSameValue(this.#table, name, [now.value, value.need()]));
-      return stays ? null : { name, value: value.need(), isSecret: true };
-    }
-    // Brokers hide the value of a config whose type they do not know.
-    if (now?.value === null && !overwritesSecret(field!, options)) return null;
     // An unchanged value is not validated. An older broker may hold a value that the current config definitions would
-    // reject.
+    // reject. A value that the brokers hide cannot be compared, so it is always written.
     if (typeof now?.value === "string" && isSameValue(this.#table, name, [now.value, value])) return null;
+    if (isSecret) return { name, value, isSecret };
     const definition = definitionIn(this.#table, baseName(name));
     if (definition !== undefined) field!.parsed(() => plainValue(name, definition, value));
     return { name, value };

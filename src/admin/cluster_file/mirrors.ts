@@ -13,7 +13,7 @@ import { deleteMirror } from "../mirrors/promote.ts";
 import { mirrorName, queryMirrors } from "../mirrors/requests.ts";
 import { mustBeAccepted, type Step } from "../plan.ts";
 import type { Field } from "./field.ts";
-import { overwritesSecret, Secret, type Sources } from "./secrets.ts";
+import { readSecret, type Sources } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 
 function readMirror(name: string, field: Field, sources: Sources) {
@@ -25,7 +25,7 @@ function readMirror(name: string, field: Field, sources: Sources) {
     mirror: field.parsed(() => mirrorName.read(name)),
     source: (source ?? field.missing("source")).read(createMirror.input.source),
     secrets: new Map(
-      [...clientConfigs?.entries() ?? []].map(([name, value]) => [name, new Secret(value, sources)]),
+      [...clientConfigs?.entries() ?? []].map(([name, value]) => [name, readSecret(value, sources)]),
     ),
     topics: topics?.oneOrMore().map((one) => one.read(topicPattern)),
     groups: groups?.list().map((one) => one.text()),
@@ -37,20 +37,16 @@ function readMirror(name: string, field: Field, sources: Sources) {
 
 /** Omitted `clientConfigs` are removed, and other omitted settings are kept. `from` applies only to a new mirror. */
 async function planMirror(
-  { field, mirror, source, secrets, topics, groups, followTrims, from, rate }: ReturnType<typeof readMirror>,
+  { mirror, source, secrets, topics, groups, followTrims, from, rate }: ReturnType<typeof readMirror>,
   now: MirrorDescription | undefined,
   options: PlanOptions,
 ): Promise<readonly Step[]> {
   const { cluster } = options;
-  for (const secret of secrets.values()) secret.warn(options);
-  const connection = () => ({
-    source,
-    clientConfigs: Object.fromEntries([...secrets].map(([name, secret]) => [name, secret.need()])),
-  });
+  const connection = { source, clientConfigs: Object.fromEntries(secrets) };
   if (now === undefined) {
     return (await createMirror.plan(cluster, {
       mirror,
-      ...connection(),
+      ...connection,
       topics,
       groups,
       followTrims,
@@ -58,11 +54,10 @@ async function planMirror(
       rate,
     })).steps;
   }
-  const reconnects = source !== now.source ||
-    !isSameList([...secrets.keys()].sort(), now.clientConfigs.toSorted()) ||
-    (secrets.size > 0 && overwritesSecret(field, options));
+  // The brokers hide the values of client configs, so those cannot be compared and are always written.
+  const reconnects = source !== now.source || secrets.size > 0 || now.clientConfigs.length > 0;
   const changes = {
-    ...reconnects && connection(),
+    ...reconnects && connection,
     ...topics !== undefined && !isSameList(topics, now.topicPatterns) && { topics },
     ...groups !== undefined && !isSameList(groups, now.groupPatterns) && { groups },
     ...followTrims !== undefined && !isSameList(followTrims, now.followTrims) && { followTrims },

@@ -3,7 +3,6 @@
 import { messageOf } from "../../core/errors.ts";
 import { savedText } from "../../core/text/text_file.ts";
 import type { Field } from "./field.ts";
-import type { PlanOptions } from "./section.ts";
 
 /** The environment and the files that a cluster file refers to. */
 export interface Sources {
@@ -22,76 +21,30 @@ export function fileText(field: Field, sources: Sources): string {
   }
 }
 
-/** Matches placeholders of shells and template engines, which cause a warning. A whole `${NAME}` is an error. */
-const LIKE_VARIABLE = /^(\$(env:)?[a-z_]\w*|\$\(.+\)|%\w+%|\{\{.+\}\}|env:\w+)$|\$\{.+\}|\$[a-z]+_\w+/i;
+/** Matches the placeholders of shells and template engines. Everyone who reads the file would know such a secret. */
+const LIKE_VARIABLE = /^(\$(env:)?[a-z_]\w*|\$\(.+\)|%\w+%|\{\{.+\}\}|env:\w+)$|\$\{.*\}|\$[a-z]+_\w+/i;
 
-export class Secret {
-  readonly #field: Field;
-  /**
-   * The secret, or null if its environment variable is not set. An unset variable is an error only when the value is
-   * needed.
-   */
-  readonly value: string | null;
-  readonly #variable: string | undefined;
-
-  constructor(field: Field, sources: Sources) {
-    this.#field = field;
-    if (!field.isMap) {
-      this.value = field.text();
-      if (/^\$\{.*\}$/.test(this.value)) {
-        throw field.invalid(
-          "unsupported variable syntax; write { env: NAME } to use an environment variable",
-        );
-      }
-    } else {
-      const { env, file } = field.fields(["env", "file"]);
-      if ((env === undefined) === (file === undefined)) {
-        throw field.invalid('exactly one of "env" and "file" is required');
-      }
-      this.#variable = env?.text();
-      this.value = file === undefined
-        ? sources.env(this.#variable!) || null
-        : fileText(file, sources).replace(/\n+$/, "");
-    }
-    if (this.value === "") throw field.invalid("the secret is empty");
-  }
-
-  /** Returns the secret. Throws `UsageError` if its environment variable is not set. */
-  need(): string {
-    if (this.value !== null) return this.value;
-    throw this.#field.invalid(`the environment variable ${this.#variable} is not set, or is empty`);
-  }
-
-  /** Tells the user if the secret is text that looks like a variable, because a cluster file expands none. */
-  warn({ note }: Pick<PlanOptions, "note">): void {
-    if (this.#field.isMap || !LIKE_VARIABLE.test(this.value!)) return;
-    note(
-      `warning: ${this.#field.place}: the text looks like a variable, but is itself the secret; ` +
-        "write { env: NAME } to use an environment variable",
+/** Reads a secret. Throws `UsageError` if it is missing, empty, or a placeholder that nothing has expanded. */
+export function readSecret(field: Field, sources: Sources): string {
+  const secret = field.isMap ? referencedSecret(field, sources) : field.text();
+  if (secret === "") throw field.invalid("the secret is empty");
+  if (!field.isMap && LIKE_VARIABLE.test(secret)) {
+    throw field.invalid(
+      "the text looks like a variable, but a cluster file expands none; write { env: NAME } or { file: PATH }",
     );
   }
-
-  /** Like {@link overwritesSecret}, for this secret. */
-  overwrites(options: PlanOptions): boolean {
-    return overwritesSecret(
-      this.#field,
-      options,
-      this.value === null ? `${this.#variable} is not set` : undefined,
-    );
-  }
+  return secret;
 }
 
-/**
- * Decides whether to overwrite a stored secret that cannot be compared with the one in the file. With `resetSecrets`,
- * returns true. Otherwise returns false, and tells the user that the secret stays unchanged.
- */
-export function overwritesSecret(
-  field: Field,
-  { resetSecrets, note }: PlanOptions,
-  reason = 'it cannot be read for comparison; run "sluice apply --reset-secrets" to overwrite it',
-): boolean {
-  if (!resetSecrets) note(`${field.place}: the existing secret is not changed, because ${reason}`);
-  return resetSecrets;
+function referencedSecret(field: Field, sources: Sources): string {
+  const { env, file } = field.fields(["env", "file"]);
+  if (file !== undefined && env === undefined) return fileText(file, sources).replace(/\n+$/, "");
+  if (file !== undefined || env === undefined) {
+    throw field.invalid('exactly one of "env" and "file" is required');
+  }
+  const value = sources.env(env.text());
+  if (!value) throw field.invalid(`the environment variable ${env.text()} is not set, or is empty`);
+  return value;
 }
 
 /** Chooses names for the environment variables that replace secrets in an export. */

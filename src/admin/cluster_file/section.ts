@@ -42,8 +42,6 @@ export interface PlanOptions extends Target {
   readonly scope: ((name: string) => boolean) | null;
   /** Whether to allow changes that destroy data in internal topics, such as `__consumer_offsets`. */
   readonly force: boolean;
-  /** Whether to overwrite stored secrets that cannot be compared with those in the file. */
-  readonly resetSecrets: boolean;
   /** Set at a node's start, which must neither fail nor drop replicas because a topic has grown with its cluster. */
   readonly keepsReplicas?: boolean;
   /** The changes of the defaults of all brokers that the sections before have planned. */

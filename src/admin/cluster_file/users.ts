@@ -12,7 +12,7 @@ import { passwordLogin } from "../../security/sasl/login_choice.ts";
 import { DEFAULT_ITERATIONS, SCRAM_MECHANISMS } from "../../security/sasl/scram/scram_keys.ts";
 import { createUser, passwordStep } from "../access/users.ts";
 import type { Field } from "./field.ts";
-import { Secret, type Sources } from "./secrets.ts";
+import { readSecret, type Sources } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 import { concurrent, concurrentIfSingle, type Step } from "../plan.ts";
 import { mustNotBeNodeUser, queryNodeUsers } from "../access/lockout.ts";
@@ -49,10 +49,12 @@ type WantedUser = ReturnType<typeof readUser>;
 
 function readUser(name: string, field: Field, sources: Sources) {
   const { password, iterations } = field.fields(["password", "iterations"]);
+  const secret = password && readSecret(password, sources);
+  if (secret?.includes("\n")) throw password!.invalid("the password has several lines; expected one");
   return {
     name: field.parsed(() => createUser.input.user.read(name)),
     field,
-    password: password && new Secret(password, sources),
+    password: secret,
     iterations: iterations?.read(createUser.input.iterations),
   };
 }
@@ -64,16 +66,15 @@ const iterationsOf = ({ mechanisms }: UserSummary) => Math.max(...mechanisms.map
  * iterations differ. A password that cannot be compared is set too, because it may have changed.
  */
 async function needsPassword(
-  password: Secret,
+  password: string,
   now: UserSummary,
   options: PlanOptions,
 ): Promise<boolean> {
-  if (password.value === null) return password.overwrites(options);
   const isMixed = now.mechanisms.some(({ iterations }) => iterations !== iterationsOf(now));
   if (isMixed || now.mechanisms.length < SCRAM_MECHANISMS.length) return true;
   const results: (boolean | null)[] = [];
   for (const { name } of now.mechanisms) {
-    results.push(await options.hasPassword(now.name, password.value, name));
+    results.push(await options.hasPassword(now.name, password, name));
   }
   return results.includes(false) || !results.includes(true);
 }
@@ -94,21 +95,13 @@ async function planUser(
 ): Promise<Step[]> {
   const before = now === undefined ? DEFAULT_ITERATIONS : iterationsOf(now);
   const { name: user, iterations = before } = wanted;
-  wanted.password?.warn(options);
-  // Reading only the first line would change the passwords that such files have already set.
-  if (wanted.password?.value?.includes("\n")) {
-    options.note(
-      `warning: ${wanted.field.place}: the password has several lines, and all of them count; ` +
-        "--password-file reads only the first line, so it cannot authenticate with this password",
-    );
-  }
   const details = iterations === before ? [] : [`iterations: ${before} -> ${iterations}`];
   if (now !== undefined && details.length === 0) {
     if (!wanted.password || !await needsPassword(wanted.password, now, options)) {
       return [];
     }
   }
-  const password = (wanted.password ?? wanted.field.missing("password")).need();
+  const password = wanted.password ?? wanted.field.missing("password");
   if (now !== undefined && !options.force && !await isUnchanged(now, password, options)) {
     mustNotBeNodeUser(user, "change the password of", await queryNodeUsers(options.cluster));
   }

@@ -21,10 +21,6 @@ const applyFlags = {
   })),
   yes: yesFlag,
   force: forceFlag,
-  resetSecrets: toggle(
-    "--reset-secrets",
-    message`Also set existing passwords and secret configs that cannot be compared with the file.`,
-  ),
 };
 
 export type ApplyOptions = ValuesOf<typeof applyFlags> & RegistryOptions;

@@ -53,7 +53,7 @@ async function withTarget<T>(
 }
 
 export async function runApply(options: ApplyOptions, context: CliContext): Promise<void> {
-  const { file, prune, resetSecrets, force } = options;
+  const { file, prune, force } = options;
   if (options.yes && !prune) throw new UsageError("--yes requires --prune");
   if (options.scopes.length > 0 && !prune) throw new UsageError("--scope requires --prune");
   // With JSON, a failure before the first change prints this empty list.
@@ -78,7 +78,6 @@ export async function runApply(options: ApplyOptions, context: CliContext): Prom
       prune,
       scope,
       force,
-      resetSecrets,
       beyond: (extra: Extra) => void extras.push(extra),
       hasPassword: passwordCheckOf(cluster),
     };

@@ -106,9 +106,10 @@ Deno.test("lowering retention.ms succeeds with a data loss warning, and the plan
   assert.match(await setLag("1h"), /lowered from 30d to 1h, which deletes the replaced records/);
 });
 
-Deno.test("a plan warns about a password that looks like a variable, and an ACL that can never match", async () => {
+Deno.test("a plan refuses a password that looks like a variable, and warns about an ACL that can never match", async () => {
   for (const text of ["$DAVE", "$(cat secret)", "'%DAVE%'", "'{{ dave }}'"]) {
-    const { stderr } = await done("apply - --plan", `users:\n  dave:\n    password: ${text}\n`);
+    const { code, stderr } = await sluice("apply - --plan", `users:\n  dave:\n    password: ${text}\n`);
+    assert.equal(code, 2);
     assert.match(stderr, /users.dave.password: the text looks like a variable/);
   }
   for (const [operation, resource] of [["write", "group:g"], ["read", "topic:a*b"], ["read", "topic:a b"]]) {
