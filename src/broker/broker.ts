@@ -67,6 +67,7 @@ import { TopicDescriptions } from "./metadata/topic_descriptions.ts";
 import { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 import { Telemetry } from "./telemetry/telemetry.ts";
 import { type LoadMirroring, MirrorHost } from "./mirror_host.ts";
+import { UnfinishedJobs } from "./shares/unfinished_jobs.ts";
 
 export interface BrokerOptions {
   readonly nodeId: NodeId;
@@ -430,6 +431,8 @@ export class Broker {
       listOffsets: () => listOffsetsHandler(context),
       describeGroup: () => shareGroupDescribeHandler(context),
     });
+    const jobs = new UnfinishedJobs({ config, metadata, shares });
+    this.#options.logs.context.heldFrom = (log) => jobs.firstOffset(log);
     return context;
   }
 

@@ -41,3 +41,18 @@ export function deadLetterTopicProblem(
   if (enabled === undefined) return createsTopics ? null : `${name} does not exist; create it with ${wanted}`;
   return enabled.trim().toLowerCase() === "true" ? null : `${name} does not have ${wanted}`;
 }
+
+/** The consumer group `GROUP.redrive` tracks which dead-letter records of a share group were sent back. */
+export const REDRIVE_SUFFIX = ".redrive";
+
+export const DELAYED_DELIVERY = "share.delayed.delivery.enable";
+
+/**
+ * Whether retention and compaction keep the unfinished jobs of a share group. Sluice's workers set both of these
+ * configs, and a group with Kafka's defaults has neither.
+ */
+export function holdsUnfinishedJobs(valueOf: (config: string) => string | undefined): boolean {
+  return [DELAYED_DELIVERY, DeadLetterConfig.whole].some((name) =>
+    valueOf(name)?.trim().toLowerCase() === "true"
+  );
+}

@@ -6,6 +6,7 @@ import { DiskLatency } from "./files/disk_latency.ts";
 import type { WriteBack } from "./files/write_back.ts";
 import { TailCache } from "./read/tail_cache.ts";
 import { SegmentPool } from "./segments/segment_pool.ts";
+import type { Uuid } from "../core/ids.ts";
 
 /** An event for the operator's log. `message` is one line. */
 export type LogEvent =
@@ -106,6 +107,8 @@ export interface LogContext {
   readonly writeBack?: WriteBack;
   /** `producer.id.expiration.ms`; it can change at runtime. */
   producerIdExpirationMs: number;
+  /** Returns the offset from which retention and compaction must keep a log's records, because they are unfinished jobs. */
+  heldFrom?: (log: { readonly name: string; readonly topicId: Uuid | null }) => Promise<number>;
   /** Receives events for the operator. */
   readonly report: (event: LogEvent) => void;
 }

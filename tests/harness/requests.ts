@@ -178,6 +178,11 @@ export async function readAll(
   }
 }
 
+/** Like {@link readAll}, without transaction markers. The key of a marker is its version, 0, and its type. */
+export async function readData(...args: Parameters<typeof readAll>): ReturnType<typeof readAll> {
+  return (await readAll(...args)).filter(({ key }) => key?.length !== 4 || key[0] !== 0);
+}
+
 /** The offset of a timestamp, or of Kafka's special timestamps: -1 latest, -2 earliest. */
 export async function offsetOf(
   client: WireClient,

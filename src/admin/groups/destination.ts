@@ -18,8 +18,6 @@ export type Compression = "none" | "gzip" | "zstd";
 
 /** An upper bound for the overhead of a record batch. */
 const BATCH_OVERHEAD_BYTES = 200;
-/** A larger record may exceed a limit that is unknown here, so `mayRefuse` is true for it. */
-const LARGE_BYTES = 16_384;
 
 export class Destination {
   readonly topic: string;
@@ -88,14 +86,6 @@ export class Destination {
     if (this.#limit.bytes === Infinity) return "gzip";
     if (this.#fitsUncompressed(record)) return "none";
     return batchBytes(record, "gzip") <= this.#limit.bytes ? "gzip" : "zstd";
-  }
-
-  /**
-   * Whether the topic may refuse a record for a reason that only its broker knows. A redrive sends such a record alone.
-   */
-  mayRefuse(record: ProducerRecord): boolean {
-    return recordBytes(record) + BATCH_OVERHEAD_BYTES > Math.min(LARGE_BYTES, this.#limit.bytes) ||
-      ["key", "value"].some((part) => this.#configs.get(`confluent.${part}.schema.validation`) === "true");
   }
 
   #fitsUncompressed(record: ProducerRecord): boolean {

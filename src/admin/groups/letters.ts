@@ -14,7 +14,7 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { textOf } from "../../core/bytes/bytes.ts";
-import { DeadLetterConfig } from "../../core/dead_letters.ts";
+import { DeadLetterConfig, REDRIVE_SUFFIX } from "../../core/dead_letters.ts";
 import { DeadLetterHeader } from "../../protocol/records/queue_headers.ts";
 import { checkedPoints } from "../checked_points.ts";
 import { partitionsOf } from "../topics/partitions.ts";
@@ -49,7 +49,7 @@ export interface LetterRange extends TopicPartition {
 }
 
 /** The consumer group whose committed offsets record the progress of a share group's redrives. */
-export const redriveGroupOf = (group: string): string => `${group}.redrive`;
+export const redriveGroupOf = (group: string): string => group + REDRIVE_SUFFIX;
 
 /** The group's dead-letter topic; empty if it has none. */
 export async function letterTopicOf(cluster: Cluster, group: string): Promise<string> {

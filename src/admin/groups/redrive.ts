@@ -3,30 +3,26 @@
  * Planning reads them once without producing; running the plan reads them again and produces.
  *
  * The dead-letter topic is not changed. The progress ("position") is a committed offset of the consumer group
- * `GROUP.redrive`. It is committed after the records are produced, so a failure may cause duplicates.
+ * `GROUP.redrive`. It is committed in the same transaction as the records, so no job is sent twice.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { BrokerError, mustSucceed } from "../../client/errors.ts";
-import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
-import { GroupAdmin } from "../../client/group/group_admin.ts";
+import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { murmur2 } from "../../client/murmur2.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { Producer } from "../../client/producer/producer.ts";
 import { wrongRecordCodes } from "../../client/producer/refusals.ts";
-import { storeRecords } from "../../client/producer/store_records.ts";
 import { isSameList } from "../../core/collections/lists.ts";
 import { counted } from "../../core/text/amounts.ts";
-import { asError, messageOf } from "../../core/errors.ts";
+import { messageOf } from "../../core/errors.ts";
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
-import { GroupPermission, TopicPermission } from "../../security/acl/permissions.ts";
+import { GroupPermission, TopicPermission, TransactionPermission } from "../../security/acl/permissions.ts";
 import { type Change, offsetsText } from "../change.ts";
 import { groupId, partitionIndex, position, warnings, warningsOf } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
-import { type Attempt, needing, type Step, step } from "../plan.ts";
+import { type Attempt, type Step, step } from "../plan.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
 import { type Compression, Destination } from "./destination.ts";
@@ -42,18 +38,8 @@ import {
   redriveGroupOf,
 } from "./letters.ts";
 import { statusOfCode } from "../problem.ts";
+import { RedriveWriter } from "./redrive_writer.ts";
 
-/**
- * Options of the producer that resends the records. Its size limit is high, so that only the broker's limit rejects a
- * record.
- */
-const PRODUCER = {
-  createsTopics: false,
-  maxRequestBytes: 104_857_600,
-  deliveryTimeoutMs: 30_000,
-} as const;
-/** The committed offset is kept for a century. If it expired, the next redrive would resend old records. */
-const OFFSET_RETENTION_MS = 100 * 365 * 86_400_000;
 /** How far a producer's clock may be ahead of a broker's clock. */
 const CLOCK_SKEW_MS = 1_000;
 /** The most reasons for passing over letters that warnings name, and the most letters for each. */
@@ -66,7 +52,7 @@ export const redriveGroup = changeOperation({
   summary: "Sends the dead letters of a share group back to their topics",
   description: "Each is appended as a new record, which all readers of the topic see. The consumer group " +
     "`GROUP.redrive` tracks the offset in the dead-letter topic. The user needs READ on that group and on " +
-    "both topics, WRITE on the original topic, and DESCRIBE_CONFIGS on the share group. It stops with an error at a record that it cannot send.",
+    "both topics, WRITE on the original topic and on the transactional id `GROUP.redrive`, and DESCRIBE_CONFIGS on the share group. It stops with an error at a record that it cannot send.",
   needs: [GroupPermission.DESCRIBE_CONFIGS],
   input: {
     group: groupId,
@@ -114,6 +100,8 @@ export const redriveGroup = changeOperation({
       return { ...range, end: Math.min(range.end, wanted) };
     });
     const options = { group, limit, skipUnsendable };
+    const id = redriveGroupOf(group);
+    const needs = [[GroupPermission.READ, id], [TransactionPermission.WRITE, id]] as const;
     const simulated = new Redrive(cluster, options);
     const real = new Redrive(cluster, options);
     const steps: Step[] = [];
@@ -147,8 +135,8 @@ export const redriveGroup = changeOperation({
       if (next > range.begin) {
         steps.push({
           changes: [{ ...changeSoFar(simulated.progress), ...warning !== "" && { warning } }],
-          run: () => send(cluster, real, { ...range, end: next }),
-          needs: () => [[GroupPermission.READ, redriveGroupOf(group)], ...writes],
+          run: () => send(real, { ...range, end: next }, { resumes: from === undefined }),
+          needs: () => [...needs, ...writes],
           idInput: [group, skipUnsendable],
         });
       } else if (next !== position && next <= all[index]!.end) {
@@ -160,12 +148,8 @@ export const redriveGroup = changeOperation({
           details: [`${position} -> ${next}`],
           warning,
         } as const;
-        steps.push(
-          needing(
-            [GroupPermission.READ, redriveGroupOf(group)],
-            step(change, () => real.commit(range, next)),
-          ),
-        );
+        const move = async () => await (await real.openWriter()).commit({ ...range, offset: next });
+        steps.push({ ...step(change, move), needs: () => needs });
       }
       if (obstacle === null) continue;
       const refuse = () => Promise.reject(obstacle);
@@ -277,16 +261,17 @@ function changeSoFar({ range, next, sent, skippedOffsets }: Progress): Change {
 }
 
 /** Sends the letters of a range. After a failure, it reports the sent letters and the rest apart. */
-async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Promise<Attempt[]> {
-  const producers = {
-    none: new Producer(cluster, PRODUCER),
-    gzip: new Producer(cluster, { ...PRODUCER, compression: "gzip" }),
-    zstd: new Producer(cluster, { ...PRODUCER, compression: "zstd" }),
-  };
-  const error = await redrive.run(range, producers).then(() => null, (error: Error) => error);
-  for (const producer of Object.values(producers)) producer.abort();
+async function send(
+  redrive: Redrive,
+  range: LetterRange,
+  { resumes }: { readonly resumes: boolean },
+): Promise<Attempt[]> {
+  const writer = await redrive.openWriter();
+  // Another redrive may have committed since the plan was made. It is fenced now, so this offset is final.
+  const begin = resumes ? Math.min(await redrive.committedOffset(range), range.end) : range.begin;
+  const error = await redrive.run({ ...range, begin }, writer).then(() => null, (error: Error) => error);
   const { next } = redrive.progress;
-  const done = next > range.begin ? [{ change: changeSoFar(redrive.progress), error: null }] : [];
+  const done = next > begin || error === null ? [{ change: changeSoFar(redrive.progress), error: null }] : [];
   if (error === null) return done;
   return [...done, {
     change: changeOf(range, next, range.end),
@@ -295,19 +280,11 @@ async function send(cluster: Cluster, redrive: Redrive, range: LetterRange): Pro
   }];
 }
 
-/** A user who may write to no topic gets no producer id, so nothing was sent. */
-function sendFailure(error: unknown, topic: string): Error {
-  const hasNoId = error instanceof BrokerError && error.code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-  return hasNoId
-    ? new BrokerError(`cannot write to topic "${topic}"`, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-    : asError(error);
-}
-
 function kindOf(cause: unknown): "forbidden" | "conflict" {
   return cause instanceof BrokerError && statusOfCode(cause.code) === 403 ? "forbidden" : "conflict";
 }
 
-function isRefusalOfRecord(error: Error): boolean {
+function isRefusalOfRecord(error: unknown): boolean {
   return error instanceof BrokerError &&
     (error.code === ErrorCode.MESSAGE_TOO_LARGE || error.code === ErrorCode.RECORD_LIST_TOO_LARGE ||
       error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED ||
@@ -317,8 +294,6 @@ function isRefusalOfRecord(error: Error): boolean {
 function fingerprintOf({ key, value, headers }: Content): string {
   return [key, value, ...headers.map(({ value }) => value)].map((bytes) => bytes && murmur2(bytes)).join();
 }
-
-type Producers = Readonly<Record<Compression, Producer>>;
 
 interface Original {
   readonly content: Content;
@@ -332,8 +307,7 @@ interface SendBatch {
   readonly records: { readonly at: number; readonly record: ProducerRecord }[];
   /** Why the topic would refuse the first record. */
   readonly refusal: string | null;
-  /** A record that may be refused is sent alone, so that no later one is stored after it. */
-  readonly isAlone: boolean;
+  readonly compression: Compression;
 }
 
 interface RedriveOptions {
@@ -351,6 +325,7 @@ class Redrive {
   readonly #options: RedriveOptions;
   #lettersRead = 0;
   #isStopped = false;
+  #writer: Promise<RedriveWriter> | null = null;
   /**
    * The original records that were already handled. This set prevents resending a record twice, because a leader change
    * can create two dead letters for one record.
@@ -376,66 +351,42 @@ class Redrive {
     this.#isStopped = true;
   }
 
-  /** Sends the dead letters of one range back, until the limit is reached. Without producers, only counts them. */
-  async run(range: LetterRange, producers: Producers | null): Promise<void> {
+  /** Fences every earlier redrive of the group. */
+  openWriter(): Promise<RedriveWriter> {
+    return this.#writer ??= RedriveWriter.open(this.#cluster, this.#options.group);
+  }
+
+  /** Returns the offset at which a redrive without `from` begins in a partition of the dead-letter topic. */
+  async committedOffset({ topic, partition }: LetterRange): Promise<number> {
+    const ranges = await letterRanges(this.#cluster, { group: this.#options.group, topic });
+    return ranges.find((one) => one.partition === partition)!.begin;
+  }
+
+  /** Sends the dead letters of one range back, until the limit is reached. Without a writer, only counts them. */
+  async run(range: LetterRange, writer: RedriveWriter | null): Promise<void> {
     const { group, limit } = this.#options;
-    const progress = this.progress = {
-      range,
-      next: range.begin,
-      sent: 0,
-      skippedOffsets: [],
-      caveats: [],
-      topics: new Set<string>(),
-    };
-    const sentBefore = this.sent;
-    const store = async (next: number, failure: (reason: string, cause: unknown) => Error) => {
-      if (producers === null) return;
-      await this.commit(range, next).catch((error) => Promise.reject(failure(messageOf(error), error)));
-    };
-    const advance = async (next: number) => {
-      const sent = this.sent - sentBefore;
-      await store(next, (reason) => {
-        const letters = `${
-          counted(sent - progress.sent, "dead-letter record")
-        } from offset ${progress.next} on`;
-        const message =
-          `${letters} went back, and the next redrive may repeat that unless it begins at ${next}`;
-        return new OperationError("conflict", `${reason}; ${message}`);
-      });
-      Object.assign(progress, { next, sent });
-    };
-    // If the position cannot be stored at all, each attempt would send the first letters again.
-    await store(
-      range.begin,
-      (reason, cause) =>
-        new CleanStopError(kindOf(cause), `${reason}; no dead-letter record of ${keyOf(range)} was sent`),
-    );
+    this.progress = { range, next: range.begin, sent: 0, skippedOffsets: [], caveats: [], topics: new Set() };
     const wanted = { group, limit: limit - this.#lettersRead };
     for await (const { letters, next } of readLetters(this.#cluster, range, wanted)) {
       this.#lettersRead += letters.length;
-      for (const batch of await this.#batchesOf(letters)) {
-        const failure = await this.#send(batch, producers);
-        if (failure === null) continue;
-        await advance(failure.at);
-        throw failure.error;
+      const batches = await this.#batchesOf(letters);
+      for (const [index, batch] of batches.entries()) {
+        await this.#send(batch, batches[index + 1]?.records[0]!.at ?? next, writer);
       }
-      await advance(next);
+      await this.#advance(next, writer);
     }
+  }
+
+  /** Moves the position past letters that are not sent. */
+  async #advance(next: number, writer: RedriveWriter | null): Promise<void> {
+    if (next <= this.progress.next) return;
+    await writer?.commit({ ...this.progress.range, offset: next });
+    this.progress.next = next;
   }
 
   #passOver(at: number, why: string): void {
     this.passedOver.push({ place: `${keyOf(this.progress.range)}@${at}`, why });
     this.progress.skippedOffsets.push(at);
-  }
-
-  /** Stores the position at which the next redrive begins. */
-  async commit({ topic, partition }: LetterRange, offset: number): Promise<void> {
-    const { group } = this.#options;
-    const progress = new GroupAdmin(this.#cluster, redriveGroupOf(group));
-    const [result] = await progress.commit([{ topic, partition, offset }], CONSUMER_PROTOCOL, {
-      retentionMs: OFFSET_RETENTION_MS,
-    });
-    mustSucceed(`cannot store the offset of the redrive in group "${redriveGroupOf(group)}"`, result!);
   }
 
   async #batchesOf(letters: readonly Letter[]): Promise<SendBatch[]> {
@@ -471,64 +422,58 @@ class Redrive {
       const record = { ...content, headers, partition: hasPartition ? partition : undefined };
       const last = batches.at(-1);
       const refusal = destination.whyRefused(record);
-      const isAlone = refusal !== null || destination.mayRefuse(record);
-      if (refusal === null && destination.isCompacted) {
-        const why =
-          `for the compacted topic "${topic}": each replaces a newer job with its key, even one that has not run`;
-        this.progress.caveats.push({ at: letter.at, why });
-      }
+      const compression = destination.compressionOf(record);
       const entry = { at: letter.at, record };
-      if (last?.destination === destination && !last.isAlone && !isAlone) last.records.push(entry);
-      else batches.push({ destination, records: [entry], refusal, isAlone });
+      const joinsLast = last?.destination === destination && last.compression === compression &&
+        last.refusal === null && refusal === null;
+      if (joinsLast) last.records.push(entry);
+      else batches.push({ destination, records: [entry], refusal, compression });
     }
     return batches;
   }
 
-  /** Sends a batch. Returns the first letter at which the redrive must stop, with the reason. */
-  async #send(
-    { destination, records, refusal }: SendBatch,
-    producers: Producers | null,
-  ): Promise<{ readonly at: number; readonly error: unknown } | null> {
+  /** Commits a batch, and `next` as the position. Throws if the redrive must stop at one of its letters. */
+  async #send(batch: SendBatch, next: number, writer: RedriveWriter | null): Promise<void> {
+    const { destination: { topic, partitionCount }, records, compression } = batch;
+    const { progress } = this;
+    const { at } = records[0]!;
     if (this.#isStopped) {
-      const { at } = records[0]!;
       const message = `interrupted after ${
         counted(this.sent, "dead-letter record")
-      }; the next redrive begins at offset ${at} of ${keyOf(this.progress.range)}`;
-      return { at, error: new CleanStopError("conflict", message) };
+      }; the next redrive begins at offset ${progress.next} of ${keyOf(progress.range)}`;
+      throw new CleanStopError("conflict", message);
     }
-    const { topic } = destination;
-    const producer = producers && producers[destination.compressionOf(records[0]!.record)];
-    if (refusal === null) this.progress.topics.add(topic);
-    const errors = await Promise.all(
-      records.map(({ record }) =>
-        refusal ??
-          (producer &&
-            storeRecords(producer, topic, [record]).then(() => null, (error) => sendFailure(error, topic)))
-      ),
-    );
-    for (const [index, { at }] of records.entries()) {
-      const error = errors[index]!;
-      if (error === null) this.sent++;
-      else if (typeof error !== "string" && !isRefusalOfRecord(error)) return { at, error };
-      else if (this.#options.skipUnsendable) this.#passOver(at, messageOf(error));
-      else {
-        const later = errors.slice(index).filter((one) => one === null).length;
-        const message =
-          `cannot send back the dead letter at offset ${at}, after ${this.sent} others: ${
-            messageOf(error)
-          }; ` +
-          "the next redrive begins with it, unless it is told to skip unsendable dead-letter records" +
-          (later > 0
-            ? `, and repeats ${counted(later, "later dead-letter record")} that this one has sent`
-            : "");
-        const kind = destination.partitionCount === null ? "forbidden" : kindOf(error);
-        return {
-          at,
-          error: later > 0 ? new OperationError(kind, message) : new CleanStopError(kind, message),
-        };
+    let refusal: unknown = batch.refusal;
+    if (refusal === null) {
+      progress.topics.add(topic);
+      try {
+        const contents = records.map(({ record }) => record);
+        await writer?.commit({ ...progress.range, offset: next }, { topic, compression, records: contents });
+        this.sent += records.length;
+        progress.sent += records.length;
+        progress.next = next;
+        return;
+      } catch (error) {
+        if (!isRefusalOfRecord(error)) throw error;
+        refusal = error;
       }
     }
-    return null;
+    if (records.length > 1) {
+      // The transaction was aborted. Sending each record alone finds the one that the topic refuses.
+      for (const [index, one] of records.entries()) {
+        await this.#send({ ...batch, records: [one] }, records[index + 1]?.at ?? next, writer);
+      }
+    } else if (this.#options.skipUnsendable) this.#passOver(at, messageOf(refusal));
+    else {
+      await this.#advance(at, writer);
+      throw new CleanStopError(
+        partitionCount === null ? "forbidden" : kindOf(refusal),
+        `cannot send back the dead letter at offset ${at}, after ${this.sent} others: ${
+          messageOf(refusal)
+        }; ` +
+          "the next redrive begins with it, unless it is told to skip unsendable dead-letter records",
+      );
+    }
   }
 
   /**

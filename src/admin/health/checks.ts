@@ -22,6 +22,7 @@ import { listPrograms } from "../applications.ts";
 import { messageOf } from "../../core/errors.ts";
 import { storageFindings } from "./storage_checks.ts";
 import { mirrorFindings } from "./mirrors.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
 
 /**
  * How long a voter may go without fetching from the quorum leader before it is reported, in milliseconds. A healthy
@@ -43,6 +44,8 @@ export async function findingsOf(
   const reachable = overview.brokers.filter(({ id }) => !unreachable.includes(id));
   const topics = await listTopics(cluster);
   const dirs = ofTopics(await describeLogDirs(cluster, null, { storage: true, strays: true }), topics);
+  const replicas = dirs.flatMap(({ replicas }) => replicas).sort((a, b) => a.sizeBytes - b.sizeBytes);
+  const sizes = new Map(replicas.map((replica) => [keyOf(replica), replica.sizeBytes]));
   return [
     ...await brokerFindings(cluster, overview, unreachable),
     ...controllers(overview),
@@ -54,7 +57,10 @@ export async function findingsOf(
     ...unreachable.flatMap((id) => ["health", "disk"].map((part) => notRun(`${part} of broker ${id}`, [id]))),
     ...busyTopicFindings(dirs, topics),
     ...await ifAllReachable("stream programs", applicationFindings),
-    ...await ifAllReachable("dead letters", deadLetterFindings),
+    ...await ifAllReachable(
+      "dead letters",
+      () => deadLetterFindings(cluster, (place) => sizes.get(keyOf(place)) ?? 0),
+    ),
     ...await ifAllReachable("groups", groupFindings),
     ...await ifAllReachable("connections", connectionFindings),
     ...await ifAllReachable("mirrors", mirrorFindings),

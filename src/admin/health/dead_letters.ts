@@ -8,17 +8,18 @@ import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { letterTopicProblem } from "../../client/share/letter_topic.ts";
-import { DeadLetterConfig } from "../../core/dead_letters.ts";
+import { DeadLetterConfig, holdsUnfinishedJobs } from "../../core/dead_letters.ts";
 import { messageOf } from "../../core/errors.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { listJobs } from "../groups/jobs.ts";
 import type { Finding } from "./finding.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
+import { heldRecordFindings, type SizeOf } from "./held_records.ts";
 
 /** How long the write of a dead letter may take before it is reported. */
 const WRITE_MS = 1_000;
 
-export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
+export async function deadLetterFindings(cluster: Cluster, sizeOf: SizeOf): Promise<Finding[]> {
   const findings: Finding[] = [];
   try {
     await mapConcurrently(await groupsWithConfigs(cluster) ?? [], async (group) => {
@@ -26,8 +27,9 @@ export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
       const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)?.value ?? "";
       const topic = valueOf(DeadLetterConfig.topic);
       const check = `dead letters of ${group}`;
-      if (topic === "") return;
       try {
+        if (holdsUnfinishedJobs(valueOf)) findings.push(...await heldRecordFindings(cluster, group, sizeOf));
+        if (topic === "") return;
         const detail = await letterTopicProblem(cluster, topic) ??
           (valueOf(DeadLetterConfig.whole).toLowerCase() === "true"
             ? await refusedLetters(cluster, group, topic)

@@ -20,6 +20,7 @@ import { GroupCounters, GroupRunner, type ShardRequest } from "./group_runner.ts
 import { GroupHistory } from "./group_history.ts";
 import { ReaderIndex } from "./reader_index.ts";
 import { mirroredCommitOrigin, offsetsHeldUntilMs } from "../../metadata/mirrors.ts";
+import { redrivenTopicOf } from "./redrive_offsets.ts";
 
 export interface GroupCoordinatorParts extends CoordinatorParts {
   readonly random: Random;
@@ -138,7 +139,8 @@ export class GroupCoordinator {
         maxRecordBytes: () => partition.log.config.maxMessageBytes,
         // The state of a stream application never expires, and is valid only with its offsets.
         offsetsHeldUntilMs: (groupId, topic) =>
-          metadata.image.topics.byName.has(applicationTopic(groupId))
+          metadata.image.topics.byName.has(applicationTopic(groupId)) ||
+            redrivenTopicOf(metadata.image, groupId) === topic
             ? Infinity
             : offsetsHeldUntilMs(metadata.image, topic),
         commitOriginOf: (clientId, topic) => mirroredCommitOrigin(metadata.image, { clientId, topic }),

@@ -9,6 +9,7 @@ import {
 import { GroupPermission, TopicPermission } from "../../security/acl/permissions.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import { redrivenTopicOf } from "../groups/redrive_offsets.ts";
 
 export function offsetDeleteHandler(broker: BrokerContext): Handler {
   return handler(offsetDelete, async (request, context) => {
@@ -18,6 +19,8 @@ export function offsetDeleteHandler(broker: BrokerContext): Handler {
       return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
     }
     if (request.groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
+    const redriven = redrivenTopicOf(broker.metadata.image, request.groupId);
+    if (request.topics.some(({ name }) => name === redriven)) return refuse(ErrorCode.POLICY_VIOLATION);
     const { known, refused } = splitTopics(broker, request, context);
     const asked = { type: "offsetDelete", request: { ...request, topics: known } } as const;
     const response = await broker.groups.ask<OffsetDeleteResponse>(request.groupId, asked, refuse);

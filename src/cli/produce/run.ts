@@ -11,7 +11,6 @@ import type { Cluster } from "../../client/cluster.ts";
 import { isRetriable } from "../../client/errors.ts";
 import { GROWN_BATCH_BYTES, type ProducerOptions } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
-import { Delays } from "../../client/share/due_time.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
 import { uuidFromRandom } from "../../core/bytes/uuid.ts";
 import { CommandError } from "../../core/command_error.ts";
@@ -142,9 +141,6 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
     if (configs === undefined) {
       await complain(context, "interrupted before a broker responded; nothing was sent");
       return true;
-    }
-    if (options.delayMs !== undefined) {
-      await interrupts.unlessInterrupted(new Delays(cluster).checkRetention(options.topic, options.delayMs));
     }
     const maxRecordBytes = Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
     const isConverted = options.format !== "line" || writer !== null;

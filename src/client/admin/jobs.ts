@@ -22,7 +22,7 @@ const VERBS: Readonly<Record<string, string>> = {
 /** Says why a broker does not support the requests for single jobs; null if it does. */
 export async function missingJobSupport(cluster: Cluster, brokerId: number): Promise<string | null> {
   if ((await cluster.connectionTo(brokerId)).versionsOf(shareJobs) !== undefined) return null;
-  return "this requires Sluice 0.2.0 or later on the brokers; no Kafka version has requests for single jobs";
+  return "this requires Sluice brokers; no Kafka version has requests for single jobs";
 }
 
 /** Throws `BrokerError` if the leader refuses. */

@@ -2,16 +2,22 @@
  * Configures the share group of a queue before its worker joins. A config for which the group has a value of its own
  * stays as it is, unless the worker was given that value as an option.
  *
- * Every group gets `share.auto.offset.reset=earliest` and delayed delivery. Only a new group also gets a retry
- * back-off, read_committed and a dead-letter topic, which is created here. "Letters" are dead-letter records.
+ * A worker starts only if its group can keep the promise that each job completes or becomes a dead-letter record
+ * ("letter"). The dead-letter topic is created here.
  */
 
-import { DeadLetterConfig } from "../../core/dead_letters.ts";
+import { DeadLetterConfig, DELAYED_DELIVERY } from "../../core/dead_letters.ts";
 import { Retries } from "../../platform/time/retries.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
 import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
-import { alterConfigs, type ConfigChange, describeConfigs, ResourceType } from "../admin/configs.ts";
+import {
+  alterConfigs,
+  type ConfigChange,
+  describeConfigs,
+  ResourceType,
+  topicConfigValue,
+} from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, mustSucceed } from "../errors.ts";
 import { featureLevel } from "../features.ts";
@@ -19,7 +25,6 @@ import type { CoordinatorClient } from "../group/coordinator_client.ts";
 import { ensureLetterTopic, letterTopicName, letterTopicProblem } from "./letter_topic.ts";
 
 export const OFFSET_RESET = "share.auto.offset.reset";
-export const DELAYED_DELIVERY = "share.delayed.delivery.enable";
 const DELIVERY_LIMIT = "share.delivery.count.limit";
 const ATTEMPTS = "share.delivery.attempts";
 export const KEY_ORDER = "share.key.order.enable";
@@ -29,14 +34,11 @@ const ISOLATION = "share.isolation.level";
 const WHOLE_LETTERS = DeadLetterConfig.whole;
 const COPIED_LETTERS = "errors.deadletterqueue.copy.record.enable";
 
-/** The configs that every group of a worker gets, and those that only a new group gets. */
-const OF_ALL_GROUPS = { [OFFSET_RESET]: "earliest", [DELAYED_DELIVERY]: "true" };
-const OF_NEW_GROUPS = { [BACKOFF]: "1000", [ISOLATION]: "read_committed" };
+/** The configs without which a group would skip jobs, run them early, or run those of aborted transactions. */
+const REQUIRED = { [OFFSET_RESET]: "earliest", [DELAYED_DELIVERY]: "true", [ISOLATION]: "read_committed" };
+const DEFAULT_BACKOFF = { [BACKOFF]: "1000" };
 /** How long to wait until every broker has the new configs. */
 const CONFIG_WAIT_MS = 10_000;
-
-/** The errors of a dead-letter topic that ACLs or a topic policy forbid. The worker must not start and drop jobs. */
-const FORBIDDEN: readonly number[] = [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.POLICY_VIOLATION];
 
 /** The most deliveries that a group may allow on Sluice. */
 export const MAX_ATTEMPTS = 1_000;
@@ -60,7 +62,7 @@ export class GroupSettings {
   readonly #groupId: string;
   readonly #retries: RetryChoices;
   readonly #coordinator: CoordinatorClient;
-  /** The configs that the brokers know; empty if this user may not read them. */
+  /** The configs that the brokers know. */
   readonly #configs = new Map<string, { readonly value: string | null; readonly isOwn: boolean }>();
 
   constructor(cluster: Cluster, coordinator: CoordinatorClient, queue: QueueOptions) {
@@ -86,113 +88,104 @@ export class GroupSettings {
     return this.#configs.get(name)?.isOwn ?? false;
   }
 
-  /**
-   * Sets the configs. If permissions or broker support are missing for a default, logs a warning with the consequences.
-   * Throws if an explicit retry option cannot be applied, or if the group has no dead-letter topic and may not get one.
-   */
+  /** Sets the configs. Throws `BrokerError` if the group lacks one that this user or these brokers cannot set. */
   async prepare(): Promise<void> {
-    let obstacle: string | null;
+    await this.#mustBeShareGroup();
     try {
-      obstacle = await this.#configure();
+      await this.#configure();
     } catch (error) {
       if (!(error instanceof BrokerError) || error.code !== ErrorCode.GROUP_AUTHORIZATION_FAILED) throw error;
-      if (this.#configs.size === 0 && Object.values(this.#retries).some((one) => one !== undefined)) {
-        throw error;
-      }
-      obstacle = error.message;
+      throw this.#refusal(
+        error.code,
+        "a worker needs DESCRIBE_CONFIGS on its group, and ALTER_CONFIGS until the group is set up, " +
+          "or else jobs could be dropped",
+      );
     }
     await this.#setRetries();
     await this.#checkLetterTopic();
-    if (obstacle === null) return;
-    const harms = [
-      !this.has(DeadLetterConfig.topic) && "jobs that are rejected or reach the delivery limit are dropped",
-      this.has(DeadLetterConfig.topic) && !this.#configs.has(WHOLE_LETTERS) &&
-      "dead letters lack the job's headers, and a job whose dead-letter record cannot be written is dropped",
-      !this.has(BACKOFF) && "failed jobs are retried at once",
-      !this.has(ISOLATION) && "jobs of aborted transactions run",
-      !this.has(OFFSET_RESET) && "a new partition's jobs are skipped until a worker has found the partition",
-    ].filter(Boolean);
-    if (harms.length === 0) return;
-    const caveat = this.#configs.size === 0 ? "unless the group was configured otherwise, " : "";
-    this.#cluster.options.logger.warn(caveat + harms.join("; "), { reason: obstacle });
   }
 
-  async #checkLetterTopic(): Promise<void> {
-    const name = this.valueOf(DeadLetterConfig.topic);
-    if (name === this.#topic) {
-      this.#cluster.options.logger.warn(
-        "jobs that are rejected or reach the delivery limit are retried forever",
-        {
-          reason:
-            `topic "${name}" is the dead-letter topic of group "${this.#groupId}"; use another group for it`,
-        },
-      );
-    }
-    const reason = name ? await letterTopicProblem(this.#cluster, name) : null;
-    if (reason === null) return;
-    const fate = this.valueOf(WHOLE_LETTERS) === "true" ? "wait for their dead letters" : "are dropped";
-    this.#cluster.options.logger.warn(`jobs that are rejected or reach the delivery limit ${fate}`, {
-      reason,
-    });
+  #refusal(code: number, reason: string): BrokerError {
+    return new BrokerError(`cannot start a worker of group "${this.#groupId}"`, code, reason);
   }
 
-  /** Returns why the group lacks a part of its protection, or null. */
-  async #configure(): Promise<string | null> {
-    // A group gets its configs before its first member. So the configs of a group that exists by now are complete.
-    const isNew = await this.#isNew();
+  async #configure(): Promise<void> {
     for (const { name, value, source } of await describeConfigs(this.#cluster, this.#resource)) {
       this.#configs.set(name, { value, isOwn: source === "group" });
     }
-    const letters = await this.#letterConfigs(isNew);
-    await this.#set({
-      ...OF_ALL_GROUPS,
-      ...isNew && OF_NEW_GROUPS,
-      ...typeof letters !== "string" && letters,
-    });
-    if (typeof letters === "string") return letters;
-    return isNew && !this.#configs.has(BACKOFF) ? "these brokers lack Sluice's configs for queues" : null;
+    const missing = this.#unset({ ...REQUIRED, ...await this.#letterConfigs() });
+    if (missing.length > 0) await this.#change([...missing, ...this.#unset(DEFAULT_BACKOFF)]);
   }
 
-  /** Returns the configs that give the group dead letters, or why it has none. */
-  async #letterConfigs(isNew: boolean): Promise<Record<string, string> | string> {
+  /** Returns the configs that give the group dead letters, and creates their topic unless the user has chosen one. */
+  async #letterConfigs(): Promise<Record<string, string>> {
     const cluster = this.#cluster;
-    const isChosen = this.has(DeadLetterConfig.topic);
-    if (isChosen && !isNew) return {};
-    if (!this.#configs.has(DeadLetterConfig.topic) || await featureLevel(cluster, "share.version") < 2) {
-      return "dead letters need the feature share.version 2";
+    const chosen = this.has(DeadLetterConfig.topic) ? this.valueOf(DeadLetterConfig.topic) : null;
+    if (chosen === "" || !this.#configs.has(DeadLetterConfig.topic)) return {};
+    const optOut = `the group's ${DeadLetterConfig.topic} to an empty string to drop failed jobs`;
+    if (await featureLevel(cluster, "share.version") < 2) {
+      const reason =
+        `dead letters need the feature share.version 2; run "sluice cluster upgrade", or set ${optOut}`;
+      throw this.#refusal(ErrorCode.UNSUPPORTED_VERSION, reason);
     }
     const name = await letterTopicName(cluster, this.#groupId);
+    const configs = {
+      [DeadLetterConfig.topic]: name,
+      [this.#configs.has(WHOLE_LETTERS) ? WHOLE_LETTERS : COPIED_LETTERS]: "true",
+    };
     // The configs of a deleted group stay, but its topic may be gone.
-    if (isChosen && this.valueOf(DeadLetterConfig.topic) !== name) return {};
+    if (chosen !== null && (chosen !== name || await letterTopicProblem(cluster, name) === null)) {
+      return configs;
+    }
     try {
-      await this.#alter([{ name: DeadLetterConfig.topic, value: name }], { validateOnly: true });
-      if (!isNew) {
-        return `group "${this.#groupId}" has no ${DeadLetterConfig.topic}; "sluice help queues" shows how to set it`;
+      if (chosen === null) {
+        await this.#alter([{ name: DeadLetterConfig.topic, value: name }], { validateOnly: true });
       }
       await ensureLetterTopic(cluster, name, this.#topic);
     } catch (error) {
       if (!(error instanceof BrokerError) || error.retriable) throw error;
-      if (isChosen) return {};
-      if (!FORBIDDEN.includes(error.code)) return error.message;
-      const cause = error.message.replace(/ \(\w+\)$/, "");
-      const remedy = isNew ? `allow the dead-letter topic "${name}", or set` : "set";
-      const reason =
-        `${cause}; ${remedy} the group's ${DeadLetterConfig.topic} to a topic that you may write, ` +
-        "or to an empty string to drop failed jobs";
-      throw new BrokerError(`cannot start a worker of group "${this.#groupId}"`, error.code, reason);
+      if (error.code === ErrorCode.GROUP_AUTHORIZATION_FAILED) throw error;
+      throw this.#refusal(
+        error.code,
+        `${
+          error.message.replace(/ \(\w+\)$/, "")
+        }; allow the dead-letter topic "${name}", or set the group's ` +
+          `${DeadLetterConfig.topic} to a topic that you may write, or to an empty string to drop failed jobs`,
+      );
     }
-    const content = this.#configs.has(WHOLE_LETTERS) ? WHOLE_LETTERS : COPIED_LETTERS;
-    return isChosen ? {} : { [DeadLetterConfig.topic]: name, [content]: "true" };
+    return configs;
   }
 
-  async #isNew(): Promise<boolean> {
+  async #checkLetterTopic(): Promise<void> {
+    const { logger } = this.#cluster.options;
+    const name = this.valueOf(DeadLetterConfig.topic);
+    if (name === "") return;
+    if (!this.#configs.has(WHOLE_LETTERS)) {
+      const harm = name === null
+        ? "jobs that are rejected or reach the delivery limit are dropped"
+        : "dead letters lack the job's headers, and a job whose dead-letter record cannot be written is dropped";
+      logger.warn(`${harm}; failed jobs are retried at once`, {
+        reason: "these brokers lack Sluice's configs for queues",
+      });
+    }
+    if (name === null) return;
+    const problem = name === this.#topic
+      ? `topic "${name}" is the dead-letter topic of this group; use another group for it`
+      : (await topicConfigValue(this.#cluster, name, "cleanup.policy"))?.includes("compact")
+      ? `the dead-letter topic "${name}" is compacted, which would delete failed jobs; set its cleanup.policy to delete`
+      : await letterTopicProblem(this.#cluster, name);
+    if (problem !== null) throw this.#refusal(ErrorCode.INVALID_CONFIG, problem);
+  }
+
+  /** A group of another kind must not be configured. */
+  async #mustBeShareGroup(): Promise<void> {
     const { groups } = await this.#coordinator.ask(shareGroupDescribe, {
       groupIds: [this.#groupId],
       includeAuthorizedOperations: false,
     });
-    // A group of another kind has the same error code, but must not be configured.
+    // A missing group has the same error code.
     const { errorCode, errorMessage } = groups[0]!;
-    return errorCode === ErrorCode.GROUP_ID_NOT_FOUND && !/not a share group/i.test(errorMessage ?? "");
+    if (/not a share group/i.test(errorMessage ?? "")) throw this.#refusal(errorCode, errorMessage!);
   }
 
   /** Throws `BrokerError` if the brokers or the user's permissions do not allow a choice. */
@@ -211,12 +204,10 @@ export class GroupSettings {
     await this.#change(chosen.filter(({ name, value }) => this.valueOf(name) !== value));
   }
 
-  /** Sets the configs for which the group has no value of its own. */
-  async #set(wanted: Readonly<Record<string, string>>): Promise<void> {
-    await this.#change(
-      Object.entries(wanted).filter(([name]) => this.#configs.get(name)?.isOwn === false)
-        .map(([name, value]) => ({ name, value })),
-    );
+  /** Returns those of the configs that the brokers know, and for which the group has no value of its own. */
+  #unset(wanted: Readonly<Record<string, string>>): { readonly name: string; readonly value: string }[] {
+    return Object.entries(wanted).filter(([name]) => this.#configs.get(name)?.isOwn === false)
+      .map(([name, value]) => ({ name, value }));
   }
 
   async #change(changes: readonly { readonly name: string; readonly value: string }[]): Promise<void> {

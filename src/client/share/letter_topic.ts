@@ -1,6 +1,6 @@
 /**
- * Names, creates and checks the dead-letter topic of a share group, when a worker starts. The topic is created only for
- * a new group. A "letter" is a dead-letter record; the brokers write those.
+ * Names, creates and checks the dead-letter topic of a share group, when a worker starts.
+ * A "letter" is a dead-letter record; the brokers write those.
  */
 
 import { encodeUtf8 } from "../../core/bytes/utf8.ts";

@@ -17,10 +17,11 @@ import { MissingTopics } from "../missing_topics.ts";
 import { Repeater } from "../../platform/time/repeater.ts";
 import { ONCE_IF_LASTING } from "../warnings.ts";
 import { type Delivery, keyOfPlace, type SharePlace } from "./deliveries.ts";
-import { DELAYED_DELIVERY, KEY_ORDER, type QueueOptions } from "./group_settings.ts";
+import { KEY_ORDER, type QueueOptions } from "./group_settings.ts";
 import { ShareMembership } from "./membership.ts";
 import { Queue } from "./queue.ts";
 import { ShareSession } from "./session.ts";
+import { DELAYED_DELIVERY } from "../../core/dead_letters.ts";
 
 interface FeedOptions extends QueueOptions {
   /** The topic's place in the order of priority; 0 is served first. */

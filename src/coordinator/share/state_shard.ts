@@ -32,7 +32,7 @@ import {
   type StateRequest,
   type StateResponse,
 } from "./state_requests.ts";
-import type { Checkpoint, StateWrite } from "./types.ts";
+import { type Checkpoint, isFinal, type StateWrite } from "./types.ts";
 
 /** Each field matches Kafka's `share.coordinator.` config of the same name. */
 export interface StateConfig {
@@ -380,15 +380,27 @@ export class StateShard {
   }
 }
 
+/**
+ * Describes a state in full, or as a summary without its batches. A write stores the start offset from before its own
+ * changes, so a summary also skips the finished records at that offset.
+ */
 function describe(state: State, withBatches: boolean): StateResponse {
-  const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount, checkpoint } = state;
+  const { stateEpoch, leaderEpoch, deliveryCompleteCount: complete, checkpoint } = state;
+  const batches = state.batches.toArray();
+  let { startOffset } = state;
+  for (const { firstOffset, lastOffset, deliveryState } of withBatches ? [] : batches) {
+    if (firstOffset !== startOffset || !isFinal(deliveryState)) break;
+    startOffset = lastOffset + 1;
+  }
   return {
     ...stateError(ErrorCode.NONE),
     stateEpoch,
     leaderEpoch,
     startOffset,
-    deliveryCompleteCount,
+    deliveryCompleteCount: complete < 0
+      ? complete
+      : Math.max(0, complete - (startOffset - state.startOffset)),
     checkpoint,
-    stateBatches: withBatches ? state.batches.toArray() : [],
+    stateBatches: withBatches ? batches : [],
   };
 }

@@ -32,13 +32,17 @@ export function isDue(plan: CompactionPlan, config: LogConfig): boolean {
   return plan.overdueMs > 0 || dirtyRatio(plan) > config.minCleanableDirtyRatio;
 }
 
-/** Plans the compaction of a log at wall-clock time `nowMs`. Throws DiskError. */
-export async function planCompaction(log: PartitionLog, nowMs: number): Promise<CompactionPlan> {
+/** Plans the compaction of a log at wall-clock time `nowMs`, for the records below `heldFrom`. Throws DiskError. */
+export async function planCompaction(
+  log: PartitionLog,
+  nowMs: number,
+  heldFrom = Infinity,
+): Promise<CompactionPlan> {
   const { minCompactionLagMs, maxCompactionLagMs } = log.config;
   const firstDirtyOffset = Math.max(log.firstDirtyOffset, log.logStartOffset);
   // Compacts only segments below the recovery point. After a crash, recovery scans the segments above that point, and
   // it cannot handle a segment that compaction has only partly replaced.
-  const bound = Math.min(log.lastStableOffset, log.recoveryPoint, log.active.baseOffset);
+  const bound = Math.min(log.lastStableOffset, log.recoveryPoint, log.active.baseOffset, heldFrom);
   let firstUncleanableOffset = log.segments.first.baseOffset;
   let cleanBytes = 0;
   let dirtyBytes = 0;

@@ -200,8 +200,8 @@ export class CompactionRunner {
       !this.#uncleanable.has(log) && !awaitsRepair(log);
   }
 
-  #plan(log: PartitionLog): Promise<CompactionPlan> {
-    return planCompaction(log, this.#context.clock.wallMs());
+  #plan(log: PartitionLog, heldFrom?: number): Promise<CompactionPlan> {
+    return planCompaction(log, this.#context.clock.wallMs(), heldFrom);
   }
 
   /** Compacts one log. Returns true if the pass made progress, so that another pass may follow without a back-off. */
@@ -210,12 +210,13 @@ export class CompactionRunner {
   }
 
   async #runPass({ log, directory }: LogInDirectory, choose: ChoosePass): Promise<boolean> {
+    const heldFrom = this.#mayRun ? await log.context.heldFrom?.(log) : 0;
     if (!this.#mayRun || !this.#mayBeCompacted(log)) return false;
     const before = log.firstDirtyOffset;
     const { repairs } = log.integrity;
     const startedMs = this.#context.clock.monotonicMs();
     const result = await this.#attempt(log, async () => {
-      const plan = choose(await this.#plan(log));
+      const plan = choose(await this.#plan(log, heldFrom));
       return plan === null ? null : await this.#compactAsPlanned(log, plan);
     });
     if (result === null) return false;

@@ -67,7 +67,9 @@ export async function enforceRetention(
 async function search(log: PartitionLog, steps: Steps<number>): Promise<number> {
   const { truncations } = log;
   const offset = await runSteps(steps, { loop: log.context, what: "log: retention" });
-  return log.isBusy || log.truncations !== truncations ? 0 : offset;
+  // Unfinished jobs stay. A tiered log deletes only local copies here.
+  const held = offset > log.logStartOffset && !isTiered(log) ? await log.context.heldFrom?.(log) : undefined;
+  return log.isBusy || log.truncations !== truncations ? 0 : Math.min(offset, held ?? Infinity);
 }
 
 async function expire(log: PartitionLog, end: Steps<number>, deleteDelayMs: number): Promise<void> {

@@ -55,8 +55,6 @@ export interface SenderParts {
 
 /** A call that has not passed its records to the producer yet. */
 interface WaitingCall {
-  /** The longest delay among its records; 0 for none. */
-  readonly delayMs: number;
   readonly call: SendCall;
   readonly serdes: Serdes;
   /** The refresh of the partition count that the call has started, if any. */
@@ -129,7 +127,7 @@ export class RecordSender {
 
   #store(given: readonly RecordToSend[], encoding: Encoding, { signal }: SendOptions): Promise<Sent[]> {
     const { topic, serdes } = encoding;
-    const { buffer, partitions, delays } = this.#parts;
+    const { buffer, partitions } = this.#parts;
     const encode = (all: readonly RecordToSend[]) => Array.from(all, (one) => encodeRecord(one, encoding));
     if (serdes.keySerde.beforeWriting || serdes.valueSerde.beforeWriting) this.schemaTopics.add(topic);
     const loading = schemaFor(serdes, topic);
@@ -138,13 +136,8 @@ export class RecordSender {
     const records = loading === null ? encode(given) : null;
     const highest = (records ?? given).reduce((most, one) => Math.max(most, one?.partition ?? 0), 0);
     const lookup = partitions.refresh(topic, highest);
-    const delayMs = given.reduce(
-      (most, one) =>
-        one?.delay === undefined ? most : Math.max(most, delayMsOf(one.delay, "send: delay", delays.nowMs)),
-      0,
-    );
     if (
-      records !== null && (delayMs === 0 || delays.isKnownToOutlast(topic, delayMs)) &&
+      records !== null &&
       lookup === undefined && !this.#waitingCalls.has(topic) &&
       this.#producer.isReadyFor(topic)
     ) {
@@ -158,7 +151,7 @@ export class RecordSender {
     const copy = snapshotOf(records ?? given);
     const call = new SendCall(given.length, signal, buffer);
     const held = () => records === null ? encode(copy as RecordToSend[]) : copy as ProducerRecord[];
-    this.#enqueue(topic, { call, serdes, lookup, delayMs, records: held }, bytes);
+    this.#enqueue(topic, { call, serdes, lookup, records: held }, bytes);
     return call.result;
   }
 
@@ -201,13 +194,6 @@ export class RecordSender {
       try {
         if (!await this.#loadSchemas(topic, waiting.serdes, () => calls.has(waiting))) continue;
         await waiting.lookup;
-        if (waiting.delayMs > 0) {
-          isAffected = () => true;
-          // The retention of a topic is known only once the topic exists.
-          if (!this.#producer.isReadyFor(topic)) await this.#producer.open(topic);
-          isAffected = (other) => other === waiting;
-          await this.#parts.delays.checkRetention(topic, waiting.delayMs);
-        }
         isAffected = () => true;
         while (calls.has(waiting) && !this.#producer.isReadyFor(topic)) await this.#producer.open(topic);
         isAffected = (other) => other === waiting;

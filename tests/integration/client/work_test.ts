@@ -279,15 +279,11 @@ Deno.test("work: a worker acquires no record until its service is up, and report
   assert.match(work.process.stderr.text, /0 accepted, 1 released, 0 rejected, 1 given up/);
 });
 
-Deno.test("work: produce --delay refuses a value without a unit, and a delay that exceeds the topic's retention.ms", async () => {
+Deno.test("work: produce --delay refuses a value without a unit", async () => {
   const produce = (delay: string) =>
     runCommand(["produce", "far", "--delay", delay, "-b", bootstrapOf(shared.address)], { input: "job\n" });
   assert.match((await produce("5")).stderr, /expected a number with a unit/);
   assert.doesNotMatch((await produce("1h")).stderr, /deleted/);
-  assert.match(
-    (await produce("30d")).stderr,
-    /cannot delay a record by 2592000000 ms: topic "far" has retention.ms=604800000/,
-  );
   const work = startWork("far", "--exit", "--", "true");
   await until(() => work.process.stderr.text.includes("waiting for unfinished records"), "the note");
   work.process.signal("SIGTERM");

@@ -8,7 +8,7 @@ import { currentPlatform } from "../../../src/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { createTopic, freshTopic, readAll, setConfigs } from "../../harness/requests.ts";
+import { createTopic, freshTopic, readAll, readData, setConfigs } from "../../harness/requests.ts";
 import {
   ACCEPT,
   newQueue,
@@ -122,7 +122,7 @@ for (const [copies, expected] of [[false, ["new"]], [true, ["old", "new"]]] as c
     );
     const { sent, gone } = JSON.parse(stdout);
     assert.deepEqual([sent, gone], [expected.length, 2 - expected.length]);
-    assert.deepEqual((await readAll(client, { topic }, 1)).map(({ value }) => text(value)), expected);
+    assert.deepEqual((await readData(client, { topic }, 1)).map(({ value }) => text(value)), expected);
   });
 }
 
@@ -145,7 +145,7 @@ test("group redrive resends jobs with the same offset and value separately if th
     letter("a", "x"),
   ]);
   await group(`redrive ${groupId}`);
-  const sent = (await readAll(client, { topic })).map((
+  const sent = (await readData(client, { topic })).map((
     { key, headers },
   ) => [text(key), text(headers[0]!.value)]);
   assert.deepEqual(sent, [["a", "x"], ["b", "x"], ["a", "y"]]);
@@ -163,7 +163,7 @@ test("group redrive fails on a dead-letter record whose source topic is missing,
   assert.equal(JSON.parse(await group(`redrive ${groupId} --dry-run --skip-unsendable -o json`)).gone, 1);
   await createTopic(client, topic, { configs: { "max.message.bytes": "5000" } });
   assert.equal(JSON.parse(await group(`redrive ${groupId} -o json`)).sent, 1);
-  assert.equal((await readAll(client, { topic }))[0]!.value!.length, 50_000);
+  assert.equal((await readData(client, { topic }))[0]!.value!.length, 50_000);
 });
 
 test("group redrive resends exactly the planned dead-letter records, and on a failure reports those already sent", async (client) => {
@@ -200,7 +200,7 @@ test("group redrive resends exactly the planned dead-letter records, and on a fa
     `done: create records from ${letters}-0 offset 2, 1 dead-letter record sent back`,
     `refused: create records from ${letters}-0 offsets 3 to 4`,
   ]);
-  assert.equal((await readAll(client, { topic })).length, 3);
+  assert.equal((await readData(client, { topic })).length, 3);
 
   const jump = { group: groupId, from: "4" };
   const shown = await kafka.admin.plan("redriveGroup", jump);
@@ -249,7 +249,7 @@ test("when the source topic refuses one record, group redrive sends no other rec
       assert.deepEqual([sent, gone], [1, 1]);
       assert.match(warnings.join(), /skipped 1 dead-letter record \(dlq\.\S+@1\): it /);
     }
-    assert.deepEqual((await readAll(client, { topic })).map(({ value }) => text(value)), ["a", "c"]);
+    assert.deepEqual((await readData(client, { topic })).map(({ value }) => text(value)), ["a", "c"]);
   }
 });
 
@@ -292,7 +292,7 @@ test("group redrive saves the start offset given by --from, and reports its prog
   const platform = { ...real, network: Object.assign(Object.create(network), { connect }) };
   assert.equal(await main(process, () => Promise.resolve(platform)), 130, process.stderr.text);
   assert.match(process.stderr.text, /done: .* offset 0, 1 dead-letter record sent back\n[^]*interrupted/);
-  assert.deepEqual([(await readAll(client, { topic })).length, await unsent()], [1, 19]);
+  assert.deepEqual([(await readData(client, { topic })).length, await unsent()], [1, 19]);
 });
 
 test("a delayed job started by group run-job is delivered at once, even if share.delayed.delivery.enable is set afterwards", async (client) => {

@@ -7,7 +7,7 @@ import { connect, connectWith } from "../../../src/package/client/client.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
-import { createTopic, freshTopic, readAll, setConfigs } from "../../harness/requests.ts";
+import { createTopic, freshTopic, readAll, readData, setConfigs } from "../../harness/requests.ts";
 import {
   ACCEPT,
   newQueue,
@@ -63,28 +63,44 @@ test("a share group created by a worker defaults to retry backoff, whole-record 
   assert.deepEqual(kafka.warnings.filter((one) => !one.startsWith("a job")), []);
 });
 
-test("a worker leaves an existing group's configs unchanged, and warns that failed jobs are dropped without a dead-letter topic", async (wire) => {
+test("a worker gives an existing group a dead-letter topic", async (wire) => {
   const { topic, groupId: group } = await newQueue(wire);
+  await commands(shared).run(["group", "reset", group, "--share", "--topic", topic, "--to", "start"]);
   await using kafka = await client();
   await kafka.send(topic, { value: 1 });
   kafka.work(topic, { group }, ({ reject }) => reject());
-  await until(
-    () => new RegExp(`they are dropped.*${group}`).test(shared.broker.stderr),
-    "the broker's warning",
-  );
-  assert.match(kafka.warnings[0]!, /reach the delivery limit are dropped; failed jobs are retried at once/);
+  await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 1));
 });
 
-test("a worker warns that failed jobs are dropped if its group's dead-letter topic does not exist", async (wire) => {
+test("a worker refuses a dead-letter topic that is missing or compacted", async (wire) => {
   const topic = freshTopic("lost");
+  const letters = `dlq.${topic}-chosen`;
   await createTopic(wire, topic);
-  await setConfigs(wire, { group: topic }, { "errors.deadletterqueue.topic.name": "dlq.absent" });
+  await setConfigs(wire, { group: topic }, { "errors.deadletterqueue.topic.name": letters });
+  const work = () =>
+    runCommand(["work", topic, "-g", topic, "-b", bootstrapOf(shared.address), "--exit", "--", "true"]);
+  assert.match((await work()).stderr, /cannot start a worker.* does not exist/);
+  const configs = { "errors.deadletterqueue.group.enable": "true", "cleanup.policy": "compact" };
+  await createTopic(wire, letters, { configs });
+  assert.match((await work()).stderr, /cannot start a worker.* is compacted/);
+});
+
+test("concurrent redrives send each job once, and their offsets cannot be deleted", async (wire) => {
+  const topic = freshTopic("once");
+  const group = `${topic}-workers`;
   await using kafka = await client();
-  kafka.work(topic, { group: topic }, () => {});
-  await until(
-    () => kafka.warnings.some((one) => /are dropped.*dlq.absent.* does not exist/.test(one)),
-    "a warning",
+  await kafka.send(topic, [1, 2, 3].map((value) => ({ value })));
+  const worker = kafka.work(topic, {}, ({ reject }) => reject());
+  await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 3));
+  await worker.close();
+  const words = ["-b", bootstrapOf(shared.address)];
+  await Promise.all([1, 2, 3].map(() => runCommand(["group", "redrive", group, ...words])));
+  assert.match(
+    (await runCommand(["group", "delete", `${group}.redrive`, ...words])).stderr,
+    /delete topic "dlq.* first/,
   );
+  assert.equal((await kafka.admin.redriveGroup({ group })).sent, 0);
+  assert.equal((await runCommand(["consume", topic, "--exit", ...words])).stdout, "1\n2\n3\n1\n2\n3\n");
 });
 
 test("redriving a record that was dead-lettered twice restores the headers of its first dead-letter record", async (wire) => {
@@ -116,7 +132,7 @@ test("group redrive of a job without headers does not add the headers of another
   await createTopic(wire, topic);
   await kafka.send(topic, { value: "tick", headers: { tenant: "other" } });
   await kafka.admin.redriveGroup({ group });
-  assert.deepEqual((await readAll(wire, { topic })).map(({ headers }) => headers.length), [1, 0]);
+  assert.deepEqual((await readData(wire, { topic })).map(({ headers }) => headers.length), [1, 0]);
 });
 
 test("group redrive resends two identical jobs that failed at the same offset before and after their topic was recreated", async (wire) => {
@@ -134,7 +150,7 @@ test("group redrive resends two identical jobs that failed at the same offset be
     );
   }
   assert.equal((await kafka.admin.redriveGroup({ group })).sent, 2);
-  assert.equal((await readAll(wire, { topic })).length, 3);
+  assert.equal((await readData(wire, { topic })).length, 3);
 });
 
 for (const limit of ["max.message.bytes", "segment.bytes"]) {
@@ -153,7 +169,7 @@ for (const limit of ["max.message.bytes", "segment.bytes"]) {
   });
 }
 
-test("group redrive warns if the source topic is compacted, and if dead-letter records would be skipped", async (wire) => {
+test("group redrive warns if dead-letter records would be skipped", async (wire) => {
   const topic = freshTopic("replacing");
   const group = `${topic}-workers`;
   await createTopic(wire, topic, { configs: { "cleanup.policy": "compact" } });
@@ -165,10 +181,6 @@ test("group redrive warns if the source topic is compacted, and if dead-letter r
   const redrive = async (...words: string[]) =>
     (await commands(shared).run(["group", "redrive", group, ...words])).stderr;
   assert.match(await redrive("--from", "99"), /earlier ones remain for the next redrive/);
-  assert.match(
-    await redrive("--dry-run"),
-    /1 dead-letter record for the compacted topic .* replaces a newer job/,
-  );
   const change = [
     "config",
     "set",
@@ -211,7 +223,7 @@ test("group redrive resends an incompressible job that fits within max.message.b
   await runCommand(["work", topic, ...words, "--exit", "--", "/bin/sh", "-c", "exit 65"]);
   await eventually(async () => assert.equal((await readAll(wire, { topic: `dlq.${group}` })).length, 1));
   const { code, stderr } = await runCommand(["group", "redrive", group, ...words]);
-  assert.deepEqual([code, (await readAll(wire, { topic })).length], [0, 2], stderr);
+  assert.deepEqual([code, (await readData(wire, { topic })).length], [0, 2], stderr);
 });
 
 test("a share group's lag includes the records of a new partition that no worker has fetched yet", async (wire) => {
@@ -244,21 +256,45 @@ test("a worker warns about a record whose sluice-deliver-at header is not a vali
   assert.match(kafka.warnings[0]!, /invalid due time.*offset 0 of partition 0.*"1900000000000000"/);
 });
 
-test("a worker on a compacted topic warns that a job may be deleted before it runs", async (wire) => {
-  const topic = freshTopic("compacted");
-  await createTopic(wire, topic, { configs: { "cleanup.policy": "compact,delete" } });
-  await using kafka = await client();
-  kafka.work(topic, {}, () => {});
-  await until(() => kafka.warnings.length > 0, "a warning");
-  assert.match(kafka.warnings[0]!, /may be deleted before it runs.*cleanup.policy=compact,delete/);
-});
+for (
+  const configs of [{ "cleanup.policy": "compact", "segment.ms": "1" }, { "retention.ms": "1" }, {
+    "retention.bytes": "0",
+  }]
+) {
+  test(`${Object.keys(configs)[0]} deletes a job only after it is finished`, async (wire) => {
+    const topic = freshTopic("held");
+    const group = `${topic}-workers`;
+    await createTopic(wire, topic);
+    await using kafka = await client();
+    await kafka.send(topic, [{ key: "a", value: "waits", delay: "30d" }, { key: "a", value: "runs" }]);
+    const ran: unknown[] = [];
+    kafka.work(topic, {}, ({ value }) => ran.push(value));
+    await until(() => ran.length === 1, "the job without a delay");
+    await setConfigs(wire, { topic }, configs);
+    const isKept = async () => {
+      await kafka.admin.cleanTopic({ topic });
+      return (await runCommand(["consume", topic, "--exit", "-b", bootstrapOf(shared.address)])).stdout
+        .includes("waits");
+    };
+    assert.equal(await isKept(), true);
+    if (!("retention.bytes" in configs)) {
+      const { stdout } = await runCommand(["doctor", "-b", bootstrapOf(shared.address)]);
+      assert.match(
+        stdout,
+        new RegExp(`jobs of ${group}.*unfinished jobs keep the records of ${topic}-0 from offset 0`),
+      );
+    }
+    await kafka.admin.runJobNow({ group, topic, partition: 0, offset: 0 });
+    await becomes(isKept, false);
+    assert.deepEqual(ran, ["runs", "waits"]);
+  });
+}
 
 test("group redrive reports dead-letter records whose original is deleted, and dead-letter records deleted before any redrive", async (wire) => {
   const topic = freshTopic("gone");
   const group = `${topic}-workers`;
   await createTopic(wire, topic);
   await using kafka = await client();
-  const compacted = { "cleanup.policy": "compact", "segment.ms": 1, "min.cleanable.dirty.ratio": 0 };
   await kafka.send(topic, { key: "a", value: "lost" });
   const mayEnd = Promise.withResolvers<void>();
   let hasBegun = false;
@@ -269,11 +305,21 @@ test("group redrive reports dead-letter records whose original is deleted, and d
     job.reject("broken");
   });
   await until(() => hasBegun, "the job");
-  await setConfigs(wire, { topic }, compacted);
+  // Only a group without Sluice's configs loses a running job.
+  await setConfigs(wire, { group }, {
+    "share.delayed.delivery.enable": false,
+    "errors.deadletterqueue.whole.record.enable": false,
+  });
+  await setConfigs(wire, { topic }, {
+    "cleanup.policy": "compact",
+    "segment.ms": 1,
+    "min.cleanable.dirty.ratio": 0,
+  });
   await becomes(async () => {
     await kafka.send(topic, { key: "a", value: "later" });
     return (await readAll(wire, { topic })).some(({ offset }) => offset === 0);
   }, false);
+  await setConfigs(wire, { group }, { "errors.deadletterqueue.whole.record.enable": true });
   mayEnd.resolve();
   const logged = new RegExp(`a dead letter has no copy.*${group}.*"offset":0`);
   await until(() => logged.test(shared.broker.stderr), "the broker's warning");
@@ -284,10 +330,6 @@ test("group redrive reports dead-letter records whose original is deleted, and d
   await runCommand(["topic", "trim", `dlq.${group}`, "--before", "end", ...words]);
   const { stderr } = await runCommand(["group", "redrive", group, ...words]);
   assert.match(stderr, /has deleted offset 0 of dlq\..*which no redrive had read/);
-
-  await setConfigs(wire, { topic: `dlq.${group}` }, compacted);
-  kafka.work(topic, {}, () => {});
-  await until(() => kafka.warnings.some((one) => one.startsWith("a dead letter may be")), "a warning");
 });
 
 test("a worker warns when its topic is deleted and recreated", async (wire) => {
@@ -301,31 +343,6 @@ test("a worker warns when its topic is deleted and recreated", async (wire) => {
   await kafka.admin.deleteTopics({ topics: [topic] });
   await createTopic(wire, topic);
   await until(() => kafka.warnings.some((one) => one.endsWith("deleted and created again")), "a warning");
-});
-
-test("a worker is warned about a waiting job that compaction deleted, but not about transaction markers", async (wire) => {
-  const { topic, groupId: group } = await newQueue(wire, { "share.isolation.level": "read_committed" });
-  await using kafka = await client();
-  const ran: unknown[] = [];
-  const losses = () => kafka.warnings.filter((one) => one.startsWith("jobs were deleted"));
-  await kafka.send(topic, { key: "a", value: "lost", delay: "1h" });
-  await kafka.transaction(topic, ({ send }) => send(topic, { key: "a", value: "later" }));
-  kafka.work(topic, { group }, ({ value }) => ran.push(value));
-  await until(() => ran.length === 1, "the later job");
-  await setConfigs(wire, { topic }, {
-    "cleanup.policy": "compact",
-    "segment.ms": 1,
-    "min.cleanable.dirty.ratio": 0,
-  });
-  await kafka.send(topic, { key: "b", value: "last" });
-  await until(() => ran.length === 2, "the last job");
-  await becomes(async () => (await readAll(wire, { topic })).some(({ offset }) => offset === 0), false);
-  assert.deepEqual(losses(), []);
-  await setConfigs(wire, { group }, { "share.delayed.delivery.enable": false });
-  await until(() => losses().length > 0, "the warning");
-  assert.match(losses()[0]!, /compaction.* up to 1 unfinished/);
-  const logged = new RegExp(`records were deleted.*${group}.*"offsets":1,"reason":"compaction`);
-  await until(() => logged.test(shared.broker.stderr), "the broker's warning");
 });
 
 test("a job is retried if its handler throws a value that cannot be converted to a string", async (wire) => {
@@ -412,7 +429,7 @@ test("a worker is warned about jobs that were deleted before they finished", asy
   );
 });
 
-test("a delayed record's delivery time is based on the broker's clock, and a delay longer than retention.ms is refused", async (wire) => {
+test("a delayed record's delivery time is based on the broker's clock", async (wire) => {
   const topic = freshTopic();
   await createTopic(wire, topic, { configs: { "retention.ms": "60000" } });
   const warnings: string[] = [];
@@ -424,13 +441,6 @@ test("a delayed record's delivery time is based on the broker's clock, and a del
   const [record] = await readAll(wire, { topic });
   assert.ok(Math.abs(Number(text(record!.headers[0]!.value)) - Date.now()) < 600_000);
   assert.equal(warnings.length, 0);
-  await assert.rejects(
-    kafka.send(topic, [{ value: 2 }, { value: 3, delay: "2m" }]),
-    /has retention.ms=60000/,
-  );
-  assert.equal((await readAll(wire, { topic })).length, 1);
-  await kafka.admin.alterTopic({ topic, configs: { "retention.ms": "1h" } });
-  await kafka.send(topic, { value: 4, delay: "2m" });
 });
 
 test("a ShareFetch limited to one record returns only that record's bytes, not the whole 2,000-record batch", async (wire) => {
@@ -509,7 +519,7 @@ test("group redrive fails and resends no records if it cannot commit its offset 
   await reader.close();
   await assert.rejects(
     kafka.admin.redriveGroup({ group }),
-    /cannot store the offset.*no dead-letter record of .* was sent/,
+    /cannot commit the offset of .* for group/,
   );
   assert.equal((await readAll(wire, { topic })).length, 1);
 });
