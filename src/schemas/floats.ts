@@ -1,7 +1,8 @@
 /** Finds the shortest decimal form of a 32-bit float, and detects precision loss in float and double fields. */
 
 import { WrittenNumber } from "../core/text/exact_json.ts";
-import { Decimal, isDecimal } from "./decimal.ts";
+import { Decimal, fitsNumber, isDecimal } from "./decimal.ts";
+import { typeOf } from "./typed.ts";
 
 /** Returns the number with the fewest digits that rounds to the same 32-bit float. */
 export function shortestFloat(float: number): number {
@@ -14,11 +15,20 @@ export function shortestFloat(float: number): number {
   return float;
 }
 
+/** The most digits with which another language prints a double. */
+const DOUBLE_DIGITS = 17;
+
+export interface Rounding {
+  readonly text: string;
+  /** Whether the number is exact, like a `Decimal`, and so must be refused. Rounding a double is only worth a warning. */
+  readonly isRefused: boolean;
+}
+
 /**
  * Describes the digits that a number loses in a field of `type`; null if it loses none. `given` is a number of any
  * class, or the text of one.
  */
-export function roundingOf(given: unknown, type: "float" | "double"): string | null {
+export function roundingOf(given: unknown, type: "float" | "double"): Rounding | null {
   const value = typeof given === "number"
     ? given
     : given instanceof WrittenNumber
@@ -33,5 +43,13 @@ export function roundingOf(given: unknown, type: "float" | "double"): string | n
   const exact = new Decimal(value);
   const forms = [shown, stored, Number.isInteger(stored) ? BigInt(stored) : stored];
   if (forms.some((form) => exact.compare(form) === 0)) return null;
-  return `the number ${String(value).slice(0, 60)} is rounded to ${shown} in a ${type}`;
+  const text = `the number ${String(value).slice(0, 60)} is rounded to ${shown} in a ${type}`;
+  const isDouble = typeof given === "number" ||
+    (typeOf(given) !== "SluiceDecimal" && typeof given !== "bigint" &&
+      (exact.scale > 0
+        ? String(exact.unscaled).replace(/^-|0+$/g, "").length <= DOUBLE_DIGITS
+        : fitsNumber(String(value))));
+  return isDouble
+    ? { text, isRefused: false }
+    : { text: `${text}; round it first, or give the field an exact type`, isRefused: true };
 }

@@ -9,14 +9,12 @@ import { messageOf } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
 import { decodeUtf8, encodeUtf8, textOf } from "../core/bytes/utf8.ts";
 import { visible } from "../core/text/visible.ts";
-import { fitsNumber } from "./decimal.ts";
 import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
+import { exactValueOf } from "./json/values.ts";
 
 const QUOTE = 0x22;
 const POINT = 0x2e;
-/** A lone surrogate that marks a JSON string as the digits of a bigint. Text decoded from UTF-8 never has one. */
-const BIGINT = "\ud800";
 
 /** A warning about data that could still be decoded. */
 export interface Remark {
@@ -27,7 +25,7 @@ export interface Remark {
 
 /** Information that is lost when record data is decoded to a plain JavaScript value. */
 export interface Loss {
-  readonly kind: "digits" | "number" | "field";
+  readonly kind: "number" | "field";
   readonly text: string;
 }
 
@@ -48,7 +46,7 @@ export class JsonOutput extends ByteWriter {
   readonly path = new Path();
   /**
    * What the JSON is for. "text" is for display. "check" is for validation only, and is discarded. "value" is for
-   * {@link decodeValue}, which needs 64-bit integers written as numbers or as marked bigints.
+   * {@link decodeValue}, which needs 64-bit integers written as numbers.
    */
   purpose: "text" | "value" | "check" = "text";
   /** The size limit for the JSON of one key or value, in bytes. */
@@ -93,12 +91,6 @@ export class JsonOutput extends ByteWriter {
 
   lose(kind: Loss["kind"], reason: string): void {
     if (this.purpose === "value") this.loss ??= { kind, text: this.path.describe(reason) };
-  }
-
-  /** Notes a loss if parsing would round the JSON number in `text`. */
-  checkDigits(text: string): void {
-    if (this.purpose !== "value" || fitsNumber(text)) return;
-    this.lose("digits", `the number ${text.slice(0, 60)} is rounded to ${Number(text)}`);
   }
 
   /** Writes JSON text without line breaks. */
@@ -147,14 +139,16 @@ export class JsonOutput extends ByteWriter {
     const scaled = Math.round(value * 1000);
     if (scaled > 0 && scaled < 2 ** 31 && scaled / 1000 === value) return this.#thousandths(scaled | 0);
     if (!Number.isFinite(value)) this.lose("number", `the number ${value} is read as the text "${value}"`);
+    // Without an exponent, a large float would be read as a bigint.
+    if (this.purpose === "value" && Number.isInteger(value) && !Number.isSafeInteger(value)) {
+      return this.json(value.toExponential());
+    }
     this.json(!Number.isFinite(value) ? `"${value}"` : Object.is(value, -0) ? "-0.0" : `${value}`);
   }
 
   long(value: Long): void {
     if (typeof value === "number" && value >= 0 && value < 2 ** 31) return this.#digits(value | 0);
-    this.json(
-      this.purpose === "value" && typeof value === "bigint" ? JSON.stringify(BIGINT + value) : `${value}`,
-    );
+    this.json(`${value}`);
   }
 
   /** Writes a number with at most three decimals, such as a price, without making a string of it. */
@@ -193,26 +187,15 @@ export function decodeText(schema: Schema, data: Uint8Array, output = new JsonOu
   return output.textFrom(0);
 }
 
-function valueText(schema: Schema, data: Uint8Array, onLoss?: (loss: Loss) => void): string {
+/** Like {@link decodeText}, but 64-bit integers are JSON numbers in all formats, as applications get them. */
+export function decodeNumbers(schema: Schema, data: Uint8Array, onLoss?: (loss: Loss) => void): string {
   const output = Object.assign(new JsonOutput(), { purpose: "value" as const });
   const text = decodeText(schema, data, output);
   if (output.loss !== null) onLoss?.(output.loss);
   return text;
 }
 
-/** Like {@link decodeText}, but 64-bit integers are JSON numbers in all formats, as programs get them. */
-export function decodeNumbers(schema: Schema, data: Uint8Array): string {
-  const text = valueText(schema, data);
-  return schema.type === "JSON" ? text : withoutMarks(text);
-}
-
-/** Turns the marked bigints of a JSON text into plain numbers. */
-export const withoutMarks = (json: string): string => json.replace(/"\\ud800(-?\d+)"/g, "$1");
-
-/** Like {@link decodeText}, but returns a value. A 64-bit integer becomes a bigint if a number would be inexact. */
+/** Like {@link decodeText}, but returns a value. A number that JavaScript cannot hold becomes a bigint or a Decimal. */
 export function decodeValue(schema: Schema, data: Uint8Array, onLoss?: (loss: Loss) => void): unknown {
-  const text = valueText(schema, data, onLoss);
-  if (schema.type === "JSON" || !text.includes('"\\ud800')) return JSON.parse(text);
-  const isMarked = (one: unknown): one is string => typeof one === "string" && /^\ud800-?\d+$/.test(one);
-  return JSON.parse(text, (_, one) => isMarked(one) ? BigInt(one.slice(1)) : one);
+  return exactValueOf(decodeNumbers(schema, data, onLoss));
 }

@@ -113,7 +113,7 @@ export interface Schema<Model = unknown> {
   /** For Avro: like {@link encode}, for a parsed JSON value among whose parts may be bytes, dates and the like. */
   encodeMixed?(value: unknown, onRounding?: OnRounding): Uint8Array;
   /** Returns a function that rewrites data of `writer`, a schema of the same type, as data of this schema. */
-  converterFrom(writer: Schema<Model>): (data: Uint8Array, onRounding?: OnRounding) => Uint8Array;
+  converterFrom(writer: Schema<Model>): (data: Uint8Array) => Uint8Array;
   /**
    * The size up to which decoding any data is cheap, and so is parsing the schema; negative if there is no such size.
    * That work needs no helper process.

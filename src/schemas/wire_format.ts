@@ -35,6 +35,9 @@ const MAX_SCHEMA_ID = 2 ** 24;
 /** The names of the record headers that carry the schema id of the key and of the value. */
 export const SCHEMA_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
 
+/** The headers in which `sluice/client` states the type of a key or value whose bytes are ambiguous. */
+export const TYPE_HEADERS = { key: "sluice-key-type", value: "sluice-value-type" } as const;
+
 /**
  * Splits a key or value into its schema id and its data, or returns null if it has no id. The id is in a record header,
  * or is a prefix of the bytes. Plain data that starts with the byte 0 or 1 may be mistaken for an id.

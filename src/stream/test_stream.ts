@@ -1,6 +1,5 @@
 /** Runs an application in a test: without a broker, and with a clock that the test sets. */
 
-import { isDeepStrictEqual } from "node:util";
 import { UsageError } from "../core/errors.ts";
 import { addTo } from "../core/collections/lists.ts";
 import { checked } from "./dsl/options.ts";
@@ -10,8 +9,7 @@ import { declared } from "./graph/application.ts";
 import type { Header, SinkRecord } from "./records.ts";
 import { orderNotes } from "./graph/proof/notes.ts";
 import { givenSchemas } from "./serdes/given_schemas.ts";
-import type { AnySerde, SchemaText, Serdes } from "./serdes/serde.ts";
-import { shownValue } from "./serdes/values.ts";
+import type { SchemaText, Serdes } from "./serdes/serde.ts";
 import { topologyOf } from "./graph/subtopologies.ts";
 import { serdesOfSource } from "./graph/topology.ts";
 
@@ -45,17 +43,14 @@ export interface TestOptions {
    * stands for those whose subject is missing here.
    */
   readonly schemas?: Readonly<Record<string, SchemaText>>;
-  /**
-   * Whether `read` returns text and bytes as the application wrote them, and numbers with all digits. Otherwise it
-   * parses all that looks like JSON, and prints a warning if that changes a key or value. `false` ends the warning.
-   */
-  readonly exact?: boolean;
+  /** `read` always returns keys and values exactly as the application wrote them. */
+  readonly exact?: true;
 }
 
 export interface StreamTest {
   /** The number of records that arrived too late for a window, a join or a versioned table. */
   readonly lateRecords: number;
-  /** The distinct warnings so far, such as for a null key or a rounded integer. */
+  /** The distinct warnings so far, such as for a null key. */
   readonly warnings: readonly string[];
   /** Gives a record to the application; resolves when it has been processed, and rejects when the application fails. */
   send(topic: string, record: TestInput): Promise<void>;
@@ -65,39 +60,19 @@ export interface StreamTest {
   read<V = unknown, K = unknown>(topic: string): TestOutput<V, K>[];
 }
 
-/** Describes how `found` differs from what the application wrote; null if it does not, or if that cannot be read. */
-function changeOf(found: unknown, readExactly: () => unknown): string | null {
-  try {
-    const written = readExactly();
-    return isDeepStrictEqual(found, written)
-      ? null
-      : `returns ${shownValue(found)} where the application wrote ${shownValue(written)}`;
-  } catch {
-    return null;
-  }
-}
-
 /**
  * Starts a stream application for a test, without a broker. `declare` is a function that calls `stream` and `table`, or
  * `() => import("./app.ts")`.
  */
-export function testStream(declare: () => unknown, options: TestOptions = {}): Promise<StreamTest> {
-  return startTest(declare, options);
-}
-
-/** Like {@link testStream}. `onMisread` takes the warning of `read`, which otherwise joins the test's `warnings`. */
-export async function startTest(
-  declare: () => unknown,
-  options: TestOptions,
-  onMisread?: (text: string) => void,
-): Promise<StreamTest> {
-  const { applicationId = "test", idleTimeout, schemas = {}, exact } = checked("testStream", options, [
+export async function testStream(declare: () => unknown, options: TestOptions = {}): Promise<StreamTest> {
+  const { applicationId = "test", idleTimeout, schemas = {}, exact = true } = checked("testStream", options, [
     "applicationId",
     "startMs",
     "idleTimeout",
     "schemas",
     "exact",
   ]);
+  if (exact !== true) throw new UsageError("testStream: read() is always exact; remove the option exact");
   const application = await declared(declare);
   const topology = topologyOf(application, applicationId);
   let lateCount = 0;
@@ -118,18 +93,6 @@ export async function startTest(
   const serdesOf = (topic: string, serdes: Serdes | undefined) => {
     if (serdes !== undefined) return serdes;
     throw new UsageError(`the application does not use the topic "${topic}"`);
-  };
-  let mayWarn = exact === undefined;
-  const decode = (topic: string, bytes: Uint8Array | null, usual: AnySerde, exactSerde = usual) => {
-    if (bytes === null) return null;
-    const found = (exact ? exactSerde : usual).deserialize(bytes, topic);
-    const change = mayWarn && exactSerde !== usual
-      ? changeOf(found, () => exactSerde.deserialize(bytes, topic))
-      : null;
-    if (change === null) return found;
-    mayWarn = false;
-    (onMisread ?? warn)(`read("${topic}") ${change}; give testStream the option { exact: true }`);
-    return found;
   };
   return {
     warnings,
@@ -165,8 +128,8 @@ export async function startTest(
         writers.find(({ sink }) => sink === undefined);
       const { keySerde, valueSerde } = serdesOf(topic, writer?.serdes);
       return records.map(({ key, value, timestamp, headers, exactSerdes }): TestOutput<V, K> => ({
-        key: decode(topic, key, keySerde, exactSerdes?.keySerde),
-        value: decode(topic, value, valueSerde, exactSerdes?.valueSerde),
+        key: key && (exactSerdes?.keySerde ?? keySerde).deserialize(key, topic),
+        value: value && (exactSerdes?.valueSerde ?? valueSerde).deserialize(value, topic),
         timestamp,
         headers,
       }));

@@ -7,11 +7,12 @@ import { UsageError } from "../../core/errors.ts";
 import { checkOptions, checkValue } from "../../core/input/options.ts";
 import { ANY, integer, type Rule, STRING } from "../../core/input/rules.ts";
 import type { RecordHeader } from "../../records/record.ts";
-import { type AnySerde, isBytes, type Serdes } from "../../stream/serdes/serde.ts";
-import { bytesOfText, textOfBytes } from "../../stream/serdes/small_bytes.ts";
+import { type AnySerde, isBytes, type Serdes, textOrBytes, textSerde } from "../../stream/serdes/serde.ts";
 import { typeOf } from "../../schemas/typed.ts";
 import { PARTITION } from "./calls.ts";
 import { type Source, sourceOf } from "./source.ts";
+import { RECORD_PARTS, type RecordPart, TYPE_HEADERS } from "../../schemas/wire_format.ts";
+import { typeHeaderOf } from "./default_formats.ts";
 
 /** What the records of one `send` have in common. */
 export interface Encoding {
@@ -65,15 +66,38 @@ export function encodeRecord(record: RecordToSend, encoding: Encoding): Producer
   const { topic, serdes } = encoding;
   const { key = null, value, headers, partition, timestamp, delay } = record;
   if (value === undefined) throw new UsageError("send: missing value in a record; use null for a tombstone");
-  const encoded = source !== undefined ? encodeReceived(record, source, encoding) : {
-    key: bytesOf(key, serdes.keySerde, topic),
-    value: bytesOf(value, serdes.valueSerde, topic),
-    headers: headers === undefined ? NO_HEADERS : headersOf(headers),
-    partition,
-    timestamp: timestamp?.valueOf(),
-  };
+  const encoded = source !== undefined ? encodeReceived(record, source, encoding) : withTypes(
+    {
+      key: bytesOf(key, serdes.keySerde, topic),
+      value: bytesOf(value, serdes.valueSerde, topic),
+      headers: headers === undefined ? NO_HEADERS : headersOf(headers),
+      partition,
+      timestamp: timestamp?.valueOf(),
+    },
+    record,
+    encoding,
+  );
   const due = delay === undefined ? encoded : encoding.delayed(encoded, delay);
   return encoding.traced?.(due) ?? due;
+}
+
+/** Gives each of `parts` the header that states its type if it needs one, in place of any that it had. */
+function withTypes(
+  encoded: ProducerRecord,
+  given: RecordToSend,
+  { formats }: Encoding,
+  parts: readonly RecordPart[] = RECORD_PARTS,
+): ProducerRecord {
+  let { headers = NO_HEADERS } = encoded;
+  for (const part of parts) {
+    const bytes = encoded[part];
+    const header = bytes === null || formats[part] !== undefined
+      ? null
+      : typeHeaderOf(part, given[part], bytes);
+    if (headers.length > 0) headers = headers.filter(({ key }) => key !== TYPE_HEADERS[part]);
+    if (header !== null) headers = [...headers, header];
+  }
+  return headers === encoded.headers ? encoded : { ...encoded, headers };
 }
 
 /**
@@ -94,14 +118,19 @@ function encodeReceived(record: RecordToSend, source: Source, encoding: Encoding
       isSame(now, source.serdes[`${part}Serde`].deserialize(raw, source.topic, rawHeaders));
     return isKept ? raw : bytesOf(now, encoding.serdes[`${part}Serde`], encoding.topic);
   };
-  return {
-    key: bytesOfPart("key"),
-    value: bytesOfPart("value"),
-    headers: headers === undefined ? NO_HEADERS : receivedHeadersOf(headers, rawHeaders),
+  const key = bytesOfPart("key");
+  const value = bytesOfPart("value");
+  const own = headers === undefined ? NO_HEADERS : receivedHeadersOf(headers, rawHeaders);
+  const isType = ({ key }: RecordHeader) => key === TYPE_HEADERS.key || key === TYPE_HEADERS.value;
+  const encoded = {
+    key,
+    value,
+    headers: own.some(isType) ? own : [...own, ...rawHeaders.filter(isType)],
     // The partition from which the record came means nothing in another topic.
     partition: partition === source.partition ? undefined : partition,
     timestamp: timestamp === -1 || isNewJob ? undefined : timestamp?.valueOf(),
   };
+  return withTypes(encoded, record, encoding, RECORD_PARTS.filter((part) => encoded[part] !== source[part]));
 }
 
 /** In Jest, the application's objects have other prototypes than the client's. */
@@ -122,9 +151,9 @@ function receivedHeadersOf(
   raw: readonly RecordHeader[],
 ): RecordHeader[] {
   if (Array.isArray(given)) return headersOf(given);
-  const read = new Map(raw.map(({ key, value }) => [key, value && textOfBytes(value)]));
+  const read = new Map(raw.map(({ key, value }) => [key, value && textOrBytes(value)]));
   const now = new Map<string, unknown>(Object.entries(given));
-  const isKept = ({ key }: RecordHeader) => now.get(key) === read.get(key);
+  const isKept = ({ key }: RecordHeader) => isSame(now.get(key), read.get(key));
   return [...raw.filter(isKept), ...headersOf(given).filter((header) => !isKept(header))];
 }
 
@@ -140,7 +169,7 @@ function headersOf(given: NonNullable<RecordToSend["headers"]>): RecordHeader[] 
     ? given.map((one) => [one?.key, one?.value])
     : Object.entries(given).filter(([, value]) => value !== undefined);
   return pairs.map(([key, one]) => {
-    const value = typeof one === "string" ? bytesOfText(one) : one;
+    const value = typeof one === "string" ? textSerde.serialize(one, "") : one;
     checkValue("send: the name of a header", key, STRING);
     checkValue(`send: header "${key}"`, value, HEADER_VALUE);
     return { key, value };

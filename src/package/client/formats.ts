@@ -8,8 +8,7 @@ import type { FetchedRecord } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { UsageError } from "../../core/errors.ts";
 import { lazily } from "../../core/work/lazily.ts";
-import { textOf } from "../../core/bytes/utf8.ts";
-import type { RecordPart } from "../../schemas/wire_format.ts";
+import { type RecordPart, TYPE_HEADERS } from "../../schemas/wire_format.ts";
 import { type ApplicationSchemas, type SchemaRegistry, serdeAt } from "../../stream/serdes/schemas.ts";
 import {
   type AnySerde,
@@ -19,20 +18,14 @@ import {
   schema,
   serdeOf,
   type Serdes,
+  textOrBytes,
 } from "../../stream/serdes/serde.ts";
-import { textOfBytes } from "../../stream/serdes/small_bytes.ts";
-import { exactValueOf } from "../../stream/serdes/values.ts";
 import { type ClientAccess, currentCaller } from "./access.ts";
 import { UnreadableError } from "./calls.ts";
 import { headersWithSource } from "./source.ts";
+import { DEFAULT_SERDES } from "./default_formats.ts";
 
 const NO_HEADERS = Object.freeze({});
-const JSON_START = /^\s*["[{\-\dtfn]/;
-
-const defaultSerdes: Readonly<Record<RecordPart, AnySerde>> = {
-  key: { serialize: plainSerde.serialize, deserialize: (bytes) => utf8Of(bytes) ?? bytes.slice() },
-  value: { serialize: plainSerde.serialize, deserialize: guessedValue },
-};
 
 const copiedBytes: AnySerde = {
   serialize: plainSerde.serialize,
@@ -41,30 +34,6 @@ const copiedBytes: AnySerde = {
 const RAW: Serdes = { keySerde: copiedBytes, valueSerde: copiedBytes };
 
 type Writer = NonNullable<SchemaFormat["writer"]>;
-
-/** Decodes UTF-8, or returns null for invalid bytes. For strings that occur only once, this is faster than `textOf`. */
-function utf8Of(bytes: Uint8Array): string | null {
-  const text = textOfBytes(bytes);
-  return text.includes("\uFFFD") ? textOf(bytes) : text;
-}
-
-/**
- * Decodes a value as JSON if possible, otherwise as text, otherwise as bytes.
- *
- * An integer that is too large for a JavaScript number is returned:
- * - as text, if the integer is the whole value,
- * - as a bigint, if the integer is inside a JSON object or array.
- */
-function guessedValue(bytes: Uint8Array): unknown {
-  const text = utf8Of(bytes);
-  if (text === null || !JSON_START.test(text)) return text ?? bytes.slice();
-  try {
-    const value = exactValueOf(text);
-    return typeof value === "bigint" ? text : value;
-  } catch {
-    return text;
-  }
-}
 
 /** The serdes of one client. They cache the schemas that they have fetched. */
 export class ClientFormats {
@@ -108,7 +77,7 @@ export class ClientFormats {
   }
 
   #serde(part: RecordPart, format: Format<unknown> | undefined, use: "serialize" | "deserialize"): AnySerde {
-    if (format === undefined) return defaultSerdes[part];
+    if (format === undefined) return DEFAULT_SERDES[part];
     const isChoice = Object(format) === format &&
       !("serialize" in Object(format) || "deserialize" in Object(format));
     const { writer, ...choice } = isChoice ? format as SchemaFormat : {} as SchemaFormat;
@@ -177,15 +146,18 @@ export function decodeRecord<V, K>(
       timestamp,
       key: key === null ? null : keySerde.deserialize(key, topic, headers),
       value: value === null ? null : valueSerde.deserialize(value, topic, headers),
-      headers: headers.length === 0
-        ? NO_HEADERS
-        : Object.fromEntries(headers.map((one) => [one.key, one.value && textOfBytes(one.value)])),
+      headers: headers.length === 0 ? NO_HEADERS : textHeadersOf(headers),
       rawHeaders: headersWithSource(headers, { topic, partition, key, value, timestamp, isJob, serdes }),
     };
     return value === null ? { ...decoded, tombstone: true } : decoded;
   } catch (error) {
     throw unreadable(place, record, error);
   }
+}
+
+function textHeadersOf(headers: FetchedRecord["headers"]): ReceivedRecord["headers"] {
+  const own = headers.filter(({ key }) => key !== TYPE_HEADERS.key && key !== TYPE_HEADERS.value);
+  return Object.fromEntries(own.map(({ key, value }) => [key, value && textOrBytes(value) as string]));
 }
 
 function unreadable(place: TopicPartition, record: FetchedRecord, error: unknown): UnreadableError {

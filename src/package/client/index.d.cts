@@ -186,9 +186,9 @@ export interface Health {
 
 /**
  * The serialization format of keys or values. Without a format, these defaults apply:
- * - Writing: strings and bytes are written unchanged, and everything else as JSON.
- * - Reading: a value that is valid JSON is parsed. Keys and all other values are returned as strings, or as bytes if
- *   they are not valid UTF-8.
+ * - Writing: strings and bytes are written unchanged, and everything else as JSON. They are read back with their type.
+ * - Reading from other producers: a value is parsed if it is a JSON object or array, or a scalar that prints as the same
+ *   text. Keys and all other values are returned as strings, or as bytes if they are not valid UTF-8.
  */
 export type Format<T> =
   | "json"
@@ -333,7 +333,7 @@ export interface ReceivedRecord<V = unknown, K = string> extends TopicPartition 
   readonly value: V;
   /** Set only for a tombstone. The JSON text `null` also has the value null, but is no tombstone. */
   readonly tombstone?: true;
-  /** The headers as text. If a header name occurs several times, the last value is used. */
+  /** The headers as text; a value that is not UTF-8 stays a `Uint8Array`. If a header name occurs several times, the last value is used. */
   readonly headers: Readonly<Record<string, string | null | undefined>>;
   readonly rawHeaders: readonly Header[];
 }

@@ -47,8 +47,7 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     encodeMixed: (value, onRounding) => encodeValue(root, value, "mixed", onRounding),
     readTyped: (data) => readTyped(root, data),
     typedEncoderOf: () => (value, onRounding) => encodeValue(root, value, "typed", onRounding),
-    converterFrom: (writer) => (data, onRounding) =>
-      resolve(root, writer.model, new TypedReader(data, onRounding)),
+    converterFrom: (writer) => (data) => resolve(root, writer.model, new TypedReader(data)),
     get maxCheapBytes() {
       return totalLength(text, references) > MAX_CHEAP_LENGTH ? -1 : maxCheapBytes(root);
     },

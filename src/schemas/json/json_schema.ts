@@ -16,7 +16,7 @@ import { inShapeOf } from "./shape.ts";
 import { editTags } from "./tags.ts";
 import { compactJson, sortedJson } from "./text.ts";
 import { type Definitions, unify } from "./unify.ts";
-import { eachLongNumber, typedValueOf } from "./values.ts";
+import { exactValueOf } from "./values.ts";
 
 export function parseJsonSchema(text: string, references: ReadonlyMap<string, string>): Schema<Definitions> {
   const unified = (rewrite = (json: string) => json) =>
@@ -57,13 +57,12 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
       const json = textOf(data.readView(data.remaining)) ?? output.path.fail("the data is not UTF-8");
       const problem = problemOf(json);
       if (problem !== null) output.remark(problem);
-      if (output.purpose === "value") eachLongNumber(json, (number) => output.checkDigits(number));
       output.json(compactJson(json));
     },
     get maxCheapBytes() {
       return maxCheapBytes(schema.canonical, references);
     },
-    readTyped: (data) => typedValueOf(decodeText(schema, data)),
+    readTyped: (data) => exactValueOf(decodeText(schema, data)),
     converterFrom(writer) {
       const root = parseExact(text);
       const defaults = new Defaults(text, references);

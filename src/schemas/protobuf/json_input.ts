@@ -14,6 +14,8 @@ type Field = DescField | DescExtension;
 interface Context {
   readonly types: Registry;
   readonly onRounding: OnRounding | undefined;
+  /** The names of the enclosing fields, as a prefix for messages. */
+  readonly path?: string;
 }
 
 const GOOGLE = "google.protobuf.";
@@ -46,16 +48,14 @@ export function preparedJson(value: unknown, type: DescMessage | undefined, cont
 function preparedField(value: unknown, field: Field | undefined, context: Context): JsonValue {
   const isWrapper = field?.message?.file.proto.name === "google/protobuf/wrappers.proto";
   const scalar = isWrapper ? field.message!.fields[0]!.scalar : field?.scalar;
-  const { onRounding } = context;
+  const inner = { ...context, path: `${context.path ?? ""}${field?.name}: ` };
   const prepare = (one: unknown) => {
     if (typeof one === "string" && scalar !== undefined) checkScalar(one, scalar, field!);
     // In a bytes field, a large number is not converted to a string, because its digits would pass as base64.
     if (scalar === ScalarType.BYTES) return plainNumber(one) as JsonValue;
-    if (onRounding === undefined) return preparedJson(one, field?.message, context);
-    const onInner = (text: string) => onRounding(`${field?.name}: ${text}`);
-    if (scalar === ScalarType.FLOAT) checkDigits(one, "float", onInner);
-    if (scalar === ScalarType.DOUBLE) checkDigits(one, "double", onInner);
-    return preparedJson(one, field?.message, { ...context, onRounding: onInner });
+    if (scalar === ScalarType.FLOAT) checkDigits(one, "float", inner);
+    if (scalar === ScalarType.DOUBLE) checkDigits(one, "double", inner);
+    return preparedJson(one, field?.message, inner);
   };
   const hasMany = field?.fieldKind === "list" || field?.fieldKind === "map";
   return hasMany ? withChildren(value, prepare, withDigits) : prepare(value);
@@ -106,9 +106,10 @@ function withDigits(value: unknown): JsonValue {
   return integerDigits(value) ?? (Math.abs(number as number) <= 2 ** 64 ? String(number) : number as number);
 }
 
-function checkDigits(value: unknown, type: "float" | "double", onRounding: OnRounding): void {
+function checkDigits(value: unknown, type: "float" | "double", { onRounding, path = "" }: Context): void {
   const rounding = isFields(value) || Array.isArray(value) ? null : roundingOf(value, type);
-  if (rounding !== null) onRounding(rounding);
+  if (rounding?.isRefused) throw new SchemaError(path + rounding.text);
+  if (rounding !== null) onRounding?.(path + rounding.text);
 }
 
 function withDoubles(value: unknown, context: Context): JsonValue {
@@ -119,7 +120,7 @@ function withDoubles(value: unknown, context: Context): JsonValue {
   if (!(value instanceof WrittenNumber)) return withChildren(value, (one) => withDoubles(one, context));
   const number = Number(value.text);
   const digits = integerDigits(value);
-  if (context.onRounding && digits === undefined) checkDigits(value, "double", context.onRounding);
+  if (digits === undefined) checkDigits(value, "double", context);
   if (Number.isFinite(number) && (digits === undefined || BigInt(digits) === BigInt(number))) return number;
   throw new SchemaError(`${quoted(value)} does not fit in ${GOOGLE}Value (a double); put it in quotes`);
 }

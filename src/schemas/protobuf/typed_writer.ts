@@ -113,9 +113,10 @@ export class TypedWriter {
   }
 
   #checkRounding({ scalar }: Field, value: unknown): void {
-    if (this.#onRounding === undefined || (scalar !== Scalar.FLOAT && scalar !== Scalar.DOUBLE)) return;
+    if (scalar !== Scalar.FLOAT && scalar !== Scalar.DOUBLE) return;
     const rounding = roundingOf(value, scalar === Scalar.FLOAT ? "float" : "double");
-    if (rounding !== null) this.#onRounding(this.#path.describe(rounding));
+    if (rounding?.isRefused) this.#path.fail(rounding.text);
+    if (rounding !== null) this.#onRounding?.(this.#path.describe(rounding.text));
   }
 
   /** Returns the value to write. The library would convert a value of another class instead of refusing it. */

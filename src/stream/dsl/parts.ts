@@ -134,24 +134,22 @@ export function chosenSerdes({ key, value }: Pick<AnyOptions, "key" | "value">, 
  * without an initial value keeps the input's value serde.
  */
 export function aggregateSerdes(
-  { application, keySerde, valueSerde }: Parts,
+  { keySerde, valueSerde }: Parts,
   { initial }: Aggregation,
 ): Serdes {
-  const warn = (change: string) =>
-    application.schemas.warn(
-      `reduce keeps its results with the serde of its input, and ${change}; pass { value: "json" }`,
-    );
-  return { keySerde, valueSerde: initial === null ? readingBack(valueSerde, warn) : jsonSerde };
+  const refusal = (change: string) =>
+    `reduce keeps its results with the serde of its input, and ${change}; pass { value: "json" }`;
+  return { keySerde, valueSerde: initial === null ? readingBack(valueSerde, refusal) : jsonSerde };
 }
 
 /** The serdes of a merged stream are those of the first one. */
 export function mergedSerdes(one: Parts, two: Serdes): Serdes {
   const kept = (part: "key" | "value", own: AnySerde, other: AnySerde) =>
-    own === other ? own : readingBack(own, (change) =>
-      one.application.schemas.warn(
+    own === other
+      ? own
+      : readingBack(own, (change) =>
         `merge continues with the ${part} serde of the first stream, and ${change}; pass { ${part}: "json" } to the ` +
-          "next step that stores or writes the records",
-      ));
+        "next step that stores or writes the records");
   return {
     keySerde: kept("key", one.keySerde, two.keySerde),
     valueSerde: kept("value", one.valueSerde, two.valueSerde),

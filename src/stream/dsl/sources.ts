@@ -5,7 +5,7 @@ import { UsageError } from "../../core/errors.ts";
 import type { TopicName } from "../graph/node.ts";
 import { type Application, currentApplication } from "../graph/application.ts";
 import { serdeAt } from "../serdes/schemas.ts";
-import { type AnySerde, innerOf, type NamedTypes, type SerdeName, serdeOf } from "../serdes/serde.ts";
+import { type AnySerde, type NamedTypes, type SerdeName, serdeOf, sourceInnerOf } from "../serdes/serde.ts";
 import { checkedTopic, extracting, reading, type ReadingOptions } from "../steps/topics.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
 import { GlobalKTable } from "./global_ktable.ts";
@@ -158,8 +158,8 @@ export function globalTable(
   const serdes = serdesFor(application, topic, checked("globalTable", options, STORE_OPTIONS));
   const spec = keyValueStore<unknown, unknown>({
     name: application.nameOf(options.store, `${topic}-global`),
-    keySerde: innerOf(serdes.keySerde),
-    valueSerde: innerOf(serdes.valueSerde),
+    keySerde: sourceInnerOf(serdes.keySerde),
+    valueSerde: sourceInnerOf(serdes.valueSerde),
   });
   const { readKeys } = serdes.keySerde;
   application.globals.push({ topic: checkedTopic(topic), spec: { ...spec, readKeys }, ...serdes });

@@ -1,11 +1,13 @@
 /**
  * Detects data loss in an inherited custom serde. `merge` and `reduce` keep the serde of their input, but may give it
  * values that it was not written for. Another serde could not read the existing state. So each written value is
- * deserialized again and compared, until the first difference has been reported. Built-in serdes are not checked.
+ * deserialized again and compared. Built-in serdes are not checked.
  */
 
 import { type AnySerde, serdeNameOf } from "./serde.ts";
 import { jsonOf, shownValue, sortedKey } from "./values.ts";
+import { UsageError } from "../../core/errors.ts";
+import { exactValueOf } from "../../schemas/json/values.ts";
 
 const checked = new WeakSet<AnySerde>();
 
@@ -14,7 +16,7 @@ const isUncheckedCustomSerde = (serde: AnySerde): boolean =>
   !serde.partitionKey &&
   typeof serde.serialize === "function" && typeof serde.deserialize === "function" && !checked.has(serde);
 
-const textOf = (value: unknown): string => JSON.stringify(sortedKey(JSON.parse(jsonOf(value))));
+const textOf = (value: unknown): string => jsonOf(sortedKey(exactValueOf(jsonOf(value))));
 
 /** Says how `value` comes back from `serde`; null if it is the same. */
 function changeOf(serde: AnySerde, value: unknown, bytes: Uint8Array, topic: string): string | null {
@@ -33,18 +35,14 @@ function changeOf(serde: AnySerde, value: unknown, bytes: Uint8Array, topic: str
   }
 }
 
-/**
- * Returns a serde with the same bytes, which calls `onChange` for the first value that does not come back as it was.
- */
-export function readingBack(serde: AnySerde, onChange: (change: string) => void): AnySerde {
+/** Returns a serde with the same bytes, which throws `refusal` for a value that does not come back as it was. */
+export function readingBack(serde: AnySerde, refusal: (change: string) => string): AnySerde {
   if (!isUncheckedCustomSerde(serde)) return serde;
-  let hasReported = false;
   const made: AnySerde = {
-    serialize(value, topic, onLoss) {
-      const bytes = serde.serialize(value, topic, onLoss);
-      const change = hasReported ? null : changeOf(serde, value, bytes, topic);
-      if (change !== null) onChange(change);
-      hasReported ||= change !== null;
+    serialize(value, topic) {
+      const bytes = serde.serialize(value, topic);
+      const change = changeOf(serde, value, bytes, topic);
+      if (change !== null) throw new UsageError(refusal(change));
       return bytes;
     },
     deserialize: (bytes, topic, headers) => serde.deserialize(bytes, topic, headers),

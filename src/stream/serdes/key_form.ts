@@ -1,10 +1,11 @@
 /** Normalizes record keys that are objects, before an application writes them to its stores and repartition topics. */
 
 import { isJson, jsonOf, sortedKey } from "./values.ts";
+import { exactValueOf } from "../../schemas/json/values.ts";
 
 /** Returns `key` as it would be after serializing it to JSON and parsing it again. */
 export function asJson(key: unknown): unknown {
-  return isJson(key) ? key : JSON.parse(jsonOf(key));
+  return isJson(key) ? key : exactValueOf(jsonOf(key));
 }
 
 export class KeyForm {

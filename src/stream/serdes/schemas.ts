@@ -6,10 +6,9 @@
  * choose its partition, which is called placing the key.
  */
 
-import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import { isSameList } from "../../core/collections/lists.ts";
 import { messageOf, UsageError } from "../../core/errors.ts";
-import { typedValueOf } from "../../schemas/json/values.ts";
 import { decodeValue } from "../../schemas/json_output.ts";
 import { parserOf } from "../../schemas/parse.ts";
 import type { OnRounding, Schema } from "../../schemas/schema.ts";
@@ -26,8 +25,7 @@ import {
 import { TaskError } from "../task/task_error.ts";
 import { ReadKeys, type RoundTrip } from "./read_keys.ts";
 import { type AnySerde, jsonSerde, type SchemaChoice, type SchemaText, storedSerde } from "./serde.ts";
-import { exactValueOf, forSchema, isJson, jsonOf, type OnLoss } from "./values.ts";
-import type { ExactValue } from "./rounded_numbers.ts";
+import { forSchema, isJson, jsonOf } from "./values.ts";
 
 /** Thrown when the schema registry does not respond. The instance retries from its last commit after a back-off. */
 export class RegistryOutage extends TaskError {
@@ -139,13 +137,13 @@ function valueEncoderOf(
 ): Writer["ofValue"] {
   const ofJson = dataEncoderOf(schema, message);
   const ofTyped = typed ? schema.typedEncoderOf?.(message) : undefined;
-  if (ofTyped !== undefined) return (value, onLoss) => ofTyped(forSchema(value, true, onLoss), onRounding);
-  return (value, onLoss) => {
-    const json = schema.encodeMixed && !isJson(value) ? null : jsonOf(value, onLoss);
+  if (ofTyped !== undefined) return (value) => ofTyped(forSchema(value, true), onRounding);
+  return (value) => {
+    const json = schema.encodeMixed && !isJson(value) ? null : jsonOf(value);
     // The digits of a large number in JSON may differ from its value.
     const hasLarge = json !== null && /\d{16}/.test(json);
     if (json === null || (schema.encodeMixed && hasLarge)) {
-      return schema.encodeMixed!(forSchema(value, false, onLoss), onRounding);
+      return schema.encodeMixed!(forSchema(value, false), onRounding);
     }
     const data = ofJson(json, onRounding);
     if (typed && !isJson(value) && hasBytes(forSchema(value, false))) {
@@ -223,7 +221,7 @@ interface Writer {
   readonly isGuess: boolean;
   /** The normalized text of its schema. */
   readonly shape: string;
-  readonly ofValue: (value: unknown, onLoss?: OnLoss) => Uint8Array;
+  readonly ofValue: (value: unknown) => Uint8Array;
   readonly ofJson: Encode;
 }
 
@@ -237,7 +235,6 @@ class SchemaSerde {
   readonly #shapes = new Set<string>();
   readonly #warned = new Set<string>();
   readonly #keys: ReadKeys | undefined;
-  #exact: ExactValue | undefined;
 
   constructor(place: SerdeContext, choice: SchemaChoice) {
     this.#context = place;
@@ -255,26 +252,24 @@ class SchemaSerde {
       inner: jsonSerde,
       reading: this.#choice,
       readKeys: this.#keys,
-      exactOfLast: () => this.#exact,
       writerId: (to) => this.#writerId(to),
       beforeReading: (bytes, from, headers) => {
         const name = schemaDataOf(part, bytes, headers)?.schema;
         return name === undefined || this.#readers.has(name) ? null : this.#loadReader(name, from);
       },
-      deserialize: (bytes, _, headers = []) => {
-        this.#exact = undefined;
+      deserialize: (bytes, from, headers = []) => {
         if (part === "value") schemas.dropped = undefined;
         const found = schemaDataOf(part, bytes, headers);
         if (found !== null) return this.#readers.get(found.schema)!(found.data);
         if (!schemas.isTest) throw new UsageError(`the ${part} has no schema id`);
-        return (this.#choice.typed ? typedValueOf : exactValueOf)(decodeUtf8(bytes, 0, bytes.length));
+        return jsonSerde.deserialize(bytes, from);
       },
       beforeWriting: (to) => this.#writers.has(this.#writerName(to)) ? null : this.#loadWriter(to),
       jsonEncoderFor: (to) => this.#writers.get(this.#writerName(to))?.ofJson ?? encodeUtf8,
-      serialize: (value, to, onLoss) => {
+      serialize: (value, to) => {
         const subject = this.#subjectFor(to);
         const write = this.#writers.get(this.#writerName(to));
-        if (write === null) return jsonSerde.serialize(value, to, onLoss);
+        if (write === null) return jsonSerde.serialize(value, to);
         if (write && this.#shapes.size > Number(this.#shapes.has(write.shape))) this.#warnOfShape(to);
         if (
           part === "value" && write && schemas.dropped?.shape === write.shape &&
@@ -285,7 +280,7 @@ class SchemaSerde {
           );
         }
         try {
-          return write!.ofValue(value, onLoss);
+          return write!.ofValue(value);
         } catch (error) {
           // These bytes only choose a partition. A key of a later version or of another message goes by its value.
           if (schemas.repartitions?.get(to)?.isOwn) return storedSerde.serialize(value, to);
@@ -393,11 +388,9 @@ class SchemaSerde {
     }
     this.#shapes.add(schema.normalized);
     const converter = wanted?.converterFrom(writer);
-    const onRounding = this.#onRounding(topic, 'give the field the writer\'s type in the option "reader"');
-    const convert = (data: Uint8Array) => converter?.(data, onRounding) ?? data;
     let surprise = typed === undefined && schema.jsonSurprise;
     this.#readers.set(name, (written) => {
-      const data = convert(written);
+      const data = converter?.(written) ?? written;
       if (this.#keys) seeKey(this.#keys, { name, schema, data, typed });
       if (typed) return schema.readTyped(data);
       if (surprise) warn(surprise, surprise);
@@ -405,7 +398,6 @@ class SchemaSerde {
       return decodeValue(schema, data, ({ kind, text }) => {
         warn(kind, text);
         if (this.#context.schemas.isClient) return;
-        this.#exact = { value: schema.readTyped(data), isJson: schema.type === "JSON" };
         if (kind === "field" && this.#context.part === "value") {
           this.#context.schemas.dropped = { shape: schema.normalized, text };
         }
@@ -443,7 +435,7 @@ class SchemaSerde {
         prefix: prefixOf(id, parsed, message),
         shape: parsed.normalized,
         isGuess: parsed.type === "PROTOBUF" && message === undefined,
-        ofValue: (value, onLoss) => withId(id, encode(value, onLoss)),
+        ofValue: (value) => withId(id, encode(value)),
         ofJson: encoderOf(id, parsed, message),
       });
     } catch (error) {

@@ -17,14 +17,15 @@ import {
   roomFor,
   textOfBytes,
 } from "./small_bytes.ts";
-import { exactValueOf, forSchema, isJson, jsonOf, storedText, valueOfStored } from "./values.ts";
+import { forSchema, isJson, jsonOf, storedText, valueOfStored } from "./values.ts";
 import { typeOf } from "../../schemas/typed.ts";
-import type { ExactValue } from "./rounded_numbers.ts";
+import { exactValueOf } from "../../schemas/json/values.ts";
+import { textOf } from "../../core/bytes/bytes.ts";
 
 /** Serializes and deserializes keys or values. It never receives null: missing keys and tombstones bypass the serde. */
 export interface Serde<T> {
-  /** `onLoss` takes a warning if the bytes do not have all of the value. */
-  serialize(value: T, topic: string, onLoss?: (warning: string) => void): Uint8Array;
+  /** Serializes a key or value, and throws if the bytes cannot hold all of it. */
+  serialize(value: T, topic: string): Uint8Array;
   /**
    * Deserializes a key or value, and throws if the bytes are invalid. The bytes may be a view that is valid only during
    * the call.
@@ -50,8 +51,6 @@ export interface Serde<T> {
    * Set if the serde is bound to a registry. Resolves with the schema id, and any message, that it writes to `topic`.
    */
   readonly writerId?: ((topic: string) => Promise<number | string | undefined>) | undefined;
-  /** The exact form of the key or value that was deserialized last, if its plain JSON has lost anything. */
-  exactOfLast?(): ExactValue | undefined;
   /** Set if the serde reads keys with a schema. */
   readonly readKeys?: ReadKeys | undefined;
   /** For tests: returns the function that encodes the JSON that `sluice produce` takes. Call `beforeWriting` first. */
@@ -87,16 +86,18 @@ export interface SchemaChoice {
 
 /** Maps the name of each built-in serde to its TypeScript type. */
 export interface NamedTypes {
+  /** A number that JavaScript cannot hold is read as `bigint` or `Decimal`. */
   readonly json: unknown;
-  /** JSON in which integers of 2^53 and above are read as `bigint`. */
+  /** Reads and writes like "json". Its tables have a changelog of their own. */
   readonly "json-bigint": unknown;
+  /** Bytes that are not UTF-8 stay a `Uint8Array`. */
   readonly text: string;
   readonly bytes: Uint8Array;
   /** 8 bytes, as Java's `Double`. */
   readonly double: number;
   /** 4 bytes, as Java's `Integer`. */
   readonly int: number;
-  /** 8 bytes, as Java's `Long`. Exact within 2^53. */
+  /** 8 bytes, as Java's `Long`. A value from 2^53 on is a `bigint`. */
   readonly long: number;
   /** Avro, JSON Schema or Protobuf, with the schemas of the registry. */
   readonly schema: unknown;
@@ -163,23 +164,38 @@ function simpleJson(value: unknown): Uint8Array | null {
   return typeof value === "number" && value > 0 && value < Infinity ? bytesOfNumber(value) : null;
 }
 
+/** Returns the text of UTF-8 bytes, and a copy of any other bytes. */
+export function textOrBytes(bytes: Uint8Array): string | Uint8Array {
+  const text = textOfBytes(bytes);
+  return text.includes("\ufffd") && textOf(bytes) === null ? bytes.slice() : text;
+}
+
+/** Returns the text of JSON. Throws unless it is UTF-8. */
+export function jsonTextOf(bytes: Uint8Array): string {
+  const text = textOrBytes(bytes);
+  if (typeof text === "string") return text;
+  throw new UsageError('invalid JSON: the bytes are not UTF-8; use the serde "bytes" to keep them');
+}
+
 export const jsonSerde: Serde<unknown> = {
-  serialize: (value, _, onLoss) => simpleJson(value) ?? bytesOfText(jsonOf(value, onLoss)),
+  serialize: (value) => simpleJson(value) ?? bytesOfText(jsonOf(value)),
   deserialize: (bytes) =>
-    isTextInQuotes(bytes) ? textOfBytes(bytes, 1, bytes.length - 1) : JSON.parse(textOfBytes(bytes)),
+    isTextInQuotes(bytes) ? jsonTextOf(bytes).slice(1, -1) : exactValueOf(jsonTextOf(bytes)),
 };
 
-const bigintJsonSerde: Serde<unknown> = {
-  serialize: jsonSerde.serialize,
-  deserialize: (bytes) => exactValueOf(textOfBytes(bytes)),
-  inner: jsonSerde,
-};
+const bigintJsonSerde: Serde<unknown> = { ...jsonSerde, inner: jsonSerde };
 
 /** The JSON serde for stores and internal topics. It also preserves types that JSON lacks, such as Date and Map. */
 export const storedSerde: Serde<unknown> = {
   serialize: (value) => simpleJson(value) ?? bytesOfText(storedText(value)),
   deserialize: (bytes) =>
     isTextInQuotes(bytes) ? textOfBytes(bytes, 1, bytes.length - 1) : valueOfStored(textOfBytes(bytes)),
+};
+
+/** As {@link storedSerde}, for a table that is restored from the JSON in its source topic. */
+const sourceStoredSerde: Serde<unknown> = {
+  serialize: storedSerde.serialize,
+  deserialize: (bytes) => valueOfStored(jsonTextOf(bytes), exactValueOf),
 };
 
 /**
@@ -191,18 +207,18 @@ const storedValueSerde: Serde<unknown> = {
   deserialize: storedSerde.deserialize,
 };
 
-const HALF_CHARACTER =
-  "a text with half of a surrogate pair is written with U+FFFD, so different keys or values become equal; " +
-  "cut text by characters, as [...text] does";
-
 export const textSerde: Serde<string> = {
-  serialize(value, _, onLoss) {
+  serialize(value) {
+    // Bytes that were read in place of a text are written back as they are.
+    if (isBytes(value) && textOf(value) === null) return value;
     const bytes = bytesOfText(wanted(value, "text", typeof value === "string"));
     // Only ASCII has one byte for each character.
-    if (bytes.length !== value.length && !value.isWellFormed()) onLoss?.(HALF_CHARACTER);
-    return bytes;
+    if (bytes.length === value.length || value.isWellFormed()) return bytes;
+    throw new UsageError(
+      "a text with half of a surrogate pair has no UTF-8 form; cut text by characters, as [...text] does",
+    );
   },
-  deserialize: (bytes) => textOfBytes(bytes),
+  deserialize: (bytes) => textOrBytes(bytes) as string,
 };
 
 /**
@@ -213,9 +229,9 @@ export const textSerde: Serde<string> = {
  * JSON for all values instead.
  */
 export const plainSerde: Serde<unknown> = {
-  serialize(value, topic, onLoss) {
-    if (typeof value === "string") return textSerde.serialize(value, topic, onLoss);
-    return isBytes(value) ? value : jsonSerde.serialize(value, topic, onLoss);
+  serialize(value, topic) {
+    if (typeof value === "string") return textSerde.serialize(value, topic);
+    return isBytes(value) ? value : jsonSerde.serialize(value, topic);
   },
   deserialize(bytes, topic) {
     try {
@@ -248,6 +264,9 @@ export function checkedSchemaText(text: SchemaText, what: string): SchemaText {
   );
 }
 
+const isLong = (value: unknown) =>
+  typeof value === "bigint" ? BigInt.asIntN(64, value) === value : Number.isSafeInteger(value);
+
 const named: { readonly [Name in SerdeName]: Serde<NamedTypes[Name]> } = {
   json: jsonSerde,
   "json-bigint": bigintJsonSerde,
@@ -271,8 +290,11 @@ const named: { readonly [Name in SerdeName]: Serde<NamedTypes[Name]> } = {
   long: numberSerde(
     8,
     "long",
-    (view, value) => view.setBigInt64(0, BigInt(wanted(value, "long", Number.isSafeInteger(value)))),
-    (view) => Number(view.getBigInt64(0)),
+    (view, value) => view.setBigInt64(0, BigInt(wanted(value, "long", isLong(value)))),
+    (view) => {
+      const long = view.getBigInt64(0);
+      return (Number.isSafeInteger(Number(long)) ? Number(long) : long) as number;
+    },
   ),
   schema: schema(),
 };
@@ -295,6 +317,11 @@ export function serdeOf(option: AnySerde | SerdeName): AnySerde {
 export function innerOf(serde: AnySerde): AnySerde {
   const inner = serde.inner ?? serde;
   return inner === jsonSerde ? storedSerde : inner;
+}
+
+/** As {@link innerOf}, for a store that is restored from the source topic which `serde` reads. */
+export function sourceInnerOf(serde: AnySerde): AnySerde {
+  return serde === jsonSerde ? sourceStoredSerde : innerOf(serde);
 }
 
 /** As {@link innerOf}, for values that go to an internal topic or into a list. */

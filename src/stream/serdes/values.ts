@@ -13,12 +13,6 @@
 import { Buffer } from "node:buffer";
 import { inspect } from "node:util";
 import { UsageError } from "../../core/errors.ts";
-import {
-  isFields as isJsonObject,
-  parseExact,
-  plainNumber,
-  WrittenNumber,
-} from "../../core/text/exact_json.ts";
 import { Decimal } from "../../schemas/decimal.ts";
 import { typeOf } from "../../schemas/typed.ts";
 import { refusePromise } from "../promises.ts";
@@ -32,7 +26,6 @@ const SHOWN_LENGTH = 80;
 const OPAQUE_BYTES = new Set(["ArrayBuffer", "SharedArrayBuffer", "DataView", "Blob", "File"]);
 
 type Fields = Record<string, unknown>;
-export type OnLoss = (warning: string) => void;
 
 /** Whether an object is plain data: an object literal, or an instance of a class without methods. */
 function isFields(value: object): value is Fields {
@@ -195,8 +188,9 @@ export function storedText(value: unknown, isExact = false, keepsBuffer = isExac
     : TYPED + JSON.stringify(typed(value, 0, isExact, keepsBuffer));
 }
 
-export function valueOfStored(text: string): unknown {
-  return text.startsWith(TYPED) ? untyped(JSON.parse(text.slice(TYPED.length))) : JSON.parse(text);
+/** `parse` reads a text without type tags. */
+export function valueOfStored(text: string, parse: (json: string) => unknown = JSON.parse): unknown {
+  return text.startsWith(TYPED) ? untyped(JSON.parse(text.slice(TYPED.length))) : parse(text);
 }
 
 /** The beginning of a value as JavaScript writes it, for a message. */
@@ -205,44 +199,28 @@ export function shownValue(value: unknown): string {
   return text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text;
 }
 
-/** Parses JSON, and returns integers outside the safe range of a number as `bigint`. */
-export function exactValueOf(text: string): unknown {
-  if (!/\d{16}/.test(text)) return JSON.parse(text);
-  const exact = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(exact);
-    if (isJsonObject(value)) {
-      return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, exact(one)]));
-    }
-    const digits = value instanceof WrittenNumber
-      ? value.text
-      : typeof value === "number"
-      ? String(value)
-      : "";
-    return /^-?\d{16,}$/.test(digits) && !Number.isSafeInteger(Number(digits))
-      ? BigInt(digits)
-      : plainNumber(value);
-  };
-  return exact(parseExact(text));
-}
-
 const byName = (entries: Iterable<readonly [unknown, unknown]>) =>
   new Map(Array.from(entries, ([name, field]) => [String(name), field]));
 
-/** Warns if the items, entries or fields that are written for an object are not all that it has. */
-function checkContent(value: object, type: string, onLoss?: OnLoss): void {
-  if (onLoss === undefined || type === "Array") return;
+/** Throws unless the items, entries or fields that are written for an object are all that it has. */
+function checkContent(value: object, type: string): void {
+  if (type === "Array") return;
   if (extraFieldOf(value, type) !== undefined) {
-    onLoss(`an object of type ${type} is written without its own fields; convert it to plain data`);
+    throw new UsageError(
+      `an object of type ${type} would be written without its own fields; convert it to plain data`,
+    );
   }
   if (type === "Map") {
     const map = value as Map<unknown, unknown>;
     if (![...map.keys()].some((key) => typeof key === "object") && byName(map).size < map.size) {
-      onLoss(
-        "keys of a Map have the same text, so only the last of their values is written; use keys of one type",
+      throw new UsageError(
+        "keys of a Map have the same text, so only one of their values would be written; use keys of one type",
       );
     }
-  } else if (type !== "Object" && type !== "Set" && !ArrayBuffer.isView(value)) {
-    onLoss(`an object of type ${type} is written without its content; convert it to plain data`);
+  } else if (type !== "Object" && type !== "Set" && !ArrayBuffer.isView(value) && !OPAQUE_BYTES.has(type)) {
+    throw new UsageError(
+      `an object of type ${type} would be written without its content; convert it to plain data`,
+    );
   }
 }
 
@@ -250,7 +228,7 @@ function checkContent(value: object, type: string, onLoss?: OnLoss): void {
  * Converts a value to the closest JSON text. Returns undefined for values that JSON omits from objects, such as
  * functions.
  */
-function nearestJson(value: unknown, depth: number, onLoss?: OnLoss): string | undefined {
+function nearestJson(value: unknown, depth: number): string | undefined {
   if (typeof value === "bigint") return String(value);
   if (typeof value === "number" && !Number.isFinite(value)) {
     throw new UsageError(`${value} cannot be represented in JSON`);
@@ -258,12 +236,14 @@ function nearestJson(value: unknown, depth: number, onLoss?: OnLoss): string | u
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
-  const inner = (one: unknown) => nearestJson(one, depth + 1, onLoss);
+  const inner = (one: unknown) => nearestJson(one, depth + 1);
   const type = typeOf(value);
   if (type === "SluiceDecimal") return String(value);
-  if (type === "Date" && Number.isNaN(Number(value))) onLoss?.("an invalid Date is written as null in JSON");
+  if (type === "Date" && Number.isNaN(Number(value))) {
+    throw new UsageError("an invalid Date cannot be represented in JSON");
+  }
   if (typeof (value as Fields)["toJSON"] === "function") return JSON.stringify(value);
-  checkContent(value, type, onLoss);
+  checkContent(value, type);
   if (type === "Uint8Array") return `"${base64Of(value)}"`;
   if (OPAQUE_BYTES.has(type)) {
     throw new UsageError(
@@ -287,9 +267,9 @@ function nearestJson(value: unknown, depth: number, onLoss?: OnLoss): string | u
  * Serializes a value as JSON for a sink topic. A set becomes an array, a map becomes an object, and bytes become
  * Base64. Throws for values that JSON cannot represent.
  */
-export function jsonOf(value: unknown, onLoss?: OnLoss): string {
+export function jsonOf(value: unknown): string {
   if (Number.isFinite(value)) return `${value}`;
-  const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0, onLoss);
+  const text = isJson(value) ? JSON.stringify(value) : nearestJson(value, 0);
   if (text === undefined) {
     throw new UsageError(`a value of type ${typeof value} cannot be represented in JSON`);
   }
@@ -301,19 +281,19 @@ export function jsonOf(value: unknown, onLoss?: OnLoss): string {
  * Returns a value as the encoders of schemas take it: with the structure of its JSON, but with bytes, dates, decimals
  * and numbers as they are. A `Map` becomes an object unless `keepsMaps` is set.
  */
-export function forSchema(value: unknown, keepsMaps: boolean, onLoss?: OnLoss, depth = 0): unknown {
+export function forSchema(value: unknown, keepsMaps: boolean, depth = 0): unknown {
   if (typeof value === "function" || typeof value === "symbol") return undefined;
   if (typeof value !== "object" || value === null) return value;
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");
-  const inner = (one: unknown) => forSchema(one, keepsMaps, onLoss, depth + 1);
+  const inner = (one: unknown) => forSchema(one, keepsMaps, depth + 1);
   const type = typeOf(value);
   if (type === "Uint8Array" || type === "Date" || type === "SluiceDecimal") return value;
   const isList = type === "Array" || type === "Set";
   if (!isList && (OPAQUE_BYTES.has(type) || typeof (value as Fields)["toJSON"] === "function")) {
     return JSON.parse(jsonOf(value));
   }
-  checkContent(value, type, onLoss);
+  checkContent(value, type);
   if (isList) return Array.from(value as Iterable<unknown>, (one) => inner(one) ?? null);
   const entries = (type === "Map" ? [...value as Map<unknown, unknown>] : Object.entries(value))
     .map(([name, field]) => [name, inner(field)] as const).filter(([, field]) => field !== undefined);

@@ -51,12 +51,12 @@ export function checkedInitializer<A>(initializer: () => A): () => A {
 }
 
 /**
- * Checks and returns the result of an aggregator, subtractor or merger. If the result is undefined, warns and returns
- * null, because the user's function most likely lacks a `return`.
+ * Checks and returns the result of an aggregator, subtractor or merger. Throws if the result is undefined,
+ * because the user's function most likely lacks a `return`.
  */
-export function checkedAggregate(task: TaskParts, result: unknown): unknown {
-  if (result === undefined) task.warn(NO_AGGREGATE);
-  return result ?? null;
+export function checkedAggregate(result: unknown): unknown {
+  if (result === undefined) throw new UsageError(NO_AGGREGATE);
+  return result;
 }
 
 /** Returns a function that makes an initial aggregate which no other key shares. */
@@ -66,8 +66,8 @@ export const copiesOf = (initial: () => unknown) => (): unknown => unshared(init
 export function adderOf(task: TaskParts, { initial, add }: Aggregation): Adder {
   const first = initial && copiesOf(initial);
   return (former, value, key) => {
-    if (former !== null) return checkedAggregate(task, add(former, value, key));
-    return first === null ? value : checkedAggregate(task, add(first(), value, key));
+    if (former !== null) return checkedAggregate(add(former, value, key));
+    return first === null ? value : checkedAggregate(add(first(), value, key));
   };
 }
 
@@ -104,7 +104,7 @@ export const aggregatingRows =
       const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);
       let aggregate: unknown = former?.value ?? null;
       if (change.previous !== null && aggregate !== null) {
-        aggregate = checkedAggregate(task, aggregation.subtract(aggregate, change.previous, key));
+        aggregate = checkedAggregate(aggregation.subtract(aggregate, change.previous, key));
       }
       if (change.next !== null) aggregate = added(aggregate, change.next, key);
       rows.put(key, aggregate, timestamp);

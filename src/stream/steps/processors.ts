@@ -116,16 +116,13 @@ class TaskContext {
   }
 
   /**
-   * Wraps `effect` to warn of a call after the processor has returned. If the processor has returned a promise, the
+   * Wraps `effect` to refuse a call after the processor has returned. If the processor has returned a promise, the
    * record has failed, and the call is dropped.
    */
   #guardLateCall<A extends unknown[]>(effect: (...args: A) => void): (...args: A) => void {
     return (...args) => {
-      if (this.#depth === 0) {
-        this.#task.warn(LATE_CALL);
-        if (this.#hasReturnedPromise) return;
-      }
-      effect(...args);
+      if (this.#depth > 0) effect(...args);
+      else if (!this.#hasReturnedPromise) throw new UsageError(LATE_CALL);
     };
   }
 

@@ -9,6 +9,7 @@ import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { VersionedStore } from "../stores/versioned_store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
+import { UsageError } from "../../core/errors.ts";
 
 type Versions = VersionedStore<unknown, unknown>;
 
@@ -116,13 +117,13 @@ export const deriving =
         : rows === null
         ? madeBefore(() => valueOf(change.previous))
         : rows.get(key)?.value ?? null;
-      if (isStateful && state.sendsPrevious && rows === null) task.warn(TRANSFORMED_AGAIN);
+      if (isStateful && state.sendsPrevious && rows === null) throw new UsageError(TRANSFORMED_AGAIN);
       if (state.sendsPrevious && isFilter && value === null && previous === null) return;
       rows?.put(key, value, timestamp);
       // If this step has a store, it clears the `isLate` flag. The store is not versioned, so even an out-of-order
       // change becomes the current value.
       const isLate = rows === null && change.isLate === true;
-      if (rows !== null && change.isLate) task.warn(OLDER_ROW_KEPT);
+      if (rows !== null && change.isLate) throw new UsageError(OLDER_ROW_KEPT);
       next(key, changeOf(value, previous, isLate), timestamp, headers);
     });
   };
@@ -138,7 +139,7 @@ export const derivedView = (
     const look = of.open(task);
     const derive = open(task);
     return (key, asOfMs) => {
-      if (isStateful) task.warn(TRANSFORMED_AGAIN);
+      if (isStateful) throw new UsageError(TRANSFORMED_AGAIN);
       const row = look(key, asOfMs);
       const timestamp = row?.timestamp ?? -1;
       const value = derive(row?.value ?? null, key, timestamp, []) ?? null;

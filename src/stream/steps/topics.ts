@@ -1,20 +1,15 @@
 /** Steps that read and write topics. */
 
-import { memoized } from "../../core/collections/maps.ts";
 import { UsageError } from "../../core/errors.ts";
 import { topicNameProblem } from "../../core/topic_names.ts";
-import { SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
+import { SCHEMA_HEADERS, TYPE_HEADERS } from "../../schemas/wire_format.ts";
 import type { MakeStep, Node, Step, TopicName } from "../graph/node.ts";
-import { lossCheckOf } from "../task/record_problems.ts";
-import type { Header, SourceRecord } from "../records.ts";
+import type { SourceRecord } from "../records.ts";
 import { exactSerdeOf } from "../serdes/exact_serde.ts";
-import { type AnySerde, jsonSerde, missingFor, type Serdes } from "../serdes/serde.ts";
-import type { TaskParts } from "../task/task_parts.ts";
+import { isOfJson, jsonSerde, missingFor, type Serdes } from "../serdes/serde.ts";
 import { typeOf } from "../../schemas/typed.ts";
 import { whenReady } from "./when_ready.ts";
-import { decodeUtf8 } from "../../core/bytes/bytes.ts";
-import { typedValueOf } from "../../schemas/json/values.ts";
-import { type ExactValue, RoundedNumbers } from "../serdes/rounded_numbers.ts";
+import { isJson } from "../serdes/values.ts";
 
 /**
  * Validates a topic name, and throws if it is invalid. The broker would reject the name too, but its error would arrive
@@ -41,28 +36,6 @@ function checkedTime(time: unknown): number {
   );
 }
 
-/** The numbers that were rounded when the task read its current record. */
-const roundedIn = memoized((_task: TaskParts) => new RoundedNumbers());
-
-function exactJsonOf(bytes: Uint8Array): ExactValue {
-  return { value: typedValueOf(decodeUtf8(bytes, 0, bytes.length)), isJson: true };
-}
-
-/**
- * Returns a function that deserializes a key or value, and warns if the serde loses information, such as by rounding.
- */
-function readerOf(task: TaskParts, serde: AnySerde) {
-  const lossOf = lossCheckOf(serde);
-  return (bytes: Uint8Array, headers: readonly Header[]): unknown => {
-    const value = serde.deserialize(bytes, task.sourceTopic, headers);
-    const loss = lossOf?.(bytes, value) ?? null;
-    if (loss !== null) task.warn(loss);
-    const exact = loss !== null && serde === jsonSerde ? exactJsonOf(bytes) : serde.exactOfLast?.();
-    if (exact) roundedIn(task).add(exact);
-    return value;
-  };
-}
-
 /** Returns the function that extracts the time of a record for {@link Node.timeOf}. */
 export const extracting =
   ({ keySerde, valueSerde }: Serdes, timestampOf: NonNullable<ReadingOptions["timestampOf"]>) =>
@@ -82,14 +55,14 @@ export const reading = (serdes: ReadingOptions): Pick<Node, "make" | "missingFor
 
 const deserializing = (serdes: ReadingOptions): MakeStep => (task, next) => {
   const { keySerde, valueSerde, timestampOf } = serdes;
-  const readKey = readerOf(task, keySerde);
-  const readValue = readerOf(task, valueSerde);
-  const rounded = roundedIn(task);
   return (keyBytes, valueBytes, ownTimestamp, headers) => {
-    rounded.clear();
     if (timestampOf === undefined) task.see(ownTimestamp);
-    const key = keyBytes === null ? null : readKey(keyBytes as Uint8Array, headers);
-    const value = valueBytes === null ? null : readValue(valueBytes as Uint8Array, headers);
+    const key = keyBytes === null
+      ? null
+      : keySerde.deserialize(keyBytes as Uint8Array, task.sourceTopic, headers);
+    const value = valueBytes === null
+      ? null
+      : valueSerde.deserialize(valueBytes as Uint8Array, task.sourceTopic, headers);
     if (timestampOf === undefined) return next(key, value, ownTimestamp, headers);
     const timestamp = value === null ? ownTimestamp : checkedTime(timestampOf(value, key, ownTimestamp));
     // A tombstone does not advance stream time. The event time is extracted from the value, and a tombstone has no
@@ -142,44 +115,37 @@ export const writing = (
   const fixed = typeof name === "function" ? null : task.topic(name);
   const topicFor = typeof name === "function" ? name : null;
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
-  // The names of the schema id headers to drop. Each header names the schema of the source record's key or value. The
+  // The names of the headers to drop. Each header names the schema or the type of the source record's key or value. The
   // header becomes wrong when an operator changes that key or value.
-  const outdated = [hasSourceKey ? "" : SCHEMA_HEADERS.key, hasSourceValue ? "" : SCHEMA_HEADERS.value];
+  const outdated: readonly string[] = [
+    ...hasSourceKey ? [] : [SCHEMA_HEADERS.key, TYPE_HEADERS.key],
+    ...hasSourceValue ? [] : [SCHEMA_HEADERS.value, TYPE_HEADERS.value],
+  ];
   const isInternal = typeof name !== "function" && name.repartition !== undefined;
   const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
+  // The producers of a source hash the JSON of a large integer, which differs from its form in an internal topic.
+  const hashesJson = isInternal && isOfJson(keySerde) && task.isJoinedWithSource(fixed!);
   // Tracks the largest timestamp sent to a repartition topic, so that downstream tasks may advance their stream time
   // that far. This task's own stream time is not enough for that, because a processor can give a record a later
   // timestamp.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
-  const warn = (warning: string) => task.warn(warning);
   const isRead = isTest?.() ?? false;
-  // A later step may drop a rounded number that passes through an internal topic.
-  const rounded = isInternal ? null : roundedIn(task);
   const write: Step = (given, value, timestamp, headers) => {
-    if (!hasSourceKey) rounded?.mustBeAbsentFrom(given);
-    if (!hasSourceValue) rounded?.mustBeAbsentFrom(value);
     const key = inForm === null ? given : inForm(given);
     if (timestamp > sent.ms) sent.ms = timestamp;
     const topic = topicOf(value, key);
-    const keyBytes = hasSourceKey
-      ? task.source.key
-      : key === null
-      ? null
-      : keySerde.serialize(key, topic, warn);
+    const keyBytes = hasSourceKey ? task.source.key : key === null ? null : keySerde.serialize(key, topic);
     task.send(topic, {
       key: keyBytes,
-      value: hasSourceValue
-        ? task.source.value
-        : value === null
-        ? null
-        : valueSerde.serialize(value, topic, warn),
+      value: hasSourceValue ? task.source.value : value === null ? null : valueSerde.serialize(value, topic),
       timestamp,
       headers: headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key)),
       partition: partitionOf?.(value),
       partitioner: partitioner && placing(partitioner, value, key),
       partitionKey: key === null || partitionOf || partitioner
         ? undefined
-        : keySerde.partitionKey?.(key, topic),
+        : keySerde.partitionKey?.(key, topic) ??
+          (hashesJson && !isJson(key) ? jsonSerde.serialize(key, topic) : undefined),
       exactSerdes: isRead
         ? { keySerde: exactSerdeOf(keySerde, key), valueSerde: exactSerdeOf(valueSerde, value) }
         : undefined,

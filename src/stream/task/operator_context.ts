@@ -199,15 +199,18 @@ export class OperatorContext implements TaskParts {
     // Keys that are objects are normalized, for example by sorting their properties. This is safe only if this topic
     // and all topics joined with it are internal. Keys in an external topic are not normalized, so equal keys could
     // land in different partitions and never be joined.
+    if (!this.isJoinedWithSource(topic)) return (key) => keyInForm(this.keyForm, serde, key);
     const joined = joinedWith(this.topology, topic);
-    const isOwn = joined.every((one) => this.internal.has(one));
-    if (isOwn) return (key) => keyInForm(this.keyForm, serde, key);
     const reading = joined.map((one) => placingSerdeOf(this.topology, one)?.reading).find(Boolean);
     if (reading !== undefined && isOfJson(serde)) {
       const place = { topic, isTyped: reading.typed === true };
       return (key) => keyBesideSchema(key, serde, place);
     }
     return isOfJson(serde) ? asJson : (key) => key;
+  }
+
+  isJoinedWithSource(topic: string): boolean {
+    return joinedWith(this.topology, topic).some((one) => !this.internal.has(one));
   }
 
   limitStep(

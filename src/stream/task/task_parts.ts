@@ -75,6 +75,8 @@ export interface TaskParts {
   warn(problem: string): void;
   joinCounts(join: string): JoinCounts;
   readonly keyForm: KeyForm;
+  /** Whether a repartition topic is joined with a topic that other producers write. */
+  isJoinedWithSource(topic: string): boolean;
   /** Returns a function that converts a key to the form in which it is written to a topic. */
   keyFor(topic: string, serde: AnySerde): (key: unknown) => unknown;
   /**

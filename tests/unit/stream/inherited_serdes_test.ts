@@ -29,11 +29,13 @@ const inherited: Record<string, [() => unknown, RegExp]> = {
   ],
 };
 
-for (const [name, [declare, warning]] of Object.entries(inherited)) {
-  Deno.test(`a serde inherited from an upstream topic causes a warning if serializing with it alters a value: ${name}`, async () => {
+for (const [name, [declare, refusal]] of Object.entries(inherited)) {
+  Deno.test(`a serde inherited from an upstream topic fails the record if serializing with it alters a value: ${name}`, async () => {
     const app = await testStream(declare);
-    for (const timestamp of [1, 2]) await app.send("a", { key: "k", value: { n: 1 }, timestamp });
-    await app.send("b", { key: "k", value: { n: 1, more: 2 }, timestamp: 3 });
-    assert.match(app.warnings.join(), warning);
+    const sendAll = async () => {
+      for (const timestamp of [1, 2]) await app.send("a", { key: "k", value: { n: 1 }, timestamp });
+      await app.send("b", { key: "k", value: { n: 1, more: 2 }, timestamp: 3 });
+    };
+    assert.match(await sendAll().then(() => "", (error) => error.message), refusal);
   });
 }

@@ -18,7 +18,7 @@ Deno.test("an async function passed to process() fails each record, and its late
 });
 
 for (const call of ["forward", "put", "delete"] as const) {
-  Deno.test(`calling ${call} after the processor function has returned causes a warning that suggests mapAsync`, async () => {
+  Deno.test(`calling ${call} after the processor function has returned throws an error that suggests mapAsync`, async () => {
     let act = () => {};
     const app = await testStream(() =>
       stream("in").process(({ stores: { rows }, forward }) => {
@@ -31,7 +31,6 @@ for (const call of ["forward", "put", "delete"] as const) {
     );
     await app.send("in", { key: "a", value: 1 });
     assert.equal(app.warnings.length, 0);
-    act();
-    assert.match(app.warnings.join(), /after its function had returned.*mapAsync/);
+    assert.throws(act, /after its function had returned.*mapAsync/);
   });
 }

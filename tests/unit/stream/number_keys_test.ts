@@ -51,15 +51,18 @@ Deno.test("a range query over JSON string keys returns exactly the strings betwe
   );
 });
 
-Deno.test("a sliding window whose aggregate becomes null causes a warning", async () => {
+Deno.test("a sliding window whose aggregate becomes null fails the record", async () => {
   const app = await testStream(() =>
     stream<number>("in").groupByKey().windowedBy(sliding(10))
       .aggregate<number | null>(() => 0, (sum, one) => one === 0 ? null : sum! + one).toStream(() => "k").to(
         "out",
       )
   );
-  for (const value of [1, 0]) await app.send("in", { key: "k", value, timestamp: 101 - value });
-  assert.match(app.warnings.join(), /returned null in a sliding window/);
+  await app.send("in", { key: "k", value: 1, timestamp: 100 });
+  await assert.rejects(
+    app.send("in", { key: "k", value: 0, timestamp: 101 }),
+    /returned null in a sliding window/,
+  );
 });
 
 Deno.test("Decimal.round() with a negative scale throws an error that names the scale", () => {

@@ -115,7 +115,7 @@ Deno.test("a Buffer in a store comes back as a Buffer", async () => {
   assert.deepEqual(values, ["61", "61"]);
 });
 
-Deno.test("a table self-join emits a tombstone for a deleted row, and regrouping the result warns unless the join has a store", async () => {
+Deno.test("a table self-join emits a tombstone for a deleted row, and regrouping the result fails unless the join has a store", async () => {
   const joined = (options = {}) => {
     const numbers = table<number>("a");
     return numbers.mapValues((n) => 10 * n).join(numbers, (tens, n) => tens + n, options);
@@ -128,7 +128,7 @@ Deno.test("a table self-join emits a tombstone for a deleted row, and regrouping
   const counted = (options = {}) =>
     run(() => joined(options).groupBy((n) => [`${n}`, n]).count().to("out"), inputs);
   assert.deepEqual((await counted({ store: "joined" })).rows, { 11: 0, 22: 0 });
-  assert.match((await counted()).warnings, /both sides of a join come from the same table/);
+  await assert.rejects(counted(), /both sides of a join come from the same table/);
 });
 
 Deno.test("a session split because another key advanced stream time causes a warning, which a grace period prevents", async () => {

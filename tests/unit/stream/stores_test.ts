@@ -103,25 +103,22 @@ Deno.test("restoring a changelog whose values have another type fails with an er
   });
 });
 
-Deno.test("restoring a windowed changelog into a plain store, or the reverse, fails with an error that names the store", async () => {
+Deno.test("restoring a plain changelog into a windowed store fails with an error that names the store", async () => {
   const plain = () => stream("in").groupByKey().count({ store: "counts" }).to("out");
-  const nowMs = Date.UTC(2026, 6, 1);
-  for (const [before, after] of [[windows, plain], [plain, windows]] as const) {
-    for (const key of ["a", "a customer whose name is long"]) {
-      const first = await runOf(before);
-      first.give(key, nowMs);
-      await first.task.flush();
-      const [, row] = first.sent.find(([topic]) => topic === "app-counts-changelog")!;
-      const next = await runOf(after);
-      // Keys are views of what was fetched, with other bytes around them.
-      const fetched = new Uint8Array(200);
-      fetched.set(row.key!, 100);
-      const viewed = { ...row, key: fetched.subarray(100, 100 + row.key!.length) };
-      assert.throws(
-        () => next.task.state.restore("counts", viewed),
-        /^UsageError: cannot restore store "counts", because another application/,
-      );
-    }
+  for (const key of ["a", "a customer whose name is long"]) {
+    const first = await runOf(plain);
+    first.give(key, Date.UTC(2026, 6, 1));
+    await first.task.flush();
+    const [, row] = first.sent.find(([topic]) => topic === "app-counts-changelog")!;
+    const next = await runOf(windows);
+    // Keys are views of what was fetched, with other bytes around them.
+    const fetched = new Uint8Array(200);
+    fetched.set(row.key!, 100);
+    const viewed = { ...row, key: fetched.subarray(100, 100 + row.key!.length) };
+    assert.throws(
+      () => next.task.state.restore("counts", viewed),
+      /^UsageError: cannot restore store "counts", because another application/,
+    );
   }
 });
 

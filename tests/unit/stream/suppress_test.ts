@@ -27,7 +27,7 @@ Deno.test("a sum over a table with suppressed updates ends up equal to the sum o
   );
 });
 
-Deno.test("a table's transformValues that uses stores warns when a join re-evaluates it for a row, unless its result is materialized", async () => {
+Deno.test("a table's transformValues that uses stores fails when a join re-evaluates it for a row, unless its result is materialized", async () => {
   for (const options of [{}, { store: "kept" }]) {
     const app = await testStream(() => {
       const rows = table<number>("rows")
@@ -35,17 +35,16 @@ Deno.test("a table's transformValues that uses stores warns when a join re-evalu
       stream("orders").join(rows, () => 1).to("out");
     });
     await app.send("rows", { key: "k", value: 1 });
-    await app.send("orders", { key: "k", value: 1 });
-    assert.equal(/has run again/.test(JSON.stringify(app.warnings)), !("store" in options));
+    const joining = app.send("orders", { key: "k", value: 1 });
+    await ("store" in options ? joining : assert.rejects(joining, /would run again/));
   }
 });
 
-Deno.test("materializing a versioned table in an unversioned store warns when an out-of-order record overwrites a newer row", async () => {
+Deno.test("materializing a versioned table in an unversioned store fails when an out-of-order record would overwrite a newer row", async () => {
   const app = await testStream(() => {
     table<number>("rows", { history: "1h" }).mapValues(String, { store: "texts" }).to("out");
   });
   await app.send("rows", { key: "k", value: 2, timestamp: 500 });
   assert.deepEqual(app.warnings, []);
-  await app.send("rows", { key: "k", value: 1, timestamp: 1 });
-  assert.match(JSON.stringify(app.warnings), /older version of a row/);
+  await assert.rejects(app.send("rows", { key: "k", value: 1, timestamp: 1 }), /older version of a row/);
 });

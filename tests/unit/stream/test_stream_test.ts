@@ -1,7 +1,6 @@
 /** Applications run in a test and by `sluice stream test`, without a broker. */
 
 import assert from "node:assert/strict";
-import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { Decimal, stream, table, testStream } from "../../../src/package/stream_library.ts";
 import type { TestOutput } from "../../../src/stream/test_stream.ts";
@@ -121,46 +120,25 @@ Deno.test("in testStream, a stream-table join emits the record combined with the
   assert.deepEqual(app.read("cities").map(({ value }) => value), [{ count: 3, city: "Rome" }]);
 });
 
-Deno.test("with exact: true, read() returns values as written; without it, a lossy read prints a warning", async () => {
+Deno.test("read() returns keys and values as the application wrote them", async () => {
   const digits = new Decimal("0.12345678901234567891");
-  const emitted: string[] = [];
-  const { write } = process.stderr;
-  process.stderr.write = (text) => emitted.push(String(text)) > 0;
-  try {
-    for (
-      const [written, guessed] of [
-        ["10115", 10115],
-        ["1.10", 1.1],
-        ["null", null],
-        ['{"a":1}', { a: 1 }],
-        [Uint8Array.of(255), "\ufffd"],
-        [{ n: 2n ** 60n + 1n }, { n: 2 ** 60 }],
-        [[digits], [Number(digits)]],
-        ["ann", "ann"],
-        [1e20, 1e20],
-      ]
-    ) {
-      for (const exact of [true, false, undefined]) {
-        const declare = () => stream("in", { value: "text" }).map(() => [written, written]).to("out");
-        const app = await testStream(declare, exact === undefined ? {} : { exact });
-        for (const value of ["a", "b"]) await app.send("in", { value });
-        const [{ key, value }] = app.read("out") as [TestOutput<unknown, unknown>];
-        assert.deepEqual([key, value, app.warnings], [...Array(2).fill(exact ? written : guessed), []]);
-        const isTold = exact === undefined && written !== guessed;
-        assert.match(emitted.splice(0).join(""), isTold ? /^.*read\("out"\) .*exact: true.*\n$/ : /^$/);
-      }
-    }
-  } finally {
-    process.stderr.write = write;
+  const texts = ["10115", "1.10", "null", '{"a":1}', "ann"];
+  for (const written of [...texts, Uint8Array.of(255), { n: 2n ** 60n + 1n }, [digits], 1e20]) {
+    const app = await testStream(() =>
+      stream("in", { value: "text" }).map(() => [written, written]).to("out")
+    );
+    await app.send("in", { value: "a" });
+    const [{ key, value }] = app.read("out") as [TestOutput<unknown, unknown>];
+    assert.deepEqual([key, value, app.warnings], [written, written, []]);
   }
 });
 
-Deno.test("with exact: true, read() decodes each record with the serde of the sink that wrote it", async () => {
+Deno.test("read() decodes each record with the serde of the sink that wrote it", async () => {
   const app = await testStream(() => {
     const numbers = stream<number>("in");
     numbers.mapValues((one) => one).to(() => "out", { value: "int" });
     numbers.mapValues((one) => BigInt(one) ** 20n).to("out");
-  }, { exact: true });
+  });
   await app.send("in", { value: 7 });
   assert.deepEqual(app.read("out").map(({ value }) => value), [7, 7n ** 20n]);
 });

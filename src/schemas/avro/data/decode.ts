@@ -6,11 +6,11 @@
 
 import type { ByteReader } from "../../../core/bytes/byte_reader.ts";
 import { memoized } from "../../../core/collections/maps.ts";
-import { parseExact, printExact, WrittenNumber } from "../../../core/text/exact_json.ts";
+import { parseExact, printExact } from "../../../core/text/exact_json.ts";
 import { latin1Of } from "../../../core/text/text_file.ts";
 import { decodeUtf8 } from "../../../core/bytes/utf8.ts";
 import { shortestFloat } from "../../floats.ts";
-import { type JsonOutput, Label, withoutMarks } from "../../json_output.ts";
+import { type JsonOutput, Label } from "../../json_output.ts";
 import {
   choose,
   readBlockCount,
@@ -107,7 +107,6 @@ function bytesTranscoder(type: PrimitiveType | FixedType): Transcoder {
   return (reader, output) => {
     const bytes = readContent(type, reader, output.path);
     const shown = readable?.show(bytes, (reason) => output.remark(reason)) ?? latin1Of(bytes);
-    if (shown instanceof WrittenNumber) output.checkDigits(shown.text);
     output.json(printExact(shown));
   };
 }
@@ -170,7 +169,7 @@ function branchTranscoder(union: UnionType, index: number): Transcoder {
     const start = output.position;
     copy(reader, output);
     const text = output.textFrom(start);
-    if (isPlain(union, index, parseExact(withoutMarks(text)))) return;
+    if (isPlain(union, index, parseExact(text))) return;
     output.position = start;
     output.json(`{${JSON.stringify(nameOf(union.branches[index]!))}:${text}}`);
   };

@@ -132,9 +132,10 @@ class Encoder {
       const conversion = conversionOf(type, value);
       if (conversion !== null) this.#onRounding(this.#path.describe(conversion), TYPE_HINT);
     }
-    if (this.#onRounding && !isDefault && (type.kind === "float" || type.kind === "double")) {
+    if (!isDefault && (type.kind === "float" || type.kind === "double")) {
       const rounding = roundingOf(value, type.kind);
-      if (rounding !== null) this.#onRounding(this.#path.describe(rounding));
+      if (rounding?.isRefused) this.#path.fail(rounding.text);
+      if (rounding !== null) this.#onRounding?.(this.#path.describe(rounding.text));
     }
     if (this.#onRounding && !isDefault && (type.kind === "int" || type.kind === "long")) {
       const mistake = unitMistakeOf(type, value, this.#isTyped);

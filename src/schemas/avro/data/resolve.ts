@@ -1,6 +1,7 @@
 /** Rewrites data of one schema as data of another one (specification 1.12, "Schema Resolution"). */
 
 import { ByteWriter, concatenate } from "../../../core/bytes/byte_writer.ts";
+import { roundingOf } from "../../floats.ts";
 import { Pairs } from "../../pairs.ts";
 import { hasName, isPromoted } from "../compatibility.ts";
 import {
@@ -86,7 +87,8 @@ function convertMatching(reader: AvroType, writer: AvroType, source: TypedReader
     const number = writer.kind === "float"
       ? readFloat(data)
       : readInteger(writer as PrimitiveType, data, path);
-    return encodeValue(reader, number, "typed", (text) => source.onRounding?.(path.describe(text)));
+    const rounding = writer.kind === "float" ? null : roundingOf(number, reader.kind);
+    return rounding === null ? encodeValue(reader, number, "typed") : path.fail(rounding.text);
   }
   // The other types that match have the same encoding.
   const from = data.position;

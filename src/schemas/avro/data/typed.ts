@@ -10,7 +10,6 @@ import { setField, WrittenNumber } from "../../../core/text/exact_json.ts";
 import { Decimal } from "../../decimal.ts";
 import { shortestFloat } from "../../floats.ts";
 import { Path } from "../../path.ts";
-import type { OnRounding } from "../../schema.ts";
 import {
   type ArrayType,
   type AvroType,
@@ -45,11 +44,9 @@ const MAX_DATE_MS = 8.64e15;
 export class TypedReader {
   readonly path = new Path();
   readonly data: ByteReader;
-  readonly onRounding: OnRounding | undefined;
   #partsLeft = 0;
 
-  constructor(data: Uint8Array, onRounding?: OnRounding) {
-    this.onRounding = onRounding;
+  constructor(data: Uint8Array) {
     this.data = new ByteReader(data);
   }
 

@@ -25,8 +25,8 @@ function keyWithTimes(
 ): Serde<Windowed<unknown>> {
   const count = timesOf({ key: null, start: 0, end: 0 }).length;
   return {
-    serialize(window, topic, onLoss) {
-      const key = keySerde.serialize(window.key, topic, onLoss);
+    serialize(window, topic) {
+      const key = keySerde.serialize(window.key, topic);
       const bytes = new Uint8Array(key.length + 8 * count);
       bytes.set(key);
       const view = new DataView(bytes.buffer, key.length);

@@ -8,6 +8,7 @@ import type { Timed } from "../../stores/rows/cell.ts";
 import type { Joiner } from "./stream_joins.ts";
 import { madeBefore, type TableState } from "../tables.ts";
 import { unshared } from "../../serdes/values.ts";
+import { UsageError } from "../../../core/errors.ts";
 
 export interface StreamTableJoin {
   readonly join: Joiner;
@@ -97,7 +98,7 @@ export const joiningTables =
         (needsOther || (change.next === null && change.previous === null));
       if (hadNoResult && !(isRelated && change.next === null)) return;
       if (isRelated && state.sendsPrevious && change.previous !== null && state.store === null) {
-        task.warn(RELATED_TABLES);
+        throw new UsageError(RELATED_TABLES);
       }
       const valueOf = (value: unknown, row: Timed<unknown> | null) => {
         const own = value === null ? null : { value, timestamp };

@@ -46,7 +46,7 @@ export const aggregatingSessions = (
       merged.push(state.sendsPrevious ? { ...session, value: unshared(session.value) } : session);
       aggregate = aggregate === null
         ? session.value
-        : checkedAggregate(task, aggregation.merge(aggregate, session.value, key));
+        : checkedAggregate(aggregation.merge(aggregate, session.value, key));
       start = Math.min(start, session.second);
       end = Math.max(end, session.time);
     }

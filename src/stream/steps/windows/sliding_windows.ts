@@ -18,6 +18,7 @@ import type { TimeStore } from "../../stores/time_store.ts";
 import { adderOf, type Aggregation } from "../aggregates.ts";
 import { openWindows, type WindowState } from "./open_windows.ts";
 import { unshared } from "../../serdes/values.ts";
+import { UsageError } from "../../../core/errors.ts";
 
 interface Incoming {
   readonly key: unknown;
@@ -106,7 +107,7 @@ export const aggregatingSlidingWindows = (
     add(record, start, former) {
       if (start + differenceMs < observed.ms - graceMs) return;
       const value = added(unshared(former.value), unshared(record.value), record.key);
-      if (value === null) task.warn(EMPTY_SLIDING);
+      if (value === null) throw new UsageError(EMPTY_SLIDING);
       const timestamp = former.value === null
         ? record.timestamp
         : Math.max(record.timestamp, former.timestamp);

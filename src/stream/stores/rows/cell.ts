@@ -3,9 +3,17 @@
  * Keeping the object itself would be unsafe, because an application may modify the object after storing it.
  */
 
-import { type AnySerde, storedSerde, textSerde } from "../../serdes/serde.ts";
-import { bytesOfNumber, bytesOfText, smallCopyOf, textOfBytes } from "../../serdes/small_bytes.ts";
+import {
+  type AnySerde,
+  isOfJson,
+  jsonTextOf,
+  storedSerde,
+  textOrBytes,
+  textSerde,
+} from "../../serdes/serde.ts";
+import { bytesOfNumber, bytesOfText, smallCopyOf } from "../../serdes/small_bytes.ts";
 import { isJson, storedText, valueOfStored } from "../../serdes/values.ts";
+import { exactValueOf } from "../../../schemas/json/values.ts";
 
 /** A value with its timestamp. For an aggregate, this is the largest timestamp of the aggregated records. */
 export interface Timed<V> {
@@ -54,11 +62,11 @@ export class ValueCodec<V> {
    */
   heldOf(value: V | null): Held | null {
     if (value === null || value === undefined) return null;
-    if (this.#serde === storedSerde) {
+    if (isOfJson(this.#serde)) {
       if (typeof value === "number" && isJson(value, 0, true)) return value;
       return storedText(value, true);
     }
-    if (this.#serde === textSerde && typeof value === "string") return value;
+    if (this.#serde === textSerde && typeof value === "string" && value.isWellFormed()) return value;
     return new Uint8Array(this.#serde.serialize(value, this.#store));
   }
 
@@ -68,14 +76,18 @@ export class ValueCodec<V> {
    */
   restored(bytes: Uint8Array | null): Held | null {
     if (bytes === null) return null;
-    const isText = this.#serde === storedSerde || this.#serde === textSerde;
-    const held = isText ? textOfBytes(bytes) : new Uint8Array(bytes);
+    const held = isOfJson(this.#serde)
+      ? jsonTextOf(bytes)
+      : this.#serde === textSerde
+      ? textOrBytes(bytes)
+      : new Uint8Array(bytes);
     return (this.valueOf(held) ?? null) === null ? null : held;
   }
 
   valueOf(held: Held): V {
     if (typeof held === "object") return this.#serde.deserialize(held, this.#store);
-    return (typeof held === "string" && this.#serde === storedSerde ? valueOfStored(held) : held) as V;
+    if (typeof held !== "string" || this.#serde === textSerde) return held as V;
+    return valueOfStored(held, this.#serde === storedSerde ? JSON.parse : exactValueOf) as V;
   }
 
   timed(cell: Cell | null): Timed<V> | null {

@@ -3,8 +3,6 @@
  * and can be converted back.
  */
 
-import { encodeUtf8, textOf } from "../../../core/bytes/bytes.ts";
-import { UsageError } from "../../../core/errors.ts";
 import type { KeyForm } from "../../serdes/key_form.ts";
 import { type AnySerde, isOfJson, keyInForm, serdeNameOf, serdeOf, textSerde } from "../../serdes/serde.ts";
 import { roomFor } from "../../serdes/small_bytes.ts";
@@ -70,7 +68,7 @@ export class KeyCodec<K> {
       const bytes = this.#serde.serialize(inForm, this.#store);
       return idOfBytes(bytes);
     }
-    if (this.isText) return isAscii(key) ? key : idOfBytes(encodeUtf8(key));
+    if (this.isText) return isAscii(key) ? key : idOfBytes(this.#serde.serialize(key, this.#store));
     if (this.#last?.key !== key) {
       const id = this.isJson && NEEDS_NO_ESCAPE.test(key)
         ? `"${key}"`
@@ -90,19 +88,16 @@ export class KeyCodec<K> {
     const { length } = bytes;
     // Detects keys that have a window, which are invalid in this store. A windowed key has a timestamp near its end,
     // and the first byte of a timestamp is zero. For speed, the full check runs only if that byte is zero.
-    if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) this.#check(bytes);
+    if (length >= 12 && (bytes[length - 12] === 0 || bytes[length - 8] === 0)) {
+      this.#serde.deserialize(bytes, this.#store);
+    }
     // Sorts the properties of object keys. Keys from a table's source topic may have their properties in any order.
     const isObject = this.isJson && (bytes[0] === OPENING_BRACE || bytes[0] === OPENING_BRACKET);
-    return isObject && this.#form.isSorted
+    // A number that JavaScript cannot hold has another form in a store than in a source topic.
+    const mayBeExact = this.isJson && length >= 16 && /^[-\d]/.test(String.fromCharCode(bytes[0]!));
+    return (isObject && this.#form.isSorted) || mayBeExact
       ? this.idOf(this.#serde.deserialize(bytes, this.#store))
       : idOfBytes(bytes);
-  }
-
-  #check(bytes: Uint8Array): void {
-    if (!this.isText) this.#serde.deserialize(bytes, this.#store);
-    else if (textOf(bytes) === null) {
-      throw new UsageError(`a key of ${bytes.length} bytes is not a valid string`);
-    }
   }
 
   keyOf(id: string): K {

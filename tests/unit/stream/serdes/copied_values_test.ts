@@ -68,16 +68,11 @@ for (const [name, text, values] of FORMATS) {
   });
 }
 
-Deno.test("a rounded number fails a record only if it is written", async () => {
+Deno.test("an untyped copy keeps all digits of a decimal", async () => {
   const value = { a: new Decimal("1.123456789012345678") };
   const copied = await copying(avro(DECIMAL), (row) => ({ ...row }));
-  await assert.rejects(
-    copied.send("typed", { value }),
-    /1.123456789012345678 would be written rounded.*typed: true/,
-  );
-  const replaced = await copying(avro(DECIMAL), () => ({ a: 2 }));
-  await replaced.send("typed", { value });
-  assert.equal(replaced.read("out").length, 1);
+  await copied.send("typed", { value });
+  assert.deepEqual(copied.read("out").map((one) => one.value), [value]);
 });
 
 Deno.test("a copy of a Protobuf record fails if it would lack an unknown field", async () => {

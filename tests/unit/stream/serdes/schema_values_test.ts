@@ -48,18 +48,13 @@ Deno.test("typed decimals keep their digits through a repartition topic, a store
   assert.deepEqual(app.warnings, []);
 });
 
-Deno.test("untyped values are read as plain JSON, with one warning if that loses precision or changes a field", async () => {
+Deno.test("untyped values are read as plain JSON, with all digits, and with one warning if a field changes its form", async () => {
   const exact = new Decimal("1.123456789012345678");
   for (
     const [text, sent, got, warning] of [
       [amounts, { amount: 1.5 }, { amount: 1.5 }, /^$/],
-      [
-        amounts,
-        { amount: exact },
-        { amount: Number(exact) },
-        /"in": amount: the number 1.123456789012345678 is rounded/,
-      ],
-      [{ type: "JSON", schema: "{}" }, [2n ** 63n + 1n], [2 ** 63], /9223372036854775809 is rounded/],
+      [amounts, { amount: exact }, { amount: exact }, /^$/],
+      [{ type: "JSON", schema: "{}" }, [2n ** 63n + 1n], [2n ** 63n + 1n], /^$/],
       [
         avro({ name: "a", type: "double" }),
         { a: NaN },
@@ -144,7 +139,7 @@ Deno.test("a join of int keys with long keys matches when both sides use the sam
   assert.deepEqual(await joined({}), { count: 2, warnings: [] });
 });
 
-Deno.test("a number that loses digits in a float or double field causes one warning that names the field", async () => {
+Deno.test("a float or double field refuses a Decimal or bigint that it cannot hold, and rounds a number with a warning", async () => {
   const proto = (field: string): SchemaText => ({
     type: "PROTOBUF",
     schema:
@@ -172,8 +167,9 @@ Deno.test("a number that loses digits in a float or double field causes one warn
     ) {
       for (const value of kept) assert.equal(await warningsOf(text, typed, value), "");
       for (const value of lost) {
-        const warning = `^the values of "in": a: the number ${value} is rounded to \\S+ in a ${type}; .*$`;
-        assert.match(await warningsOf(text, typed, value), new RegExp(warning));
+        const rounding = new RegExp(`a: the number ${value} is rounded to \\S+ in a ${type}`);
+        if (typeof value === "number") assert.match(await warningsOf(text, typed, value), rounding);
+        else await assert.rejects(warningsOf(text, typed, value), rounding);
       }
     }
   }
@@ -191,16 +187,21 @@ Deno.test("a number that loses digits in a float or double field causes one warn
   }
   assert.equal(await warningsOf(proto("double"), false, 2 ** 60), "");
   assert.match(await warningsOf(proto("float"), true, 16_777_217), /a: the number 16777217 is rounded/);
-  assert.match(await warningsOf(proto("repeated double"), false, [String(long)]), /a: .* is rounded/);
-  assert.match(await warningsOf(proto("google.protobuf.Value"), false, [long]), /a: .* is rounded/);
+  await assert.rejects(warningsOf(proto("repeated double"), false, [String(long)]), /a: .* is rounded/);
+  await assert.rejects(warningsOf(proto("google.protobuf.Value"), false, [long]), /a: .* is rounded/);
   await assert.rejects(warningsOf(proto("double"), true, String(long)), /a: expected double/);
 });
 
-Deno.test("an Avro reader warns when its double cannot hold the writer's long", async () => {
-  const [writer, reader] = ["long", "double"].map((type) => avro({ name: "a", type }));
-  const read = (a: bigint) => received(writer!, { typed: true, reader: reader! }, { a });
-  assert.deepEqual(await read(5n), { got: [{ a: 5 }], warnings: "" });
-  assert.match((await read(2n ** 53n + 1n)).warnings, /a: the number 9007199254740993 is rounded .*"reader"/);
+Deno.test("an Avro reader fails if its type cannot hold the writer's number, or has another decimal scale", async () => {
+  const read = (writer: unknown, reader: unknown, a: unknown) =>
+    received(avro({ name: "a", type: writer }), { typed: true, reader: avro({ name: "a", type: reader }) }, {
+      a,
+    });
+  assert.deepEqual(await read("long", "double", 5n), { got: [{ a: 5 }], warnings: "" });
+  await assert.rejects(read("long", "double", 2n ** 53n + 1n), /a: the number 9007199254740993 is rounded/);
+  await assert.rejects(read("int", "float", 16_777_217), /a: the number 16777217 is rounded/);
+  const decimal = (scale: number) => ({ type: "bytes", logicalType: "decimal", precision: 9, scale });
+  await assert.rejects(read(decimal(2), decimal(3), "1.50"), /a: cannot read/);
 });
 
 Deno.test("a timestamp written to an Avro field with another time unit is converted exactly, or else causes an error or a warning", async () => {
@@ -236,7 +237,7 @@ Deno.test("a timestamp written to an Avro field with another time unit is conver
   }
 });
 
-Deno.test("a sink warns when serializing loses data, such as Map keys that collide as strings", async () => {
+Deno.test("a record fails if its sink would lose data, such as Map keys that collide as strings", async () => {
   const json: SchemaText = { type: "JSON", schema: "{}" };
   const numbers = avro({ name: "part", type: { type: "map", values: "int" } });
   const twins = new Map<unknown, number>([[1, 10], ["1", 20]]);
@@ -257,8 +258,7 @@ Deno.test("a sink warns when serializing loses data, such as Map keys that colli
         () => stream("in").mapValues(() => ({ part })).to("out", { value: schema({ typed }) }),
         { schemas: text === undefined ? {} : { "out-value": text } },
       );
-      await app.send("in", { value: 1 });
-      assert.match(app.warnings.join(), warning, `${text?.type}, typed ${typed}`);
+      await assert.rejects(app.send("in", { value: 1 }), warning, `${text?.type}, typed ${typed}`);
     }
   }
 });
@@ -339,16 +339,16 @@ Deno.test("a sink with typed: true warns when it converts a value, such as bytes
   await assert.rejects(written(map, new Map([[{ id: 1 }, 1]])), /expected a string as a map key/);
 });
 
-Deno.test("Avro and Protobuf sinks accept, warn about and reject the same bigint and Decimal values", async () => {
+Deno.test("Avro and Protobuf sinks accept and reject the same bigint and Decimal values", async () => {
   for (
     const [avroType, protobufType, value, got, warning] of [
       ["int", "int32", 5n, 5, /^$/],
       ["int", "sint32", new Decimal("-5"), -5, /^$/],
       ["long", "int64", new Decimal("9007199254740993"), 9007199254740993n, /^$/],
       ["double", "double", new Decimal("1.50"), 1.5, /^$/],
-      ["double", "double", 2n ** 53n + 1n, 2 ** 53, /9007199254740993 is rounded/],
-      ["float", "float", new Decimal("0.123456789012"), 0.12345679, /is rounded/],
-      ["double", "double", new Decimal("1e-400"), 0, /is rounded/],
+      ["double", "double", 2n ** 53n + 1n],
+      ["float", "float", new Decimal("0.123456789012")],
+      ["double", "double", new Decimal("1e-400")],
       ["int", "int32", 2n ** 31n],
       ["long", "int64", new Decimal("1.5")],
       ["double", "double", 10n ** 400n],

@@ -45,21 +45,20 @@ Deno.test("strings with control characters, byte order marks or lone surrogates 
   }
 });
 
-Deno.test("writing a key with half of a surrogate pair causes a warning", async () => {
+Deno.test("writing a key with half of a surrogate pair fails the record", async () => {
   const app = await testStream(() => void stream<string>("in").selectKey((text) => text[0]!).to("out"));
   await app.send("in", { key: "k", value: "a" });
   assert.deepEqual(app.warnings, []);
-  await app.send("in", { key: "k", value: "😀" });
-  assert.match(JSON.stringify(app.warnings), /half of a surrogate pair/);
+  await assert.rejects(app.send("in", { key: "k", value: "😀" }), /half of a surrogate pair/);
 });
 
-Deno.test("writing an invalid Date, an Error or an iterator to a JSON sink causes a warning, and a Set does not", async () => {
-  const made = { date: new Date(NaN), error: new Error("why"), iterator: [1].values(), set: new Set([1]) };
-  const app = await testStream(() => {
-    stream<keyof typeof made>("in").mapValues((name) => ({ part: made[name] })).to("out");
-  });
-  await app.send("in", { value: "set" });
-  assert.deepEqual(app.warnings, []);
-  for (const value of ["date", "error", "iterator"]) await app.send("in", { value });
-  assert.match(JSON.stringify(app.warnings), /invalid Date.*type Error.*type Array Iterator/);
+Deno.test("writing an invalid Date, an Error or an iterator to a JSON sink fails the record, and a Set does not", async () => {
+  const write = async (part: unknown) => {
+    const app = await testStream(() => void stream("in").mapValues(() => ({ part })).to("out"));
+    await app.send("in", { value: 1 });
+  };
+  await write(new Set([1]));
+  await assert.rejects(write(new Date(NaN)), /invalid Date/);
+  await assert.rejects(write(new Error("why")), /type Error/);
+  await assert.rejects(write([1].values()), /type Array Iterator/);
 });

@@ -107,7 +107,8 @@ Deno.test("storing a Map, Set, Date, Array or Uint8Array with extra methods or f
     }
   }
   assert.equal(storedText("ab".match(/(b)/)), '["b","b"]');
-  const warnings: string[] = [];
-  jsonOf(Object.assign(new Map(), { n: 1 }), (warning) => warnings.push(warning));
-  assert.match(warnings.join(), /Map is written without its own fields/);
+  assert.throws(
+    () => jsonOf(Object.assign(new Map(), { n: 1 })),
+    /Map would be written without its own fields/,
+  );
 });

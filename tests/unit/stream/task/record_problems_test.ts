@@ -1,4 +1,4 @@
-/** An application that rounds, merges, drops or deletes something by accident gets a warning. */
+/** An application never rounds or merges data. A record that would get a wrong result fails, and a dropped one is reported. */
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -36,25 +36,17 @@ async function run(declare: () => unknown, ...records: (readonly [key: Bytes | n
 
 const grouped = () => stream<number>("in").groupByKey();
 
-Deno.test("a JSON integer that loses precision fails a copy and causes a warning at any position, and exact numbers do not", async () => {
-  const copy = () => stream("in").mapValues((value) => value).to("out");
-  const read = () => stream("in").mapValues(() => 1).to("out");
-  await assert.rejects(run(copy, ["k", '{"id":9007199254740993}']), /would be written rounded.*json-bigint/);
-  for (let spaces = 0; spaces <= 16; spaces++) {
-    const { warned } = await run(read, ["k", `${" ".repeat(spaces)}9007199254740993`]);
-    assert.match(warned, /rounded.*json-bigint/);
-  }
-  assert.match(
-    (await run(read, ["k", `{"a":0.30000000000000004,"b":[-9007199254740993]}`])).warned,
-    /rounded/,
-  );
-  const exact = `[9007199254740992,100000000000000000,0.30000000000000004,"\\" 9007199254740993"]`;
-  assert.deepEqual(await run(copy, ["k", exact]), { warned: "", values: [exact] });
-  const long = new Uint8Array(8).fill(1);
-  assert.match(
-    (await run(() => stream("in", { key: "long", value: "json" }).to("out"), [long, "1"])).warned,
-    /long beyond/,
-  );
+Deno.test("the default formats keep the digits of a JSON number at any position", async () => {
+  const copy = () => stream("in").mapValues((value) => [value]).to("out");
+  for (
+    const json of [
+      "9007199254740993",
+      `{"a":0.30000000000000004,"b":[-9007199254740993],"c":1.123456789012345678}`,
+      `[9007199254740992,100000000000000000,"\\" 9007199254740993"]`,
+    ]
+  ) assert.deepEqual(await run(copy, ["k", json]), { warned: "", values: [`[${json}]`] });
+  const longs = () => stream("in", { key: "long", value: "json" }).map((_, key) => ["k", key]).to("out");
+  assert.deepEqual((await run(longs, [new Uint8Array(8).fill(1), "1"])).values, ["72340172838076673"]);
 });
 
 Deno.test("json-bigint keeps the digits of integers in keys, stores and sinks", async () => {
@@ -68,12 +60,12 @@ Deno.test("json-bigint keeps the digits of integers in keys, stores and sinks", 
   });
 });
 
-Deno.test("a text key that is not UTF-8 causes a warning, and the bytes serde keeps such keys distinct", async () => {
-  const records = [[Uint8Array.of(0xfe), "1"], [Uint8Array.of(0xff), "1"]] as const;
-  assert.match((await run(() => grouped().count(), ...records)).warned, /not UTF-8/);
-  assert.equal((await run(() => grouped().count(), ["\ufffd", "1"])).warned, "");
-  const asBytes = () => stream("in", { key: "bytes", value: "json" }).groupByKey().count().to("out");
-  assert.deepEqual(await run(asBytes, ...records), { warned: "", values: ["1", "1"] });
+Deno.test("keys that are not UTF-8 stay distinct", async () => {
+  const records = [[Uint8Array.of(0xfe), "1"], [Uint8Array.of(0xff), "1"], ["\ufffd", "1"]] as const;
+  assert.deepEqual(await run(() => grouped().count().to("out"), ...records), {
+    warned: "",
+    values: ["1", "1", "1"],
+  });
 });
 
 Deno.test("each operator that drops a record with a null key reports it once", async () => {
@@ -95,7 +87,7 @@ Deno.test("each operator that drops a record with a null key reports it once", a
   assert.equal((await run(() => stream("in").leftJoin(table("other"), () => 1), [null, "1"])).warned, "");
 });
 
-Deno.test("an aggregator that returns undefined causes a warning, and one that returns null warns only in sliding windows", async () => {
+Deno.test("an aggregator that returns undefined fails its record, and one that returns null fails only in sliding windows", async () => {
   for (const result of [undefined, null] as unknown as number[]) {
     const broken = () => result;
     for (
@@ -107,9 +99,10 @@ Deno.test("an aggregator that returns undefined causes a warning, and one that r
         () => table<number>("in").groupBy((value) => ["all", value]).reduce(() => 1, broken),
       ]
     ) {
-      const { warned } = await run(declare, ["k", "1"], ["k", "2"]);
-      const ofNull = `${declare}`.includes("sliding") ? /^an aggregator returned null in a sliding/ : /^$/;
-      assert.match(warned, result === null ? ofNull : /returned undefined/, `${declare}`);
+      const running = run(declare, ["k", "1"], ["k", "2"]);
+      if (result === undefined) await assert.rejects(running, /returned undefined/);
+      else if (`${declare}`.includes("sliding")) await assert.rejects(running, /returned null in a sliding/);
+      else assert.equal((await running).warned, "");
     }
   }
 });
