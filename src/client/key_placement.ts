@@ -169,6 +169,19 @@ export async function partitionerConfigOf(cluster: Cluster, topic: string): Prom
   }
 }
 
+/**
+ * Reads `key.partitioner` if it matters, because the topic has several partitions, and if the client may see it. The
+ * cluster must have the metadata of `topic`.
+ */
+export async function statedPartitionerOf(cluster: Cluster, topic: string): Promise<string | undefined> {
+  if ((cluster.known(topic)?.partitions.length ?? 0) <= 1) return undefined;
+  // A broker logs each denied request, so the permissions are checked first.
+  const allows = (await topicPermissions(cluster, [topic])).get(topic);
+  return allows?.(AclOperation.DESCRIBE_CONFIGS) === false
+    ? undefined
+    : await partitionerConfigOf(cluster, topic);
+}
+
 /** The hashes that explain the keys of all these topics. */
 export function sharedHashes(topics: readonly Partitioning[]): PartitionerName[] {
   return PARTITIONER_NAMES.filter((name) => topics.every(({ hashes }) => hashes.includes(name)));

@@ -3,7 +3,7 @@
  * the message indexes follow the id in both cases.
  */
 
-import { ByteReader, concatenate } from "../core/bytes/bytes.ts";
+import { ByteReader, concatenate, textOf } from "../core/bytes/bytes.ts";
 import { javaUuid } from "../core/bytes/uuid.ts";
 import { type Schema, SchemaError, type SchemaType } from "./schema.ts";
 
@@ -68,6 +68,15 @@ export function hasSchema(
   if (named === null) return false;
   return named.isInHeader ||
     (typeof named.schema === "number" && named.schema > 0 && named.schema < MAX_SCHEMA_ID);
+}
+
+/** Whether a key or value is text, such as JSON, without a schema id. */
+export function isPlainText(
+  record: Readonly<Record<RecordPart, Uint8Array | null>> & { readonly headers?: Headers | undefined },
+  part: RecordPart,
+): boolean {
+  const { [part]: bytes, headers = [] } = record;
+  return bytes !== null && schemaDataOf(part, bytes, headers) === null && textOf(bytes) !== null;
 }
 
 /** Whether a key or value with this first byte may begin with a schema's id or GUID. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Target } from "../../src/admin/records/input/target.ts";
-import type { InputRecord } from "../../src/admin/records/originals.ts";
+import type { InputRecord } from "../../src/admin/records/input_record.ts";
 import { createMissingTopics, growTopic } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
 import { partitioningOf } from "../../src/client/key_placement.ts";

@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { findOriginal } from "../../src/admin/records/originals.ts";
 import { freshTopic } from "../../src/admin/topics/partitions.ts";
 import { deleteTopics, trimPartitions } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
@@ -95,11 +94,9 @@ rangeTest("a range may begin or end in a compaction gap", async (lab, client) =>
 });
 
 rangeTest("records that stay withheld are an error, and not the end of the log", async (lab, client) => {
-  const exported = { ...recordOf("a"), origin: { ...place, offset: 0, timestamp: undefined } };
   for (const [fault, cause] of [["empty", /returns no records/], ["throttle", /throttled/]] as const) {
     lab.sourceFaults.onFetch = () => fault;
     await assert.rejects(offsetsOf(readerOf(client)), cause);
-    await assert.rejects(findOriginal(client, exported), cause);
   }
 });
 

@@ -1,7 +1,7 @@
 /**
  * Compares an exported key or value that is produced again (a "copy") with its original bytes, before its JSON is
  * encoded with a schema. If it is unchanged, the caller can store those bytes. An edited one keeps the original's
- * Protobuf message type and the digits that a JSON tool has rounded away, and gets a warning for what it cannot keep.
+ * Protobuf message type, and is refused if it would lose a part of the original.
  */
 
 import { decodeUtf8 } from "../../core/bytes/utf8.ts";
@@ -12,7 +12,7 @@ import type { Outcome } from "../../registry/sandbox/cheap_work.ts";
 import { type ItemTask, outcomesOf } from "../../registry/sandbox/record_jobs.ts";
 import { MAX_JSON_BYTES, SchemaError } from "../../schemas/schema.ts";
 import { InvalidValue } from "../schema.ts";
-import { isSameJson, keptNumber, unrounded } from "./same_json.ts";
+import { isUnedited } from "./same_json.ts";
 
 /** The stored form of a key or value. */
 export interface Original {
@@ -34,47 +34,40 @@ export interface ImportedRecord extends Unwritten {
 export interface Comparison extends Unwritten {
   /** Whether the JSON, the schema and the message type are those of the original, so that its bytes can be stored. */
   isUnchanged: boolean;
-  /** How the stored copy differs from what its sender may expect. Each text continues "the value". */
-  readonly warnings: string[];
   /** Why the copy must not be stored. */
   refusal?: InvalidValue;
 }
 
-type Compared = ImportedRecord & Comparison & { json: string; writer: Writer };
+type Compared = ImportedRecord & Comparison & { writer: Writer };
 
-/** Returns each copy with the JSON and the writer to encode it with. `party` names the caller to the schema sandbox. */
+/** Returns each copy with the writer to encode it with. `party` names the caller to the schema sandbox. */
 export async function compareCopies<Part extends ImportedRecord>(
   parts: readonly Part[],
   party: string,
 ): Promise<(Part & Comparison)[]> {
-  const all = parts.map((one): Part & Compared => ({ ...one, isUnchanged: false, warnings: [] }));
+  const all = parts.map((one): Part & Compared => ({ ...one, isUnchanged: false }));
   const decoded: Compared[] = [];
   const known = all.filter(({ original }) => original?.schema);
   await eachOriginal(known, { kind: "decode", maxJsonBytes: MAX_JSON_BYTES }, party, (copy, { bytes }) => {
     if (bytes === null) return;
     const stored = decodeUtf8(bytes, 0, bytes.length);
-    const { json: sent, isExact } = copy;
-    const original = parseGiven(stored);
-    copy.isUnchanged = copy.original!.hasSameSchema &&
-      (isExact ? printExact(original) === sent : isSameJson(stored, sent));
     decoded.push(copy);
-    if (isExact) return;
     try {
-      copy.json = printExact(unrounded(original, parseGiven(sent)));
+      const isSame = copy.isExact
+        ? printExact(parseGiven(stored)) === copy.json
+        : isUnedited(stored, copy.json);
+      copy.isUnchanged = isSame && copy.original!.hasSameSchema;
     } catch (error) {
       if (!(error instanceof InvalidValue)) throw error;
       copy.refusal = error;
     }
-    const kept = keptNumber(copy.isUnchanged ? stored : copy.json, sent);
-    if (kept !== null) copy.warnings.push(`${kept}; to change it, send the JSON without the original bytes`);
   });
   await keepMessageTypes(all, new Set(decoded), party);
   const changed = decoded.filter(({ isUnchanged }) => !isUnchanged);
-  await eachOriginal(changed, { kind: "editLoss" }, party, ({ warnings }, { problem }) => {
-    if (problem === null) return;
-    const loses = problem.kind === "remark" ? "lacks" : "may lack";
-    warnings.push(
-      `${loses} a part of the original (${problem.text}); only an unchanged copy keeps all bytes`,
+  await eachOriginal(changed, { kind: "editLoss" }, party, (copy, { problem }) => {
+    if (problem?.kind !== "remark") return;
+    copy.refusal ??= new InvalidValue(
+      `would lack a part of the original (${problem.text}); to accept that, send the JSON without the other fields of the export`,
     );
   });
   return all;
@@ -107,8 +100,7 @@ async function keepMessageTypes(all: readonly Compared[], decoded: ReadonlySet<C
     const why = message === undefined
       ? "has an original whose message type is unknown"
       : `has a schema that has no message "${message}"`;
-    const { recordName } = await writer.schema.facts();
-    copy.warnings.push(`${why}, so it is written as ${recordName}; name the message to choose another`);
+    copy.refusal ??= new InvalidValue(`${why}; name the message to write`);
   }
 }
 

@@ -20,20 +20,14 @@ export interface KeyHash {
 /** Returns the field for a record of one topic; undefined if the topic's partitioner maps the key elsewhere. */
 export type KeyHasher = (key: Uint8Array, partition: number) => KeyHash | undefined;
 
-export function keyHasher(names: readonly PartitionerName[], count: number): KeyHasher {
-  return (key, partition) => {
-    for (const name of names) if (PARTITIONERS[name](key, count) === partition) return { name, partition };
-    return undefined;
-  };
-}
-
 /** The hasher follows the metadata of `cluster` if the topic gets more partitions. `client` sends the requests. */
 export async function keyHasherOf(cluster: Cluster, topic: string, client = cluster): Promise<KeyHasher> {
   await client.refresh([topic]);
   const { hashes } = await prevailingPartitioningOf(client, topic);
   return (key, partition) => {
     const count = (cluster.known(topic) ?? client.known(topic))?.partitions.length ?? 0;
-    return keyHasher(hashes, count)(key, partition);
+    const name = hashes.find((one) => PARTITIONERS[one](key, count) === partition);
+    return name && { name, partition };
   };
 }
 

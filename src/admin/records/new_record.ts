@@ -23,7 +23,7 @@ import {
   string,
   struct,
 } from "../schema.ts";
-import type { Origin } from "./originals.ts";
+import type { Origin } from "./input_record.ts";
 import { schemaChoice } from "./schema_choice.ts";
 import { PARTITIONER_NAMES } from "../../client/partitioner.ts";
 import { fromOtherTools } from "./input/other_tools.ts";
@@ -42,7 +42,7 @@ const bytesNote =
  */
 const READ_ONLY = "Part of records that were read; not used.";
 
-const COPY = "Part of records that were read. Without `keyHash`, the partitioner of that topic is looked up.";
+const COPY = "Part of records that were read. It marks the record as a copy.";
 
 const decodedNote = (part: string) =>
   `Part of records that were read. If it or ${part}Schema was changed, it is encoded again; otherwise the original bytes are stored.`;
@@ -62,11 +62,7 @@ export const checksum = (part: string) =>
 export const header = named(
   "RecordHeader",
   struct({
-    key: {
-      json: string({ description: "The name of the header; it may be repeated." }).json,
-      // An unpaired surrogate is left to `headersOf`.
-      read: (given): string => typeof given === "string" ? given : string().read(given),
-    },
+    key: string({ description: "The name of the header; it may be repeated." }),
     value: optional(anyJson({ description: bytesNote })),
     valueBase64: optional(nullable(base64("value"))),
   }),
@@ -120,8 +116,7 @@ const ownRecord = named(
     valueProblem: lenient(string({ description: READ_ONLY })),
     transaction: lenient(
       string({
-        description:
-          "Part of records that were read. REST refuses an aborted record, and warns of a pending one.",
+        description: "Part of records that were read. REST refuses an aborted or pending record.",
       }),
     ),
     decodedKey: optional(anyJson({ description: decodedNote("key") })),
@@ -141,10 +136,15 @@ export const newRecord: typeof ownRecord = {
   read: (given) => ownRecord.read(fromOtherTools(given)),
 };
 
-/** Takes a warning about a field that is not stored as its author may expect. */
-export type OnWarning = (text: string) => void;
-
 export const decodedField = (part: RecordPart) => part === "key" ? "decodedKey" : "decodedValue";
+
+/** Throws `InvalidValue` for a record of an aborted or open transaction, because its copy would be committed. */
+export function mustBeCommitted({ transaction }: Pick<NewRecord, "transaction">): void {
+  if (transaction !== "aborted" && transaction !== "pending") return;
+  throw new InvalidValue(
+    `is "${transaction}", but readers of committed records would see a copy; leave the record out, or remove this field`,
+  ).inside("transaction");
+}
 
 /** Where a record was read or exported from; undefined for a new one. */
 export function originOf({ topic, partition, offset: given, timestamp }: NewRecord): Origin | undefined {

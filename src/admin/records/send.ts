@@ -12,7 +12,7 @@ import { Transaction } from "../../client/transactions/transaction.ts";
 import { asError } from "../../core/errors.ts";
 import { APPLICATIONS_TOPIC } from "../../protocol/records/stream_applications.ts";
 import { Problem, problemOf } from "../problem.ts";
-import type { InputRecord } from "./originals.ts";
+import type { InputRecord } from "./input_record.ts";
 
 /** The transaction timeout in milliseconds, after which the brokers abort a transaction. */
 const TRANSACTION_TIMEOUT_MS = 30_000;

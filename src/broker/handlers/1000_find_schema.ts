@@ -4,6 +4,7 @@
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../core/bytes/utf8.ts";
+import { SCHEMAS_TOPIC } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { findSchema } from "../../protocol/own/find_schema.ts";
 import { TopicPermission } from "../../security/acl/permissions.ts";
@@ -11,11 +12,14 @@ import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 const MAX_MESSAGE_LENGTH = 8_000;
+const NO_SCHEMAS = { code: 40401, message: "the cluster has no schemas" };
 
 export function findSchemaHandler(broker: BrokerContext): Handler {
   return handler(findSchema, async ({ subject, id, guid, schemaType, schema }, context) => {
     const text = schemaType === "" ? null : { type: schemaType, text: decodeUtf8(schema, 0, schema.length) };
-    const found = await (await broker.schemas()).handle({
+    // Every producer of Sluice looks up the subjects of its topic, which must not load an unused registry.
+    const isUnused = text === null && broker.metadata.topic(SCHEMAS_TOPIC) === undefined;
+    const found = isUnused ? NO_SCHEMAS : await (await broker.schemas()).handle({
       subject,
       name: guid || (id === -1 ? null : id >>> 0),
       text,

@@ -103,7 +103,7 @@ export const produceCommand = defineCommand({
   section: { title: "Other kinds of input", options: inputFlags },
   sharedOptions: connectionFlags,
   description:
-    message`Sends each line of standard input or of a file as a record. A missing topic is created if the brokers allow it. Exits with 1 when a record could not be stored.`,
+    message`Sends each line of standard input or of a file as a record. A missing topic is created if the brokers allow it. Exits with 1 when a record could not be stored. A --file is checked first, and stores nothing if a line is invalid.`,
   details,
   examples: [
     ["echo hello | sluice produce greetings", "One record"],

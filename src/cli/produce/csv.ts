@@ -75,7 +75,7 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): A
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    yield [...lines, new UnreadableRest(`${error.message}; this row and all later ones were not sent`)];
+    yield [...lines, new UnreadableRest(error.message)];
   }
 }
 

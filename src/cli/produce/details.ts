@@ -5,7 +5,7 @@ import { message } from "../shared/values/options.ts";
 
 export const details: Details = {
   "Edited exports": [
-    message`To change a value, edit the first of decodedValue, valueBase64 and value that the line has. The other forms are read-only: produce and REST refuse the line if one of them was edited, or if no schema can encode the edit. They also refuse a decodedValue that was added to an undecoded export of a record with a schema. Keys and header values follow the same rule. Keep offset, keyChecksum and valueChecksum in your filter, because the check relies on them. As an exception, you can replace a key or value with JSON.`,
+    message`To change a value, edit the first of decodedValue, valueBase64 and value that the line has. The other forms are read-only: produce and REST refuse the line if one of them was edited, or if no schema can encode the edit. They also refuse a decodedValue that was added to an undecoded export of a record with a schema. Keys and header values follow the same rule. Keep offset, keyChecksum and valueChecksum in your filter, because the check relies on them.  To replace a value, remove its other fields. A line is also refused if your filter has rounded a stored number.`,
     message`Binary data is in keyBase64 and valueBase64, and value is then a placeholder. A line is refused if a filter has removed valueBase64 or put the placeholder into other text. Only a tombstone has a null value.`,
     message`An rpk line without value is a tombstone. A line of rpk or kcat is refused if it contains U+FFFD, because rpk and jq print that character in place of binary data.`,
   ],
@@ -16,10 +16,9 @@ export const details: Details = {
     message`Without --partitioner, the topic config key.partitioner applies. Without that, a partitioner applies if it matches every key in a sample of the topic, with the current partition count, and the chance of a coincidence is below 1 in 1,000. Next comes the partitioner in the keyHash of an exported record, and finally Java's, with a warning if a sampled key contradicts it. The command needs DESCRIBE_CONFIGS to see the config and READ to sample the keys, and warns if it can use neither.`,
   ],
   "Records without keyHash": [
-    message`A record that was written before its topic gained partitions may have no keyHash, and then keeps its old partition, with a warning if the target already has keys. To make it the current value of its key again, pass --partitioner with the topic's partitioner.`,
-    message`The records of an export without any keyHash, such as those of kcat and rpk, are partitioned by key if they match the partitioner of their source topic in this cluster, or if one partitioner matches the whole --file. Otherwise they keep their partitions, with a warning. They also keep them when such a file is restored into a topic with the same name but more partitions.`,
+    message`An exported record without keyHash keeps its partition. That includes the records of kcat and rpk. If the topic already has keys, and its partitioner puts the key elsewhere, the record is refused until you pass --partitioner. A topic with key.partitioner=custom refuses a keyed record that has neither a partition nor --partitioner.`,
   ],
   "Imports into a compacted topic": [
-    message`If records with the same key come from different partitions, the command ensures that the newest comes last, and may omit older ones. REST writes the older records of a request first. Other topics get all records in the order of the input, so create the copy of a compacted topic with cleanup.policy=compact. A tombstone that is partitioned by key is also written to any other partition whose oldest or newest records contain that key.`,
+    message`If records with the same key come from different partitions, the command ensures that the newest comes last, and may omit older ones. REST writes the older records of a request first. Other topics get all records in the order of the input, so create the copy of a compacted topic with cleanup.policy=compact. If no single partitioner fits the keys of the topic, a tombstone is written to every partition.`,
   ],
 };

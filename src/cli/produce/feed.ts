@@ -1,14 +1,16 @@
 /**
  * The main loop of `sluice produce`: turns input lines into records, and passes them to the producer in input order. An
- * invalid line counts as a failure, and the loop continues. A `Draft` is a parsed record whose key or value may still
+ * invalid line counts as a failure, and the loop continues. A record that the topic cannot take ends the input. Without
+ * a producer, the loop only checks the input. A `Draft` is a parsed record whose key or value may still
  * need encoding with a schema. For speed, the per-line functions return a promise only if the caller must wait.
  */
 
-import type { Expiry } from "../../admin/records/expiry.ts";
-import type { InputRecord } from "../../admin/records/originals.ts";
+import { OperationError } from "../../admin/errors.ts";
+import type { InputRecord } from "../../admin/records/input_record.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
+import { textOf } from "../../core/bytes/bytes.ts";
 import { UsageError } from "../../core/errors.ts";
 import { humanBytes } from "../../core/text/amounts.ts";
 import { type CliContext, complain } from "../context.ts";
@@ -16,7 +18,7 @@ import { type Draft, isEncoded } from "../../admin/records/input/json_part.ts";
 import { type Line, type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import type { ProduceOptions } from "./command.ts";
-import { countIfMoved, countWarning, type WarningCounts } from "./warning_counts.ts";
+import { countWarning, type WarningCounts } from "./warning_counts.ts";
 import type { Placing } from "./placing.ts";
 import { bareValue, type RecordMaker } from "./records.ts";
 import type { RecordWriter } from "./schemas.ts";
@@ -27,8 +29,11 @@ import { Pace } from "./pace.ts";
 /** The number of lines between yields to the event loop, and the most drafts that are encoded at once. */
 const LINES_PER_YIELD = 5_000;
 
-/** Whether a line is only an opening brace or bracket. */
-const opensJson = (line: Uint8Array) => line.length === 1 && (line[0] === 0x7b || line[0] === 0x5b);
+/** Matches the first line of a JSON object or array that continues on the next line. */
+const OPENS_JSON = /^\s*(?:[[{][\s[{]*|(?:\[\s*)?\{\s*".*[,[{]\s*)$/;
+const INDENTED =
+  'this is JSON over several lines, but each line is a record; use "jq -c" to put each value on ' +
+  "one line, or --whole to send the input as one record";
 
 /** The objects that the functions for sending records share. */
 export interface Sending {
@@ -45,7 +50,6 @@ export interface Input {
   readonly make: RecordMaker;
   /** Whether the topic is compacted. A broker then refuses the whole batch of a record without a key. */
   readonly needsKeys: boolean;
-  readonly expiry: Expiry;
   readonly warningCounts: WarningCounts;
   /** Encodes keys and values with their schemas; null if no schema is used. */
   readonly writer: RecordWriter | null;
@@ -54,15 +58,15 @@ export interface Input {
 }
 
 /** Sends lines until the input ends or the command is stopped. */
-export function feed(sending: Sending, producer: Producer, input: Input): Promise<void> {
+export function feed(sending: Sending, producer: Producer | null, input: Input): Promise<void> {
   return new Feeder(sending, producer, input).run();
 }
 
 class Feeder {
   readonly #sending: Sending;
   readonly #input: Input;
-  readonly #send: ReturnType<typeof senderOf>;
-  readonly #producer: Producer;
+  readonly #producer: Producer | null;
+  readonly #delays: Delays;
   readonly #pace: Pace | null;
   /** Whether each line is just a value, so that the fast path of `#fillOpenBatch` applies. */
   readonly #hasBareValues: boolean;
@@ -72,16 +76,18 @@ class Feeder {
   #lineNumber = 0;
   /** The number of the line whose record waits for a lookup or for --rate; undefined if there is none. */
   #waitingLine: number | undefined;
+  /** Whether all lines so far were empty. */
+  #isAtStart = true;
   /** The number of the line after which the command yields next. */
   #yieldAt = LINES_PER_YIELD;
 
-  constructor(sending: Sending, producer: Producer, input: Input) {
+  constructor(sending: Sending, producer: Producer | null, input: Input) {
     this.#sending = sending;
     this.#input = input;
-    this.#send = senderOf(sending, input, { producer, onPlaced: () => void (this.#waitingLine = undefined) });
+    this.#delays = new Delays(sending.cluster);
     this.#producer = producer;
     const { options } = sending;
-    this.#pace = options.rate === undefined ? null : new Pace(options.rate);
+    this.#pace = options.rate === undefined || producer === null ? null : new Pace(options.rate);
     this.#hasBareValues = input.make === bareValue && input.lines.takeWhile !== undefined &&
       (options.rate ?? options.delayMs) === undefined;
   }
@@ -89,17 +95,21 @@ class Feeder {
   async run(): Promise<void> {
     const { lines, interrupts } = this.#input;
     while (await interrupts.unlessInterrupted(lines.fill())) {
-      while (!interrupts.asked) {
+      while (!this.#isStopped) {
         const wait = this.#takeLines();
         if (wait === undefined) break;
         await interrupts.unlessInterrupted(wait);
       }
-      if (interrupts.asked) break;
+      if (this.#isStopped) break;
       // Drafts may point into the read buffer.
       await interrupts.unlessInterrupted(this.#sendDrafts());
-      if (interrupts.asked) break;
+      if (this.#isStopped) break;
     }
-    if (interrupts.asked) await this.#reportUnsent();
+    if (interrupts.asked && this.#producer !== null) await this.#reportUnsent();
+  }
+
+  get #isStopped(): boolean {
+    return this.#input.interrupts.asked || this.#sending.tally.inputError !== null;
   }
 
   /** Names the first line that was read before an interrupt, but neither sent nor reported. */
@@ -121,8 +131,8 @@ class Feeder {
     for (let line = lines.next(); line !== undefined; line = lines.next()) {
       this.#lineNumber++;
       const wait = this.#take(line);
-      if (wait !== undefined) return wait;
-      if (this.#hasBareValues) this.#fillOpenBatch();
+      if (wait !== undefined || this.#isStopped) return wait;
+      if (this.#hasBareValues && !this.#isAtStart) this.#fillOpenBatch();
       if (this.#lineNumber >= this.#yieldAt) {
         this.#yieldAt = this.#lineNumber + LINES_PER_YIELD;
         return this.#sending.context.platform.timers.yield();
@@ -136,6 +146,11 @@ class Feeder {
     const { tally, options } = this.#sending;
     const { lines, placing: { awaitsJson, hasSchemas } } = this.#input;
     if (hasSchemas) return;
+    if (this.#producer === null) {
+      return lines.takeWhile!((buffer, from) =>
+        !(awaitsJson && buffer.getUint8(from) === OPEN_BRACE) && ++this.#lineNumber > 0
+      );
+    }
     this.#producer.fillOpenBatch(options.topic, {
       takeWhile: (append) =>
         lines.takeWhile!((buffer, from, to) => {
@@ -171,10 +186,14 @@ class Feeder {
   }
 
   #draftOf(line: Uint8Array): Draft | null {
-    const { make, needsKeys, placing, warningCounts } = this.#input;
+    const { make, needsKeys, placing, lines } = this.#input;
     const { tally, options } = this.#sending;
     tally.bytes += line.length;
-    if (this.#lineNumber === 1) warningCounts.isIndentedJson = options.format === "line" && opensJson(line);
+    if (this.#isAtStart && line.length > 0) {
+      this.#isAtStart = false;
+      const isText = options.format === "line" && lines.takeWhile !== undefined;
+      if (isText && OPENS_JSON.test(textOf(line) ?? "")) throw new UnreadableRest(INDENTED);
+    }
     const record = make(line);
     if (needsKeys && record?.key === null) {
       throw new UsageError("missing key; a compacted topic needs one (INVALID_RECORD)");
@@ -194,11 +213,11 @@ class Feeder {
 
   async #sendDrafts(): Promise<void> {
     if (this.#drafts.size === 0) return;
-    const { lines, writer, interrupts } = this.#input;
+    const { lines, writer } = this.#input;
     const numbers = [...this.#drafts.keys()];
     const records = await writer!.write([...this.#drafts.values()]);
     for (const [index, record] of records.entries()) {
-      if (interrupts.asked) return;
+      if (this.#isStopped) return;
       this.#drafts.delete(numbers[index]!);
       if (typeof record === "string") {
         this.#sending.tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
@@ -218,53 +237,44 @@ class Feeder {
     const { clock, timers } = this.#sending.context.platform;
     const waitMs = pace.schedule(clock.monotonicMs());
     if (waitMs > 0) await timers.sleep(waitMs);
-    if (!this.#input.interrupts.asked) await this.#send(record);
+    if (!this.#isStopped) await this.#send(record);
   }
-}
 
-/**
- * Returns a function that partitions and sends a record, and counts its warnings. The function drops an imported record
- * that would replace a newer one in a compacted topic. The caller must await any promise that it returns.
- */
-function senderOf(
-  { cluster, options: { topic, delayMs }, context, tally }: Sending,
-  { expiry, warningCounts, placing, interrupts }: Input,
-  { producer, onPlaced }: { readonly producer: Producer; readonly onPlaced: () => void },
-): (record: InputRecord) => Promise<void> | undefined {
-  const { clock } = context.platform;
-  const delays = new Delays(cluster);
-  const send = (record: InputRecord) => {
-    const timed = delayMs === undefined ? record : delays.delayed(record, delayMs);
-    tally.underWay++;
-    if (record.value === null) tally.tombstones++;
-    if (timed.timestamp !== undefined && expiry.isExpired(timed.timestamp, clock.wallMs())) {
-      warningCounts.expired.count++;
-      warningCounts.expired.limit = expiry.limit;
-    }
-    return producer.send(
-      topic,
-      timed,
-      placing.isRestored(record) ? countIfMoved(record.origin!, warningCounts) : undefined,
-    );
-  };
-  const sendToListedPartitions = async (record: InputRecord) => {
-    await send(record);
-    for (const partition of record.alsoIn!) await send({ ...record, partition });
-  };
-  const sendAfter = async (lookUp: Promise<void>, given: InputRecord) => {
-    await lookUp;
-    if (!interrupts.asked) await placeAndSend(given);
-  };
-  const placeAndSend = (given: InputRecord): Promise<void> | undefined => {
+  /** Partitions and sends a record, unless it would replace a newer one of the same import in a compacted topic. */
+  #send(given: InputRecord): Promise<void> | undefined {
+    const { placing, warningCounts, lines } = this.#input;
     const lookUp = placing.lookUp(given);
-    if (lookUp !== undefined) return sendAfter(lookUp, given);
-    const record = placing.placed(given);
-    onPlaced();
+    if (lookUp !== undefined) return lookUp.then(() => this.#isStopped ? undefined : this.#send(given));
+    let record: InputRecord;
+    try {
+      record = placing.placed(given);
+    } catch (error) {
+      if (!(error instanceof OperationError)) throw error;
+      return void (this.#sending.tally.inputError = `${lines.unit} ${this.#waitingLine}: ${error.message}`);
+    }
+    this.#waitingLine = undefined;
+    if (this.#producer === null) return undefined;
     if (placing.isSuperseded(record)) return void warningCounts.superseded++;
     if (record.warnings !== undefined) {
-      for (const text of record.warnings) countWarning(warningCounts, text);
+      for (const text of record.warnings) {
+        countWarning(warningCounts, text);
+      }
     }
-    return record.alsoIn === undefined ? send(record) : sendToListedPartitions(record);
-  };
-  return placeAndSend;
+    return record.alsoIn === undefined ? this.#produce(record) : this.#produceInListedPartitions(record);
+  }
+
+  async #produceInListedPartitions(record: InputRecord): Promise<void> {
+    await this.#produce(record);
+    for (const partition of record.alsoIn!) await this.#produce({ ...record, partition });
+  }
+
+  #produce(record: InputRecord): Promise<void> | undefined {
+    const { options: { topic, delayMs }, tally } = this.#sending;
+    tally.underWay++;
+    if (record.value === null) tally.tombstones++;
+    return this.#producer!.send(
+      topic,
+      delayMs === undefined ? record : this.#delays.delayed(record, delayMs),
+    );
+  }
 }

@@ -1,22 +1,21 @@
 /**
- * Chooses the partitions of the records of `sluice produce`. Kafka clients hash keys differently, so by default a key
+ * Checks and partitions the records of `sluice produce`. Kafka clients hash keys differently, so by default a key
  * follows the partitioner of the topic's existing keys, then that of the exported input, then Java's. A record with an
- * `origin` comes from an export, such as `consume --format json`. For each record, the caller repeats `lookUp` until it
- * returns undefined, and then calls `placed`. For compacted topics, this class also detects outdated imported records,
- * and tombstones that would delete nothing.
+ * `origin` comes from an export, such as `consume --format json`. For each record, the caller awaits `lookUp`, and then
+ * calls `placed`.
  */
 
-import type { FileScan } from "../../admin/records/input/export_sources.ts";
 import type { Draft } from "../../admin/records/input/json_part.ts";
-import { Placement } from "../../admin/records/input/placement.ts";
-import { isPlainJson, Target } from "../../admin/records/input/target.ts";
-import { findOriginal, type InputRecord } from "../../admin/records/originals.ts";
+import { NewestCopies } from "../../admin/records/input/newest_copies.ts";
+import { isPlainJson, mustBeEncoded, Target } from "../../admin/records/input/target.ts";
+import type { InputRecord } from "../../admin/records/input_record.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { outlast } from "../../client/outlast.ts";
 import type { PartitionerName } from "../../client/partitioner.ts";
 import { defaultProducerOptions } from "../../client/producer/options.ts";
+import { partsWithSubject, type SchemaParts } from "../../client/topic_schemas.ts";
 import { UsageError } from "../../core/errors.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { RECORD_PARTS } from "../../schemas/wire_format.ts";
 import { OPTION_NAMES } from "../shared/records/json_record.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import { hasKeys } from "./check_options.ts";
@@ -31,44 +30,45 @@ interface Parts {
   readonly options: ProduceOptions;
   /** The configs of the topic. */
   readonly configs: ReadonlyMap<string, string | null>;
-  /** Null unless the input is a JSON file. */
-  readonly scan: FileScan | null;
+  /** Queries the registry that the user has named; undefined for that of the cluster. */
+  readonly hasSubject: ((subject: string) => Promise<boolean>) | undefined;
   readonly interrupts: Pick<Interrupts, "asked">;
 }
 
 export class Placing {
   readonly #parts: Parts;
-  readonly #placement: Placement;
+  readonly #target: Target;
+  readonly #newest = new NewestCopies();
+  #subjects: SchemaParts = [];
   /** Whether the topic has been examined for its partitioner and its use of schemas. */
   #isExamined = false;
-  /** Whether the input was exported from this very topic; undefined until a record names it. */
-  #isOwnExport: boolean | undefined;
   /** For the final note: the first partitioner other than Java's that was applied without the user choosing it. */
   #detectedPartitioner: PartitionerName | undefined;
 
   private constructor(parts: Parts) {
-    const { cluster, scan, options: { topic, partition, partitioner } } = parts;
     this.#parts = parts;
-    const target = new Target(cluster, topic, OPTION_NAMES);
-    const chosen = partition === undefined ? partitioner : "keep";
-    this.#placement = new Placement(cluster, target, { chosen, scan });
+    this.#target = new Target(parts.cluster, parts.options.topic, OPTION_NAMES);
   }
 
   static async open(parts: Parts): Promise<Placing> {
+    const { cluster, options, hasSubject } = parts;
     const placing = new Placing(parts);
+    await placing.#withRetries(async () => {
+      placing.#subjects = await partsWithSubject(cluster, options.topic, hasSubject);
+    });
     // The keys are sampled before any input is read, so the pace of the input cannot change the sample.
-    if (hasKeys(parts.options)) await placing.#examine();
+    if (hasKeys(options)) await placing.#examine();
     return placing;
   }
 
   async #examine(): Promise<void> {
-    await this.#withRetries(() => this.#placement.target.examine(this.#parts.configs));
+    await this.#withRetries(() => this.#target.examine(this.#parts.configs));
     this.#isExamined = true;
   }
 
   /** Whether the topic has been found to have a schema, so that each record needs a check. */
   get hasSchemas(): boolean {
-    return this.#placement.target.hasSchemas;
+    return this.#subjects.length > 0 || this.#target.hasSchemas;
   }
 
   /** Whether {@link lookUp} has yet to examine the topic, which it does for the first JSON object. */
@@ -76,15 +76,9 @@ export class Placing {
     return !this.#isExamined;
   }
 
-  /** Starts the next request that {@link placed} needs for this record. Returns undefined if there is none. */
+  /** Starts the request that {@link placed} needs for this record. Returns undefined if there is none. */
   lookUp(record: InputRecord): Promise<void> | undefined {
-    if (this.awaitsJson && isPlainJson(record)) return this.#examine();
-    if (this.#placement.needsLookUp(record)) return this.#withRetries(() => this.#placement.lookUp(record));
-    const { cluster, options } = this.#parts;
-    if (this.#isOwnExport !== undefined || record.origin?.topic !== options.topic) return undefined;
-    return this.#withRetries(async () => {
-      this.#isOwnExport = await findOriginal(cluster, record) !== null;
-    });
+    return this.awaitsJson && isPlainJson(record) ? this.#examine() : undefined;
   }
 
   /** Retries a lookup during an outage, for up to the producer's default delivery timeout. */
@@ -97,15 +91,20 @@ export class Placing {
     });
   }
 
-  /** Returns the record with its partitioning and warnings, and collects the facts for {@link notes}. */
+  /** Returns the record with its partitioning. Throws `OperationError` if the topic cannot take it. */
   placed(given: InputRecord): InputRecord {
-    const { partition } = this.#parts.options;
-    const { target } = this.#placement;
-    if (partition !== undefined) return target.checked(given);
-    const record = this.#placement.placed(given);
+    const { cluster, options: { topic, partition, partitioner, unregistered } } = this.#parts;
+    const target = this.#target;
+    const checked = unregistered ? { ...given, rawParts: RECORD_PARTS } : given;
+    mustBeEncoded(checked, { topic, parts: this.#subjects, names: OPTION_NAMES });
+    if (given.timestamp !== undefined) target.checkExpiry(given.timestamp, cluster.options.clock.wallMs());
+    // The producer refuses a --partition that does not exist.
+    if (partition !== undefined && partition >= target.count) return given;
+    const record = target.placed(checked, partition === undefined ? partitioner : "keep");
     const { hash = "java" } = record;
     if (
-      this.#placement.followsInput && this.#detectedPartitioner === undefined && hash !== "java" &&
+      partitioner === undefined && target.count > 1 && this.#detectedPartitioner === undefined &&
+      hash !== "java" &&
       target.partitionOf(record) !== given.partition
     ) {
       this.#detectedPartitioner = hash;
@@ -115,20 +114,16 @@ export class Placing {
 
   /** The partitioner that fits the topic, regardless of the input. It is Java's unless only others fit. */
   get #topicPartitioner(): PartitionerName {
-    return this.#placement.target.partitionerOf({});
+    return this.#target.partitionerOf({});
   }
 
-  /** The lines to print after the last record. */
-  get notes(): string[] {
-    const notes: string[] = [];
-    if (this.#detectedPartitioner !== undefined) {
-      const isOfTopic = this.#detectedPartitioner === this.#topicPartitioner;
-      const model = isOfTopic ? `that "${this.#parts.options.topic}" has` : "of the input";
-      notes.push(`keys are partitioned by ${this.#detectedPartitioner}'s hash, like those ${model}`);
-    }
-    const kept = this.#placement.kept.warning(OPTION_NAMES);
-    if (kept) notes.push(`warning: in ${counted(kept.count, "record")}, ${kept.text}`);
-    return notes;
+  /** The line to print after the last record, if any. */
+  get note(): string | undefined {
+    const hash = this.#detectedPartitioner;
+    const model = hash === this.#topicPartitioner
+      ? `that "${this.#parts.options.topic}" has`
+      : "of the input";
+    return hash && `keys are partitioned by ${hash}'s hash, like those ${model}`;
   }
 
   /**
@@ -138,13 +133,13 @@ export class Placing {
   checkTombstoneKey({ key, origin }: Draft): void {
     const { topic, partition, partitioner = "keep" } = this.#parts.options;
     if (
-      origin !== undefined || !this.#placement.target.isCompacted || partition !== undefined ||
+      origin !== undefined || !this.#target.isCompacted || partition !== undefined ||
       partitioner !== "keep"
     ) {
       return;
     }
     const isTextKey = key instanceof Uint8Array && key[0] !== SCHEMA_MAGIC_BYTE;
-    if (!isTextKey || !this.#placement.target.hasBinaryKeys) return;
+    if (!isTextKey || !this.#target.hasBinaryKeys) return;
     throw new UsageError(
       `this tombstone would delete nothing, because the keys of "${topic}" are not text; pass a schema, as in ` +
         `--key-schema ${topic}-key, or send it as text with --partitioner ${this.#topicPartitioner}`,
@@ -153,15 +148,6 @@ export class Placing {
 
   /** Whether a placed record must be dropped, because it would replace a newer one that is already sent. */
   isSuperseded(record: InputRecord): boolean {
-    return this.#placement.isSuperseded(record);
-  }
-
-  /**
-   * Whether a record seems to be restored from a backup, so that a changed offset deserves a warning. Its origin names
-   * this topic or no topic, and the input was not exported from this same log.
-   */
-  isRestored({ origin }: InputRecord): boolean {
-    const { topic } = this.#parts.options;
-    return origin !== undefined && (origin.topic ?? topic) === topic && !this.#isOwnExport;
+    return this.#newest.isSuperseded(record, this.#target);
   }
 }

@@ -72,9 +72,9 @@ export function recordMaker(
       if (text === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
       if (skipsBlank && text.trim() === "") return null;
       const record = jsonRecord(text, schemas, reading);
-      const { transaction } = record;
-      if (transaction === "aborted" || transaction === "pending") warningCounts[transaction]++;
-      return transaction === "aborted" ? null : record;
+      if (record.transaction !== "aborted") return record;
+      warningCounts.aborted++;
+      return null;
     };
     return (line) => {
       const record = exports?.read(line) ?? parse(line);

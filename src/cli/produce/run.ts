@@ -1,11 +1,10 @@
 /**
  * Runs `sluice produce`: prepares the topic, the schemas and the producer, has feed.ts send the input, and reports the
- * result. A failed record does not stop the others, but fails the command. With --transaction, any failure or interrupt
+ * result. A file is checked first, and an invalid one stores nothing. Otherwise a failed record does not stop the others, but fails the command. With --transaction, any failure or interrupt
  * aborts the transaction.
  */
 
 import { readableTopicConfigs } from "../../admin/configs/operations.ts";
-import { expiryOf } from "../../admin/records/expiry.ts";
 import { isCompacted } from "../../admin/records/input/target.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { isRetriable } from "../../client/errors.ts";
@@ -28,11 +27,10 @@ import { feed, type Input, type Sending } from "./feed.ts";
 import { givenLines, readLines } from "./input.ts";
 import type { Lines } from "../shared/records/lines.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
-import { noWarnings, printWarnings } from "./warning_counts.ts";
+import { noWarnings, printWarnings, type WarningCounts } from "./warning_counts.ts";
 import { Placing } from "./placing.ts";
 import { recordMaker } from "./records.ts";
 import { Tally } from "./tally.ts";
-import { checkDecodedExports, keyScanOf } from "./input_file.ts";
 
 /** The transaction timeout in milliseconds. It equals the brokers' default `transaction.max.timeout.ms`. */
 const TRANSACTION_TIMEOUT_MS = 900_000;
@@ -116,7 +114,7 @@ function isTyped({ file, values, template, whole }: ProduceOptions, { process }:
   return (file ?? values[0] ?? template) === undefined && !whole && process.stdin.isTerminal;
 }
 
-/** Whether the input is a file of known size. Unlike a pipe, such a file can be scanned before it is sent. */
+/** Whether the input is a file of known size. Unlike a pipe, such a file can be checked before it is sent. */
 function isRereadableFile(source: Source | Lines): boolean {
   return "part" in source && source.part() !== null;
 }
@@ -126,7 +124,12 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
   const { cluster, options, context } = sending;
   const schemas = { key: options.keySchema !== undefined, value: options.schema !== undefined };
   // The schema code is loaded only when needed, because most users have no schemas.
-  const writer = schemas.key || schemas.value || options.format !== "line"
+  const hasRegistry = await (await import("../../access/schemas/registry.ts")).hasNamedRegistry(
+    options,
+    context,
+  );
+  const isConverted = schemas.key || schemas.value || options.format !== "line";
+  const writer = isConverted || hasRegistry
     ? new (await import("./schemas.ts")).RecordWriter(cluster, options, context)
     : null;
   const interrupts = listenForInterrupts(context);
@@ -143,51 +146,54 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       return true;
     }
     const maxRecordBytes = Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
-    const isConverted = options.format !== "line" || writer !== null;
     const maxLineBytes = maxRecordBytes * (isConverted ? CONVERTED_LINE_FACTOR : 1);
-    const file = options.format === "json" && isRereadableFile(source)
-      ? { options, context, maxLineBytes, make: recordMaker(options, schemas) }
-      : null;
-    const scan = file && keyScanOf(file);
+    const hasSubject = hasRegistry ? (subject: string) => writer!.hasSubject(subject) : undefined;
     placing = await interrupts.unlessInterrupted(
-      Placing.open({ cluster, options, configs, scan, interrupts }),
+      Placing.open({ cluster, options, configs, hasSubject, interrupts }),
     );
-    if (placing === undefined) return true;
-    // A transaction needs no check of the file in advance, because an error aborts all its records.
-    if (file !== null && !options.transaction) {
-      await interrupts.unlessInterrupted(checkDecodedExports(file, writer!));
-    }
-    if (writer !== null && !interrupts.asked) await interrupts.unlessInterrupted(writer.register());
-    const csv = {
-      types: options.format === "csv" ? await interrupts.unlessInterrupted(writer!.cellTypes()) : undefined,
-      onEmptyRow: () => void warningCounts.emptyRows++,
+    const types = options.format === "csv"
+      ? await interrupts.unlessInterrupted(writer!.cellTypes())
+      : undefined;
+    if (placing === undefined || interrupts.asked) return true;
+    const shared = { maxLineBytes, needsKeys: isCompacted(configs), writer, placing, interrupts };
+    const inputOf = async (from: Source | Lines, warningCounts: WarningCounts): Promise<Input> => {
+      const csv = { types, onEmptyRow: () => void warningCounts.emptyRows++ };
+      const lines = "read" in from ? await readLines(from, options, { maxBytes: maxLineBytes, csv }) : from;
+      return { ...shared, lines, make: recordMaker(options, schemas, warningCounts), warningCounts };
     };
+    if (writer !== null) await interrupts.unlessInterrupted(writer.register());
+    // A transaction needs no check of the file in advance, because an error aborts all its records.
+    if (isRereadableFile(source) && !options.transaction) {
+      await checkFile(sending, (file) => inputOf(file, noWarnings()));
+    }
     if (interrupts.asked) return true;
-    const lines = "read" in source
-      ? await readLines(source, options, { maxBytes: maxLineBytes, csv })
-      : source;
     const sizes = {
       ...batchSizesFor(configs),
       maxRequestBytes: Math.max(maxRecordBytes, MAX_RECORD_BYTES),
     };
-    const isInterrupted = await sendLines(sending, sizes, {
-      lines,
-      maxLineBytes,
-      make: recordMaker(options, schemas, warningCounts),
-      needsKeys: isCompacted(configs),
-      expiry: expiryOf(configs),
-      warningCounts,
-      writer,
-      placing,
-      interrupts,
-    });
+    const isInterrupted = await sendLines(sending, sizes, await inputOf(source, warningCounts));
     if (sending.tally.failed > 0) sending.tally.reasons.push(...oldFormatAdvice(configs));
     return isInterrupted;
   } finally {
     interrupts.release();
     writer?.close();
-    for (const note of placing?.notes ?? []) await sayLine(context, note);
+    if (placing?.note !== undefined) await sayLine(context, placing.note);
     await printWarnings(warningCounts, context);
+  }
+}
+
+/** Throws if a line of --file is invalid, because repeating a partly failed import would store the others twice. */
+async function checkFile(sending: Sending, inputOf: (file: Source) => Promise<Input>): Promise<void> {
+  const tally = new Tally();
+  const file = openSource(sending.options.file, sending.context);
+  try {
+    await feed({ ...sending, tally }, null, await inputOf(file));
+  } finally {
+    file.close();
+  }
+  const problems = [...tally.reasons, ...tally.inputError === null ? [] : [tally.inputError]];
+  if (problems.length > 0) {
+    throw new CommandError([...problems, `nothing of ${sending.options.file} was stored`]);
   }
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { encodeDrafts, type Encoding, SchemaMismatch } from "../../admin/records/input/encode.ts";
-import type { InputRecord } from "../../admin/records/originals.ts";
+import type { InputRecord } from "../../admin/records/input_record.ts";
 import { InvalidValue } from "../../admin/schema.ts";
 import { remoteSchema, type SchemaChoice } from "../../admin/records/schema_choice.ts";
 import { CommandError } from "../../core/command_error.ts";
@@ -152,6 +152,11 @@ export class RecordWriter {
       }
     }
     return this.#chosen.get(text)!;
+  }
+
+  /** A registry that fails does not stop plain records. A sample of the topic then shows whether it has a schema. */
+  hasSubject(subject: string): Promise<boolean> {
+    return this.#schemas.newest(subject).then((found) => found !== null, () => false);
   }
 
   #subjectWriter(part: RecordPart): Promise<Writer | Error | null> {

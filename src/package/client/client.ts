@@ -25,6 +25,7 @@ import type { ReaderParts } from "./reader_parts.ts";
 import { closeOwner } from "./running_jobs.ts";
 import { sendSettingsOf } from "./send_settings.ts";
 import { RecordSender } from "./sender.ts";
+import { TopicRules } from "./topic_rules.ts";
 import { type TelemetryApi, Tracing } from "./tracing.ts";
 import { Transactions } from "./transactions.ts";
 import { startWorker } from "./work.ts";
@@ -73,10 +74,15 @@ function clientOf(
     acks: acks === "all" ? -1 : acks,
     onTopicForgotten(topic): void {
       partitions.forget(topic);
+      rules.forget(topic);
       sender.schemaTopics.delete(topic);
     },
   });
   const partitions = new PartitionCounts(cluster);
+  const rules = new TopicRules(cluster, {
+    hasPartitioner: options.partitioner !== undefined,
+    hasSubject: access.settings.registry === undefined ? undefined : (subject) => formats.hasSubject(subject),
+  });
   const { buffer, deliveryTimeoutMs } = settings;
   const { clock, clientId } = cluster.options;
   const tracing = options.openTelemetry ? new Tracing(options.openTelemetry as TelemetryApi, clientId) : null;
@@ -87,6 +93,7 @@ function clientOf(
     platform: cluster.options,
     formats,
     partitions,
+    rules,
     delays: new Delays(cluster),
     buffer,
     deliveryTimeoutMs,
@@ -113,6 +120,7 @@ function clientOf(
     cluster.forgetAll();
     adminCluster.forgetAll();
     formats.forgetSchemas();
+    rules.forget();
     for (const topic of sender.schemaTopics) {
       const error = replacedError(`topic "${topic}": cannot send records with the former schema ids`);
       sender.giveUp(topic, error);
@@ -157,8 +165,13 @@ function clientOf(
     consume: (topics, given = {}) => now(() => new RecordConsumer(topics, given, readers)),
     work: (topic, given, handle) => now(() => startWorker(topic, given, { ...readers, handle })),
     transaction: (id, run, given = {}) => later(() => transactions.run(id, run, given)),
-    // Expires the cached partition counts afterwards, because an admin operation may add partitions.
-    admin: adminOf((run) => later(() => run(adminCluster)).finally(() => partitions.expire())),
+    // An admin operation may add partitions, register a schema or change a config.
+    admin: adminOf((run) =>
+      later(() => run(adminCluster)).finally(() => {
+        partitions.expire();
+        rules.forget();
+      })
+    ),
     health: (given = {}) =>
       publicly(() => healthOf([progress, ...readers.open, ...readers.failures], given, closing === null)),
     close,

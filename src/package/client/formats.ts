@@ -65,6 +65,11 @@ export class ClientFormats {
     return { keySerde: this.#serde("key", key, use), valueSerde: this.#serde("value", value, use) };
   }
 
+  /** While the registry fails, topics without a schema must stay writable. */
+  hasSubject(subject: string): Promise<boolean> {
+    return this.#schemas.registry!.newest(subject).then((found) => found !== null, () => false);
+  }
+
   /** Makes later serdes fetch their schemas anew, because the ids of a new cluster name other schemas. */
   forgetSchemas(): void {
     this.#closeRegistry();

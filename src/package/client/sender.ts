@@ -30,6 +30,7 @@ import type { ClientFormats } from "./formats.ts";
 import type { PartitionCounts } from "./partitions.ts";
 import { SendCall } from "./send_call.ts";
 import type { SendProgress } from "./health.ts";
+import { TopicRules } from "./topic_rules.ts";
 import type { Tracing } from "./tracing.ts";
 
 const OPTIONS: Readonly<Record<keyof SendOptions, Rule>> = { key: ANY, value: ANY, signal: SIGNAL };
@@ -46,6 +47,7 @@ export interface SenderParts {
   readonly platform: Pick<ClusterOptions, "clock" | "timers" | "random" | "logger">;
   readonly formats: ClientFormats;
   readonly partitions: PartitionCounts;
+  readonly rules: TopicRules;
   readonly delays: Delays;
   readonly buffer: SendBuffer;
   readonly deliveryTimeoutMs: number;
@@ -56,7 +58,7 @@ export interface SenderParts {
 /** A call that has not passed its records to the producer yet. */
 interface WaitingCall {
   readonly call: SendCall;
-  readonly serdes: Serdes;
+  readonly encoding: Encoding;
   /** The refresh of the partition count that the call has started, if any. */
   readonly lookup: Promise<unknown> | undefined;
   readonly sinceMs: number;
@@ -127,7 +129,7 @@ export class RecordSender {
 
   #store(given: readonly RecordToSend[], encoding: Encoding, { signal }: SendOptions): Promise<Sent[]> {
     const { topic, serdes } = encoding;
-    const { buffer, partitions } = this.#parts;
+    const { buffer, partitions, rules } = this.#parts;
     const encode = (all: readonly RecordToSend[]) => Array.from(all, (one) => encodeRecord(one, encoding));
     if (serdes.keySerde.beforeWriting || serdes.valueSerde.beforeWriting) this.schemaTopics.add(topic);
     const loading = schemaFor(serdes, topic);
@@ -136,13 +138,14 @@ export class RecordSender {
     const records = loading === null ? encode(given) : null;
     const highest = (records ?? given).reduce((most, one) => Math.max(most, one?.partition ?? 0), 0);
     const lookup = partitions.refresh(topic, highest);
+    const known = rules.known(topic);
     if (
-      records !== null &&
-      lookup === undefined && !this.#waitingCalls.has(topic) &&
+      records !== null && known !== undefined && lookup === undefined && !this.#waitingCalls.has(topic) &&
       this.#producer.isReadyFor(topic)
     ) {
+      const applied = rules.applied(known, records, encoding);
       const call = new SendCall(given.length, signal, buffer);
-      this.#pass(topic, records, { call });
+      this.#pass(topic, applied, { call });
       return call.result;
     }
     const bytes = records === null ? given.length * UNENCODED_BYTES : sum(records.map(recordBytes));
@@ -151,7 +154,7 @@ export class RecordSender {
     const copy = snapshotOf(records ?? given);
     const call = new SendCall(given.length, signal, buffer);
     const held = () => records === null ? encode(copy as RecordToSend[]) : copy as ProducerRecord[];
-    this.#enqueue(topic, { call, serdes, lookup, records: held }, bytes);
+    this.#enqueue(topic, { call, encoding, lookup, records: held }, bytes);
     return call.result;
   }
 
@@ -186,19 +189,24 @@ export class RecordSender {
 
   /** Passes the waiting calls of a topic to the producer, including those that come meanwhile. Never rejects. */
   async #passInOrder(topic: string, calls: ReadonlySet<WaitingCall>): Promise<void> {
+    const { rules } = this.#parts;
     for (const waiting of calls) {
+      const { serdes } = waiting.encoding;
       // An error also fails the calls behind that need the same lookup. Each would otherwise wait for its own attempt.
-      let isAffected = (other: WaitingCall) =>
-        other.serdes.keySerde === waiting.serdes.keySerde &&
-        other.serdes.valueSerde === waiting.serdes.valueSerde;
+      let isAffected = ({ encoding }: WaitingCall) =>
+        encoding.serdes.keySerde === serdes.keySerde && encoding.serdes.valueSerde === serdes.valueSerde;
       try {
-        if (!await this.#loadSchemas(topic, waiting.serdes, () => calls.has(waiting))) continue;
+        if (!await this.#loadSchemas(topic, serdes, () => calls.has(waiting))) continue;
         await waiting.lookup;
         isAffected = () => true;
-        while (calls.has(waiting) && !this.#producer.isReadyFor(topic)) await this.#producer.open(topic);
+        let known = rules.known(topic);
+        while (calls.has(waiting) && !(known && this.#producer.isReadyFor(topic))) {
+          if (!this.#producer.isReadyFor(topic)) await this.#producer.open(topic);
+          else known = await this.#loadRules(topic, () => calls.has(waiting));
+        }
         isAffected = (other) => other === waiting;
         if (!calls.has(waiting)) continue;
-        const records = waiting.records();
+        const records = rules.applied(known!, waiting.records(), waiting.encoding);
         waiting.leave();
         this.#pass(topic, records, waiting);
       } catch (error) {
@@ -206,6 +214,17 @@ export class RecordSender {
       }
     }
     this.#waitingCalls.delete(topic);
+  }
+
+  /** Retries while the brokers are down. Resolves with undefined if the call has timed out or was aborted meanwhile. */
+  #loadRules(topic: string, isWanted: () => boolean) {
+    const { platform, rules } = this.#parts;
+    return outlast(platform, () => rules.load(topic), {
+      what: "look up a topic",
+      timeoutMs: Infinity,
+      isWanted,
+    })
+      .catch((error) => isWanted() ? Promise.reject(error) : undefined);
   }
 
   /** Retries while the registry is down. Resolves with false if the call has timed out or was aborted meanwhile. */

@@ -400,7 +400,9 @@ export class KStream<K, V> {
       make,
       serdes,
       ...(typeof topic === "string"
-        ? { sink: { name: checkedTopic(topic), ...!copiesKeys && { keySerde: serdes.keySerde } } }
+        ? {
+          sink: { name: checkedTopic(topic), partitioner, ...!copiesKeys && { keySerde: serdes.keySerde } },
+        }
         : {}),
       // The schemas of a topic that a record names are loaded when that record arrives.
       ...typeof topic !== "string" && (serdes.keySerde.beforeWriting ?? serdes.valueSerde.beforeWriting) &&

@@ -36,7 +36,7 @@ export interface TopicName {
   readonly repartition?: { readonly partitions: number | null; readonly hasPartitioner?: true };
   /** For a repartition topic, and a sink that does not copy its keys: the serde that chooses their partitions. */
   readonly keySerde?: AnySerde;
-  /** For a repartition topic: the application's own function that chooses the partitions. */
+  /** For a repartition topic or a sink: the application's own function that chooses the partitions. */
   readonly partitioner?: object | undefined;
   /** Set if the source reads all topics that match this pattern. `name` is then the text of the pattern. */
   readonly pattern?: RegExp;

@@ -3,11 +3,12 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { BINARY_PLACEHOLDERS } from "../../../src/admin/records/binary_placeholders.ts";
-import { keyHasher } from "../../../src/admin/records/key_hash.ts";
+import type { KeyHasher } from "../../../src/admin/records/key_hash.ts";
 import { recordFields } from "../../../src/admin/records/record_fields.ts";
 import { ExportReader } from "../../../src/cli/shared/records/export_reader.ts";
 import { recordPrinter } from "../../../src/cli/shared/records/format.ts";
 import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
+import { PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { ByteWriter, encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
 import { printExact } from "../../../src/core/text/exact_json.ts";
 import { visible } from "../../../src/core/text/visible.ts";
@@ -26,7 +27,9 @@ const records = fc.record({
   value: bytes,
   headers: fc.array(fc.tuple(text, bytes).map(([key, value]) => ({ key, value })), { maxLength: 2 }),
 });
-const place = { topic: "t", partition: 1, keyHashOf: keyHasher(["librdkafka"], 2) };
+const keyHashOf: KeyHasher = (key, partition) =>
+  PARTITIONERS.librdkafka(key, 2) === partition ? { name: "librdkafka", partition } : undefined;
+const place = { topic: "t", partition: 1, keyHashOf };
 const print = recordPrinter({ format: "json", nullMarker: "" });
 
 function lineOf(record: ReadableRecord): Uint8Array {

@@ -5,7 +5,6 @@
  */
 
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
-import { decodeUtf8 } from "../../../core/bytes/utf8.ts";
 import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
 import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import type { Decoded, ReadableRecords, Reading } from "../../../registry/reading/readable_records.ts";
@@ -23,10 +22,9 @@ import { InvalidValue } from "../../schema.ts";
 import { compareCopies, type ImportedRecord } from "../copies.ts";
 import { hasEditedJson } from "../export_checksum.ts";
 import { decodedField } from "../new_record.ts";
-import { type InputRecord, withWarning } from "../originals.ts";
-import { isSameJson } from "../same_json.ts";
+import type { InputRecord } from "../input_record.ts";
 import type { SchemaChoice } from "../schema_choice.ts";
-import { editWithoutSchema, type OptionNames, unusedDecoded } from "./draft.ts";
+import { editWithoutSchema, type OptionNames } from "./draft.ts";
 import { type Draft, JsonPart } from "./json_part.ts";
 import { LimitError } from "../../../registry/sandbox/helper.ts";
 
@@ -102,7 +100,7 @@ class PartEncoder {
         : schema === "topic"
         ? await this.#encoding.subjectWriter(part)
         : await this.#encoding.writerOf(schema, part);
-      if (writer === null) this.#setWithoutSubject({ index, given });
+      if (writer === null) this.#set(index, fallback!);
       else if (!(writer instanceof Error)) {
         if (await isProtobufTypeUnknown(given, writer)) {
           this.#refuse(
@@ -121,24 +119,6 @@ class PartEncoder {
     await this.#encode(retries);
   }
 
-  #setWithoutSubject({ index, given: { fallback, wasDecoded } }: Pending): void {
-    if (!wasDecoded) return this.#set(index, fallback!);
-    const part = this.#part;
-    const { topic, names } = this.#encoding;
-    const reason = `the subject "${topic}-${part}" is not available`;
-    if (fallback === null) {
-      return this.#refuse(
-        index,
-        `cannot be encoded, because ${reason}; edit "${decodedField(part)}" instead`,
-      );
-    }
-    this.#warn(
-      index,
-      `the ${part} was stored as plain JSON, because ${reason}; to encode it, pass ${names[part]}`,
-    );
-    this.#setEncoded(index, fallback);
-  }
-
   #refuse(index: number, reason: string): void {
     this.#set(index, new InvalidValue(reason).inside(this.#part));
   }
@@ -153,8 +133,8 @@ class PartEncoder {
   }
 
   /**
-   * Keeps the exported bytes that decode to their JSON, and returns jobs for the others. Their JSON was edited, or their
-   * schema id names another schema in this cluster.
+   * Returns jobs that use the schema which the exported bytes name in this cluster. Without that schema, only unedited
+   * bytes can be stored.
    */
   async #editsAmong(exported: readonly Pending[]): Promise<Job[]> {
     const part = this.#part;
@@ -162,19 +142,16 @@ class PartEncoder {
     const writers = new Map<number, Writer>();
     const jobs: Job[] = [];
     for (
-      const [at, { json, schema: found, problem, isAtLimit }] of (await this.#decode(exported)).entries()
+      const [at, { json, schema: found, isAtLimit }] of (await this.#decode(exported)).entries()
     ) {
       const { index, given } = exported[at]!;
       if (found === null || isAtLimit) {
-        const unchecked = `the schema id of the ${part} could not be checked in this cluster (${problem})`;
-        this.#warn(index, `${unchecked}; ${unusedDecoded(part, names)}`);
         const isEdited = hasEditedJson(given.checksum, given.json);
         this.#set(index, isEdited ? editWithoutSchema(part, names) : given.fallback!);
       } else if (json === null) {
         const reason = `differs from the bytes of the ${part}, which cannot be decoded`;
         this.#set(index, this.#wrongSchemaError(index, found.id, reason));
-      } else if (isSameJson(decodeUtf8(json, 0, json.length), given.json)) this.#set(index, given.fallback!);
-      else {
+      } else {
         const { id, schema } = found;
         if (!writers.has(id)) writers.set(id, { id, schema });
         jobs.push(await this.#jobOf({ index, given }, writers.get(id)!));
@@ -205,12 +182,11 @@ class PartEncoder {
   async #encode(jobs: readonly Job[]): Promise<Job[]> {
     const party = `writing ${this.#encoding.topic}`;
     const compared = await compareCopies(jobs, party);
-    for (const { index, given, writer, isUnchanged, warnings, refusal } of compared) {
+    for (const { index, given, writer, isUnchanged, refusal } of compared) {
       if (refusal) {
         this.#set(index, refusal.inside(this.#part));
         continue;
       }
-      for (const text of warnings) this.#warn(index, `the ${this.#part} ${text}`);
       if (!isUnchanged) continue;
       if (given.schema !== "caller" && given.fallback !== null) this.#set(index, given.fallback);
       else this.#setEncoded(index, withId(writer.id!, given.original!.data));
@@ -260,11 +236,6 @@ class PartEncoder {
 
   #draftAt(index: number): Draft {
     return this.#results[index] as Draft;
-  }
-
-  #warn(index: number, text: string): void {
-    if (this.#draftAt(index).warnings?.includes(text)) return;
-    this.#results[index] = withWarning(this.#draftAt(index), text);
   }
 
   #set(index: number, result: Uint8Array | Error): void {

@@ -10,8 +10,8 @@ import type { RecordPart } from "../../../schemas/wire_format.ts";
 import { InvalidValue, type Json } from "../../schema.ts";
 import { BINARY_PLACEHOLDERS, placeholderIn } from "../binary_placeholders.ts";
 import { hasEditedBytes, isUndecoded } from "../export_checksum.ts";
-import { decodedField, type NewRecord, type OnWarning } from "../new_record.ts";
-import { isSameJson, keptNumber, unlessEdited } from "../same_json.ts";
+import { decodedField, type NewRecord } from "../new_record.ts";
+import { unlessEdited } from "../same_json.ts";
 
 /** The fields that describe one key or value; undefined if the record lacks them. */
 export interface Forms {
@@ -23,12 +23,6 @@ export interface Forms {
   readonly text: string | undefined;
   readonly decoded: Json | undefined;
   readonly checksum: string | undefined;
-}
-
-export interface Checking {
-  /** Whether the record has the offset of an original. */
-  readonly isExported: boolean;
-  readonly onWarning: OnWarning;
 }
 
 /** jq gives null for a field that a record lacks. */
@@ -68,30 +62,24 @@ export function formsOf(given: NewRecord, part: RecordPart): Forms {
 }
 
 /**
- * Throws `InvalidValue` if a read-only form of an export was edited. Other records only get a warning, because programs
- * send them that way. `isReplaced` stands in for a missing checksum, and tells whether `value` was edited.
+ * Throws `InvalidValue` if a read-only form conflicts with the first one. `isReplaced` stands in for a missing checksum,
+ * and tells whether `value` was edited.
  */
-export function checkReadOnlyForms(
-  forms: Forms,
-  { isExported, onWarning }: Checking,
-  isReplaced = false,
-): void {
+export function checkReadOnlyForms(forms: Forms, isReplaced = false): void {
   const edited = editedForm(forms, isReplaced);
   if (edited === null) return;
-  const { part, base64, decoded, checksum } = forms;
+  const { part, base64, decoded } = forms;
   const fields = [
     ...decoded === undefined ? [] : [decodedField(part)],
     ...base64 === undefined ? [] : [`${part}Base64`],
     part,
   ];
-  if (!isExported && checksum === undefined) {
-    return onWarning(`the field "${edited}" was not used; "${fields[0]}" was stored instead`);
-  }
   const overriding = fields.slice(0, fields.indexOf(edited)).join('" and "');
   const other = overriding && `, or remove "${overriding}" to replace the whole ${part}`;
-  throw new InvalidValue(`conflicts with the exported ${part}; edit "${fields[0]}" instead${other}`).inside(
-    edited,
-  );
+  throw new InvalidValue(`conflicts with another form of the ${part}; edit "${fields[0]}" instead${other}`)
+    .inside(
+      edited,
+    );
 }
 
 /** Returns the name of a read-only field that is not as it was exported, or null. */
@@ -99,7 +87,7 @@ function editedForm(forms: Forms, isReplaced: boolean): string | null {
   const { part, value, base64, decoded, checksum } = forms;
   if (value !== undefined && base64 !== undefined) return part;
   if (checksum && hasEditedText(forms)) return `${part}Text`;
-  if (decoded === undefined || (base64 ?? value) === undefined || repeatsDecoded(forms)) return null;
+  if (decoded === undefined || (base64 ?? value) === undefined) return null;
   const isEdited = checksum === undefined ? isReplaced : hasEditedBytes(checksum, bytesOf(forms));
   if (!isEdited) return null;
   return base64 === undefined ? part : `${part}Base64`;
@@ -114,18 +102,8 @@ export function jsonIn(value: unknown): string | null {
   return typeof value === "string" && /^\s*[[{]/.test(value) && value.isWellFormed() ? value : null;
 }
 
-/** Whether `value` is the decoded JSON or its text, so that the two do not conflict. */
-export function repeatsDecoded({ value, decoded }: Forms): boolean {
-  if (value === undefined || value === null) return false;
-  const json = printExact(decoded);
-  return value === json || isSameJson(json, printExact(value));
-}
-
 /** The bytes that the forms other than the decoded one stand for. Throws `InvalidValue`. */
-export function bytesOf(
-  { part, isBinary, value, base64, text }: Forms,
-  onWarning?: OnWarning,
-): Uint8Array | null {
+export function bytesOf({ part, isBinary, value, base64, text }: Forms): Uint8Array | null {
   if (base64 !== undefined) {
     const bytes = fromBase64(base64);
     if (bytes === null) throw new InvalidValue("is not base64").inside(`${part}Base64`);
@@ -143,22 +121,9 @@ export function bytesOf(
   } catch (error) {
     throw error instanceof InvalidValue ? error.inside(part) : error;
   }
-  const kept = onWarning && stored !== value
-    ? keptNumber(stored === text ? text : printExact(stored), printExact(value))
-    : null;
-  if (kept !== null) onWarning!(`the ${part} ${kept}; to change it, remove ${part}Text`);
   if (stored === null) return null;
   const printed = typeof stored === "string" ? stored : printExact(stored);
-  // Different keys would become one, and compaction would delete all but its last record.
-  if (part === "key" && !printed.isWellFormed()) {
-    throw new InvalidValue("contains an unpaired surrogate").inside(part);
-  }
-  return encodeUtf8(wellFormed(printed, onWarning));
-}
-
-/** Replaces unpaired surrogates, with a warning. JSON escapes can express them, but UTF-8 cannot. */
-export function wellFormed(text: string, onWarning: OnWarning | undefined): string {
-  if (text.isWellFormed()) return text;
-  onWarning?.("an unpaired surrogate was stored as U+FFFD, because UTF-8 cannot encode it");
-  return text.toWellFormed();
+  // JSON escapes can express half of a surrogate pair, but UTF-8 cannot.
+  if (!printed.isWellFormed()) throw new InvalidValue("contains an unpaired surrogate").inside(part);
+  return encodeUtf8(printed);
 }

@@ -1,7 +1,7 @@
 /** A record whose key or value still has to be encoded with a schema. */
 
 import type { RecordPart, SchemaData } from "../../../schemas/wire_format.ts";
-import type { InputRecord } from "../originals.ts";
+import type { InputRecord } from "../input_record.ts";
 import type { SchemaChoice } from "../schema_choice.ts";
 
 /** A key or value in JSON. */
@@ -17,13 +17,11 @@ export class JsonPart {
   readonly fallback: Uint8Array | null;
   /** The checksum of the export, which tells whether `json` was edited. */
   readonly checksum: string | undefined;
-  /** Whether `json` replaces data that an export shows as decoded. */
-  readonly wasDecoded: boolean;
 
   constructor(
     json: string,
-    { schema = "caller", otherwise = null, original = null, fallback = null, checksum, wasDecoded = false }:
-      Partial<JsonPart> = {},
+    { schema = "caller", otherwise = null, original = null, fallback = null, checksum }: Partial<JsonPart> =
+      {},
   ) {
     this.json = json;
     this.schema = schema;
@@ -31,7 +29,6 @@ export class JsonPart {
     this.original = original;
     this.fallback = fallback;
     this.checksum = checksum;
-    this.wasDecoded = wasDecoded;
   }
 }
 

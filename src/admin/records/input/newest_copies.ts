@@ -4,7 +4,7 @@
  * The import merges these into one partition, but the export is not ordered across partitions.
  */
 
-import type { InputRecord } from "../originals.ts";
+import type { InputRecord } from "../input_record.ts";
 import { latin1Of } from "../../../core/text/text_file.ts";
 import type { Target } from "./target.ts";
 
@@ -22,7 +22,8 @@ export class NewestCopies {
    * then drop this record, or send it before that one. Otherwise remembers this record, so call it in the order of the
    * input.
    */
-  isSuperseded(record: InputRecord, target: Pick<Target, "partitionOf">): boolean {
+  isSuperseded(record: InputRecord, target: Pick<Target, "partitionOf" | "isCompacted">): boolean {
+    if (!target.isCompacted) return false;
     const { key, origin } = record;
     const { topic = "", partition, timestamp } = origin ?? {};
     if (key === null || partition === undefined || timestamp === undefined) return false;

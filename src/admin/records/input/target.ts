@@ -1,7 +1,7 @@
 /**
  * Chooses the partition of each record, for `sluice produce` and REST, from the target topic's config and a sample of
- * its records. No input record affects the choice for another. The sample also yields warnings about keys, and about
- * text among keys or values with a schema.
+ * its records. No input record affects the choice for another. A record that the topic cannot take as it is meant is
+ * refused with an `OperationError`.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -10,7 +10,6 @@ import {
   NO_KEYS,
   type Partitioning,
   partitioningOf,
-  type PlacedKey,
   placementOf,
   provenPartitioner,
 } from "../../../client/key_placement.ts";
@@ -20,11 +19,12 @@ import {
   type PartitionerName,
   PARTITIONERS,
 } from "../../../client/partitioner.ts";
-import { textOf } from "../../../core/bytes/bytes.ts";
-import { latin1Of } from "../../../core/text/text_file.ts";
-import { hasSchema, RECORD_PARTS, type RecordPart, schemaDataOf } from "../../../schemas/wire_format.ts";
+import type { SchemaParts } from "../../../client/topic_schemas.ts";
+import { hasSchema, isPlainText, RECORD_PARTS, schemaDataOf } from "../../../schemas/wire_format.ts";
+import { OperationError } from "../../errors.ts";
 import { oneOf, optional } from "../../schema.ts";
-import { type InputRecord, withWarning } from "../originals.ts";
+import { expiryCheckOf } from "../expiry.ts";
+import { type InputRecord, withWarning } from "../input_record.ts";
 import type { OptionNames } from "./draft.ts";
 
 export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
@@ -44,10 +44,27 @@ export function isPlainJson({ value, headers = [] }: InputRecord): boolean {
   return value?.[0] === OPEN_BRACE && schemaDataOf("value", value, headers) === null;
 }
 
-/** Whether a key or value is text without a schema. */
-function isPlainText(record: InputRecord, part: RecordPart): boolean {
-  const { [part]: bytes, headers = [] } = record;
-  return bytes !== null && schemaDataOf(part, bytes, headers) === null && textOf(bytes) !== null;
+/**
+ * Throws if one of the `parts` that have a schema in `topic` is plain text. Bytes in Base64, and the records of a
+ * topic's own export, are stored as they are.
+ */
+export function mustBeEncoded(
+  record: InputRecord,
+  { topic, parts, names }: {
+    readonly topic: string;
+    readonly parts: SchemaParts;
+    readonly names: OptionNames;
+  },
+): void {
+  const part = parts.find((part) => !record.rawParts?.includes(part) && isPlainText(record, part));
+  if (part === undefined || (record.origin !== undefined && (record.origin.topic ?? topic) === topic)) return;
+  throw new OperationError(
+    "invalid",
+    `the ${part} is plain JSON or text, but the ${part}s of "${topic}" have a schema; to encode it, pass ` +
+      `${
+        names[part]
+      } with a subject such as ${topic}-${part}, or send its bytes in the JSON field ${part}Base64`,
+  );
 }
 
 /** Explains why Java's partitioner may be the wrong default for a topic; null if nothing speaks against it. */
@@ -72,10 +89,10 @@ export class Target {
   readonly #names: OptionNames;
   #partitioning: Partitioning = NO_KEYS;
   /** The parts that have a schema in a sampled record. */
-  readonly #encodedParts = new Set<RecordPart>();
+  #encodedParts: SchemaParts = [];
   #isCompacted = false;
-  /** For a compacted topic, the partitions of each sampled key. Empty if the partitioner finds them all. */
-  readonly #keyPartitions = new Map<string, Set<number>>();
+  /** Throws if retention may delete a record with this timestamp at once. */
+  checkExpiry = expiryCheckOf(new Map());
   /** Whether the topic is compacted, and no single partitioner finds its keys. */
   #isMixed = false;
   /** Why the partitioner of the topic is unknown, with advice; null if it is known or makes no difference. */
@@ -95,24 +112,20 @@ export class Target {
     const topic = this.topic;
     const config = configs.get("key.partitioner") ?? undefined;
     const onRecord = (record: FetchedRecord) => {
-      for (const part of RECORD_PARTS) if (hasSchema(record, part)) this.#encodedParts.add(part);
+      this.#encodedParts = RECORD_PARTS.filter((part) =>
+        this.#encodedParts.includes(part) || hasSchema(record, part)
+      );
     };
     const sampling = { config, part: "keyed", needsSample: true, onRecord } as const;
     const newest = this.#partitioning = await partitioningOf(client, topic, sampling);
     this.#isCompacted = isCompacted(configs);
+    this.checkExpiry = expiryCheckOf(configs);
     if (this.count === 1) return;
     this.#whyUnknown = whyUnknown(newest, topic, this.#names);
-    if (!this.#isCompacted || !this.hasKeys) return;
+    if (!this.#isCompacted || !this.#hasKeys) return;
     // The oldest keys do not select the partitioner. They may contradict the config, as after partitions were added.
     const oldest = await partitioningOf(client, topic, { config: "auto", part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
-    const keys = [...newest.keys, ...oldest.keys];
-    const isFound = ({ key, partition }: PlacedKey) =>
-      newest.hashes.every((hash) => PARTITIONERS[hash](key, this.count) === partition);
-    if (!this.#isMixed && keys.every(isFound)) return;
-    for (const [name, all] of Map.groupBy(keys, ({ key }) => latin1Of(key))) {
-      this.#keyPartitions.set(name, new Set(all.map(({ partition }) => partition)));
-    }
   }
 
   /** The number of partitions; infinite while the topic does not exist. */
@@ -126,16 +139,11 @@ export class Target {
 
   /** Whether a sampled key or value has a schema. */
   get hasSchemas(): boolean {
-    return this.#encodedParts.size > 0;
+    return this.#encodedParts.length > 0;
   }
 
-  get hasKeys(): boolean {
+  get #hasKeys(): boolean {
     return this.#partitioning.keys.length > 0;
-  }
-
-  /** The partitioners that the topic's producers may use. */
-  get partitioners(): readonly PartitionerName[] {
-    return this.#partitioning.hashes;
   }
 
   /** The partition to which the producer sends a placed record that has a key. */
@@ -145,7 +153,7 @@ export class Target {
 
   /** Whether all sampled keys begin with a zero byte, as keys with a schema do. */
   get hasBinaryKeys(): boolean {
-    return this.hasKeys && this.#partitioning.keys.every(({ key }) => key[0] === 0);
+    return this.#hasKeys && this.#partitioning.keys.every(({ key }) => key[0] === 0);
   }
 
   /** The partitioner that an exported record names, unless the topic's keys follow another; else that of the topic. */
@@ -160,65 +168,51 @@ export class Target {
    * keeps the partition that it names, unless
    * - `chosen` names a partitioner,
    * - that partition does not exist, or
-   * - `keyHash` shows that the key selected it in the source topic, and `chosen` is not "keep".
-   *
-   * If the user may not read the topic (`mayRead`), no warning reveals whether the topic has the key.
+   * - `keyHash` states that the key selected it in the source topic, and `chosen` is not "keep".
    */
-  placed<T extends InputRecord>(record: T, chosen: PartitionerChoice | undefined, mayRead = true): T {
+  placed<T extends InputRecord>(record: T, chosen: PartitionerChoice | undefined): T {
     const { key, partition, keyHash } = record;
+    mustBeEncoded(record, { topic: this.topic, parts: this.#encodedParts, names: this.#names });
     const exists = partition !== undefined && partition < this.count;
     if (key === null) return exists || partition === undefined ? record : { ...record, partition: undefined };
     if (chosen !== undefined && chosen !== "keep") return { ...record, partition: undefined, hash: chosen };
-    if (exists && (chosen === "keep" || partition !== keyHash?.partition)) return record;
+    const { config, hashes, isHidden } = this.#partitioning;
+    if (exists && (chosen === "keep" || config === "custom")) return record;
+    if (exists && partition !== keyHash?.partition) return this.#kept(record);
+    if (config === "custom" && this.count > 1) {
+      throw new OperationError(
+        "invalid",
+        `"${this.topic}" has key.partitioner=custom, so the partition of a key is unknown; name a partition, or ` +
+          `pass ${this.#names.partitioner}NAME`,
+      );
+    }
     const hash = this.partitionerOf(record);
     const byKey = partition === undefined && hash === "java"
       ? record
       : { ...record, partition: undefined, hash };
-    const { hashes, isHidden } = this.#partitioning;
-    // `#inCompacted` sends a tombstone to wherever its key is, and has a warning of its own.
-    const isCovered = record.value === null && this.#keyPartitions.size > 0;
-    const warned =
-      this.#whyUnknown === null || isCovered || (hash !== "java" && !isHidden && hashes.includes(hash))
-        ? byKey
-        : withWarning(byKey, `the key was partitioned by ${hash}, because ${this.#whyUnknown}`);
-    return this.#keyPartitions.size > 0 ? this.#inCompacted(warned, mayRead) : warned;
+    if (this.#isMixed && record.value === null) {
+      // Compaction works per partition, and the key may be in any of them.
+      const own = this.partitionOf(byKey);
+      return { ...byKey, alsoIn: [...Array(this.count).keys()].filter((one) => one !== own) };
+    }
+    return this.#whyUnknown === null || (hash !== "java" && !isHidden && hashes.includes(hash))
+      ? byKey
+      : withWarning(byKey, `the key was partitioned by ${hash}, because ${this.#whyUnknown}`);
   }
 
-  /**
-   * Compaction works per partition. So a tombstone also goes to the other partitions in which its key was sampled
-   * (`alsoIn`), while a value only gets a warning.
-   */
-  #inCompacted<T extends InputRecord>(record: T, mayRead: boolean): T {
-    const own = this.partitionOf(record);
-    const known = this.#keyPartitions.get(latin1Of(record.key!));
-    if (record.value !== null) {
-      if (!mayRead || known === undefined || known.has(own)) return record;
-      return withWarning(
-        record,
-        "the key already has a record in another partition, which this one does not replace; to delete it, send a " +
-          "tombstone and then the value again",
-      );
+  /** Throws if an exported value without `keyHash` would be apart from the records that the topic has for its key. */
+  #kept<T extends InputRecord>(record: T): T {
+    const { key, value, partition, origin, keyHash } = record;
+    const proven = this.#hasKeys ? provenPartitioner(this.#partitioning) : null;
+    if (proven === null || origin === undefined || keyHash !== undefined || value === null || !key?.length) {
+      return record;
     }
-    const tombstone = known ? { ...record, alsoIn: [...known].filter((one) => one !== own) } : record;
-    if (!this.#isMixed || (mayRead && known !== undefined)) return tombstone;
-    return withWarning(
-      tombstone,
-      `the tombstone may miss its key, because no single partitioner fits the keys of "${this.topic}"; ` +
-        '"sluice help scripting" shows how to delete it wherever it is',
+    if (PARTITIONERS[proven](key, this.count) === partition) return record;
+    const option = this.#names.partitioner;
+    throw new OperationError(
+      "invalid",
+      `the field "partition" is not the partition that the key has in "${this.topic}"; pass ${option}${proven} to ` +
+        `partition all records by key, or ${option}keep`,
     );
-  }
-
-  /** Adds a warning to text that would be stored among keys or values with a schema. */
-  checked<T extends InputRecord>(given: T): T {
-    let record = given;
-    for (const part of this.#encodedParts) {
-      if (!isPlainText(record, part)) continue;
-      record = withWarning(
-        record,
-        `the ${part} is plain JSON or text, but other ${part}s of "${this.topic}" have a schema; to encode it, ` +
-          `pass ${this.#names[part]} with a subject such as ${this.topic}-${part}`,
-      );
-    }
-    return record;
   }
 }

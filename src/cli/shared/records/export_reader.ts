@@ -6,7 +6,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { isPlaceholderAt, LESS_THAN } from "../../../admin/records/binary_placeholders.ts";
-import type { InputRecord } from "../../../admin/records/originals.ts";
+import type { InputRecord } from "../../../admin/records/input_record.ts";
 import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/utf8.ts";
 

@@ -2,7 +2,7 @@
 
 import { draftOf, type OptionNames } from "../../../admin/records/input/draft.ts";
 import { NO_SCHEMAS } from "../../../admin/records/input/json_part.ts";
-import { newRecord } from "../../../admin/records/new_record.ts";
+import { mustBeCommitted, newRecord } from "../../../admin/records/new_record.ts";
 import { InvalidValue } from "../../../admin/schema.ts";
 import { isFields, parseGiven } from "../../../core/text/exact_json.ts";
 import { UsageError } from "../../../core/errors.ts";
@@ -22,6 +22,8 @@ export function jsonRecord(text: string, schemas = NO_SCHEMAS, { hasRegistry = f
   if (!isFields(parsed)) throw new UsageError('expected an object such as {"key":"a","value":"b"}');
   try {
     const given = newRecord.read(parsed);
+    // The caller leaves out an aborted record. A pending one may yet be committed, so a copy would be incomplete.
+    if (given.transaction !== "aborted") mustBeCommitted(given);
     const draft = draftOf(given, { names: OPTION_NAMES, schemas, hasRegistry, encodesJson: hasRegistry });
     return given.transaction === undefined ? draft : { ...draft, transaction: given.transaction };
   } catch (error) {

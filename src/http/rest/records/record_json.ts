@@ -1,6 +1,6 @@
 /** The JSON form of records in the REST interface. */
 
-import { type InputRecord, withWarning } from "../../../admin/records/originals.ts";
+import type { InputRecord } from "../../../admin/records/input_record.ts";
 import type { FetchedRecord } from "../../../client/consumer/fetched.ts";
 import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
 import { type ExportedPartition, recordFields } from "../../../admin/records/record_fields.ts";
@@ -9,6 +9,7 @@ import {
   checksum,
   header,
   keyHash,
+  mustBeCommitted,
   type NewRecord,
   storedText,
 } from "../../../admin/records/new_record.ts";
@@ -21,7 +22,6 @@ import {
   anyJson,
   type Infer,
   integer,
-  InvalidValue,
   list,
   long,
   named,
@@ -43,19 +43,12 @@ export const OPTION_NAMES: OptionNames = {
 const READING = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, encodesJson: false };
 
 /**
- * Reads a record of a request, and gives it the timestamp `nowMs` if it has none. Adds a warning if the record was
- * exported from a pending transaction. Throws `InvalidValue` if its transaction was aborted, or if its fields conflict.
+ * Reads a record of a request, and gives it the timestamp `nowMs` if it has none. Throws `InvalidValue` if its original
+ * is not committed, or if its fields conflict.
  */
 export function recordOf(given: NewRecord, nowMs: number): Draft {
-  const { transaction } = given;
-  if (transaction === "aborted") {
-    throw new InvalidValue(
-      'is "aborted", but readers of committed records would see a copy; leave the record out, or remove this field',
-    ).inside("transaction");
-  }
-  const draft = { ...draftOf(given, READING), timestamp: given.timestamp ?? nowMs };
-  if (transaction !== "pending") return draft;
-  return withWarning(draft, "the original is pending, but readers of committed records see this copy");
+  mustBeCommitted(given);
+  return { ...draftOf(given, READING), timestamp: given.timestamp ?? nowMs };
 }
 
 const usedSchema = named(

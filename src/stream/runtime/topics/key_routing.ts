@@ -25,6 +25,7 @@ import { unprocessedIn } from "../state/route_changes.ts";
 import { isUnread, positionsOf } from "../state/state_checks.ts";
 import { countExisting } from "./internal_topics.ts";
 import { countPartitions, type PartitionCounts } from "./partition_counts.ts";
+import { checkSinks } from "./sinks.ts";
 import { adviceOn, type Placed, type SourceKeys, type Split, splitOf } from "./split_keys.ts";
 
 const MISPLACED =
@@ -78,6 +79,7 @@ export class KeyRouting {
   readonly #options: RoutingOptions;
   readonly #routings: readonly Routing[];
   readonly #byTopic: ReadonlyMap<string, Routing>;
+  #ofSinks: ReadonlyMap<string, PartitionerName> = new Map();
 
   constructor(cluster: Cluster, topology: Topology, options: RoutingOptions) {
     this.#cluster = cluster;
@@ -97,11 +99,12 @@ export class KeyRouting {
   /** The partitioner for a topic that the application writes. */
   readonly hashOf = (topic: string): PartitionerName => {
     const routing = this.#byTopic.get(topic);
-    return routing?.own.includes(topic) ? routing.hash ?? "java" : "java";
+    return routing?.own.includes(topic) ? routing.hash ?? "java" : this.#ofSinks.get(topic) ?? "java";
   };
 
   /** Chooses the hashes, when all topics exist. Throws {@link UsageError} if equal keys cannot meet. */
   async start(): Promise<void> {
+    this.#ofSinks = await checkSinks(this.#cluster, this.#topology);
     for (const routing of this.#routings) await this.#chooseAndCheck(routing, { isStart: true });
   }
 

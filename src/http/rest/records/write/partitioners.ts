@@ -1,19 +1,19 @@
 /**
- * Partitions the records of REST requests, and caches what that needs to know about each topic.
+ * Checks and partitions the records of REST requests, and caches what that needs to know about each topic.
  *
  * Kafka clients hash keys differently. Unless the request chooses a partitioner, a key gets the one that the topic
  * already uses. A `Target` holds that partitioner, from the config `key.partitioner` or a sample of the topic's
  * records. An exported record is one that was read from a topic and names its origin or its key hash.
  */
 
-import { Placement } from "../../../../admin/records/input/placement.ts";
-import { isPlainJson, Target } from "../../../../admin/records/input/target.ts";
+import { mayBeExpired } from "../../../../admin/records/expiry.ts";
+import { NewestCopies } from "../../../../admin/records/input/newest_copies.ts";
+import { isPlainJson, mustBeEncoded, Target } from "../../../../admin/records/input/target.ts";
 import { type KeyHasher, keyHasherOf } from "../../../../admin/records/key_hash.ts";
-import { type InputRecord, withWarning } from "../../../../admin/records/originals.ts";
+import type { InputRecord } from "../../../../admin/records/input_record.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
 import type { PartitionerChoice, PartitionerName } from "../../../../client/partitioner.ts";
-import { TopicPermission } from "../../../../security/acl/permissions.ts";
-import type { Sender } from "../../../sender.ts";
+import { partsWithSubject, type SchemaParts } from "../../../../client/topic_schemas.ts";
 import { OPTION_NAMES } from "../record_json.ts";
 import { TopicCache } from "../topic_cache.ts";
 import type { TargetLookup } from "./target_lookup.ts";
@@ -22,16 +22,6 @@ import type { TargetLookup } from "./target_lookup.ts";
 interface Placed<T> {
   readonly records: readonly T[];
   readonly followed: PartitionerName | null;
-}
-
-interface Writer {
-  /**
-   * The choice of the request; undefined by default. With "keep", exported records stay in the partitions that they
-   * name. By default they may be partitioned by key again.
-   */
-  readonly chosen: PartitionerChoice | undefined;
-  /** Whether the sender may read the target topic. */
-  readonly mayRead: () => boolean;
 }
 
 export class Partitioners {
@@ -43,6 +33,7 @@ export class Partitioners {
    * schemas. A sample from before their writes could make a later request select the wrong partitioner.
    */
   readonly #schemaTargets = new TopicCache((cluster, topic) => this.#lookup.examine(cluster, topic));
+  readonly #subjects = new TopicCache(partsWithSubject);
   readonly #keyHashers = new TopicCache(keyHasherOf);
 
   constructor(cluster: () => Cluster, lookup: TargetLookup) {
@@ -61,20 +52,38 @@ export class Partitioners {
     return lookup.currentPartitioner(cluster, topic).then((config) => cache.get(cluster, topic, config));
   }
 
-  /** Chooses the partitions of records. Usually there is nothing to wait for. */
+  /**
+   * Chooses the partitions of records, or throws if the topic cannot take one of them. `chosen` is the partitioner of the
+   * request, if it names one. Usually there is nothing to wait for.
+   */
   place<T extends InputRecord>(
     topic: string,
     records: readonly T[],
-    { chosen, sender }: {
-      readonly chosen: PartitionerChoice | undefined;
-      readonly sender: Pick<Sender, "has">;
-    },
+    chosen: PartitionerChoice | undefined,
   ): Placed<T> | Promise<Placed<T>> {
-    const writer = { chosen, mayRead: () => sender.has(TopicPermission.READ, topic) };
-    if (records.some(isExported)) return this.#placeExport(topic, records, writer);
-    const placeIn = (target: Target) => placedAsNew(target, records, writer);
-    const target = this.#targetFor(topic, records, chosen);
-    return target instanceof Promise ? target.then(placeIn) : placeIn(target);
+    const cluster = this.#cluster();
+    const nowMs = cluster.options.clock.wallMs();
+    // An import bypasses the cache, so that it sees the topic as `sluice produce` would.
+    const isImport = records.some((one) => isExported(one) || mayBeExpired(one.timestamp, nowMs));
+    const target = isImport ? this.#lookup.examine(cluster, topic) : this.#targetFor(topic, records, chosen);
+    const subjects = this.#subjects.get(cluster, topic);
+    const placeIn = (target: Target, parts: SchemaParts): Placed<T> => {
+      const newest = new NewestCopies();
+      const placed = records.map((one) => {
+        mustBeEncoded(one, { topic, parts, names: OPTION_NAMES });
+        target.checkExpiry(one.timestamp, nowMs);
+        // The producer refuses a new record for a missing partition, so the sender learns of the mistake.
+        if (!isExported(one) && (one.partition ?? 0) >= target.count) return one;
+        const record = target.placed(one, chosen);
+        // Nothing is sent yet, so a superseded record need not be dropped. The caller sends it before the newer one.
+        return newest.isSuperseded(record, target) ? { ...record, isSuperseded: true } : record;
+      });
+      const followed = placed.find(({ hash = "java" }) => hash !== "java" && hash !== chosen)?.hash ?? null;
+      return { records: placed, followed };
+    };
+    return target instanceof Promise || subjects instanceof Promise
+      ? Promise.all([target, subjects]).then((found) => placeIn(...found))
+      : placeIn(target, subjects);
   }
 
   #targetFor(topic: string, records: readonly InputRecord[], chosen: PartitionerChoice | undefined) {
@@ -87,64 +96,6 @@ export class Partitioners {
       ? this.#schemaTargets.get(cluster, topic)
       : new Target(cluster, topic, OPTION_NAMES);
   }
-
-  /** An import bypasses the cache, so that it sees the topic as `sluice produce` would. */
-  async #placeExport<T extends InputRecord>(
-    topic: string,
-    given: readonly T[],
-    writer: Writer,
-  ): Promise<Placed<T>> {
-    const target = await this.#lookup.examine(this.#cluster(), topic);
-    const placement = new Placement(this.#cluster(), target, {
-      chosen: writer.chosen,
-      mayRevealKeys: target.isCompacted && writer.mayRead(),
-    });
-    for (const record of given) if (placement.needsLookUp(record)) await placement.lookUp(record);
-    const { records, followed } = placedBy(placement, given, writer.chosen);
-    const isUnknownTopic = target.count === Infinity;
-    if (isUnknownTopic) return { records, followed };
-    const warning = placement.kept.warning(OPTION_NAMES);
-    const warned = (one: T) => warning?.appliesTo(one) ? withWarning(one, warning.text) : one;
-    return { records: records.map(warned), followed };
-  }
 }
 
 const isExported = ({ origin, keyHash }: InputRecord) => origin !== undefined || keyHash !== undefined;
-
-function placedBy<T extends InputRecord>(
-  placement: Placement,
-  given: readonly T[],
-  chosen: PartitionerChoice | undefined,
-): Placed<T> {
-  const records = given.map((one) => {
-    if (!isExported(one) && namesMissingPartition(one, placement.target)) return one;
-    const record = placement.placed(one);
-    // A record is superseded if a newer one with its key came earlier, from another source partition. Nothing is sent
-    // yet, so it need not be dropped: the flag makes the caller send it first, and compaction keeps the newer one.
-    return placement.isSuperseded(record) ? { ...record, isSuperseded: true } : record;
-  });
-  return withFollowed(records, chosen);
-}
-
-/** Records that are not exported do not depend on each other, so they need no {@link Placement}. */
-function placedAsNew<T extends InputRecord>(
-  target: Target,
-  given: readonly T[],
-  { chosen, mayRead }: Writer,
-): Placed<T> {
-  const mayRevealKeys = target.isCompacted && mayRead();
-  const place = (one: T) =>
-    namesMissingPartition(one, target) ? one : target.checked(target.placed(one, chosen, mayRevealKeys));
-  return withFollowed(given.map(place), chosen);
-}
-
-/** The producer refuses such a record, so the sender learns of the mistake. */
-const namesMissingPartition = ({ partition = 0 }: InputRecord, { count }: Target) => partition >= count;
-
-function withFollowed<T extends InputRecord>(
-  records: readonly T[],
-  chosen: PartitionerChoice | undefined,
-): Placed<T> {
-  const followed = records.find(({ hash = "java" }) => hash !== "java" && hash !== chosen)?.hash ?? null;
-  return { records, followed };
-}

@@ -32,7 +32,6 @@ import type { SentRecord } from "../record_json.ts";
 import { produceRecords } from "../../../../admin/records/operations.ts";
 import type { RestContext } from "../../context.ts";
 import type { Sender } from "../../../sender.ts";
-import { withExpiryWarnings } from "./expired_records.ts";
 import { declaredBy } from "../../mount.ts";
 import { TopicPermission } from "../../../../security/acl/permissions.ts";
 
@@ -119,7 +118,7 @@ export async function produceAll(
   // With acks=0 a broker sends no response, so its refusal would not reach the sender.
   if (target.acks === "0") sender.demand(TopicPermission.WRITE, topic);
   const given = isList(records) ? records : [records];
-  const placed = rest.partitioners.place(topic, given, { chosen: target.partitioner, sender });
+  const placed = rest.partitioners.place(topic, given, target.partitioner);
   const { records: all, followed } = placed instanceof Promise ? await placed : placed;
   const note = followed !== null && { partitioner: followed };
   const results = await rest.producers.use(
@@ -127,9 +126,7 @@ export async function produceAll(
     all,
     (producer) => produceRecords.run(producer, topic, all),
   );
-  const warned = withExpiryWarnings(rest, topic, all);
-  const sent = warned instanceof Promise ? await warned : warned;
-  if (!isList(records)) return { status: 200, body: { topic, ...placeOf(results[0]!, sent[0]!), ...note } };
+  if (!isList(records)) return { status: 200, body: { topic, ...placeOf(results[0]!, all[0]!), ...note } };
   const failed = results.filter(({ outcome }) => outcome !== "done").length;
   return {
     status: failed === 0 ? 200 : 207,
@@ -139,7 +136,7 @@ export async function produceAll(
       failed,
       records: results.map((result, index) =>
         result.outcome === "done"
-          ? placeOf(result, sent[index]!)
+          ? placeOf(result, all[index]!)
           : { problem: problemBody(problemOf(result.error)) }
       ),
       ...note,

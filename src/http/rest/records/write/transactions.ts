@@ -31,7 +31,6 @@ import { newRecord } from "../../../../admin/records/new_record.ts";
 import { partitionerChoice } from "../../../../admin/records/input/target.ts";
 import type { PartitionerChoice } from "../../../../client/partitioner.ts";
 import type { SentRecord } from "../record_json.ts";
-import { withExpiryWarnings } from "./expired_records.ts";
 import { encodedRecords } from "../read_records.ts";
 import { produceAtomically } from "../../../../admin/records/operations.ts";
 import { declaredBy } from "../../mount.ts";
@@ -82,10 +81,11 @@ export const transactionRoute = route({
     if (repeated !== null) {
       throw new Problem(422, `the body has "${repeated}" twice; send one list of records for each topic`);
     }
-    const records = await choosePartitions(await parseAndEncodeRecords(body, rest, sender), rest, {
-      chosen: partitioner,
-      sender,
-    });
+    const records = await choosePartitions(
+      await parseAndEncodeRecords(body, rest, sender),
+      rest,
+      partitioner,
+    );
     const options = {
       createsTopics: rest.http.config.get("auto.create.topics.enable"),
       maxRequestBytes: MAX_RECORD_BYTES,
@@ -99,10 +99,10 @@ export const transactionRoute = route({
       rest.waiting,
     );
     const byTopic = Map.groupBy(records.keys(), (index) => records[index]!.topic);
-    const topics = await Promise.all([...byTopic].map(async ([topic, indexes]) => {
-      const sent = await withExpiryWarnings(rest, topic, indexes.map((index) => records[index]!.record));
-      const places = sent.map(({ timestamp, warnings }, at): Infer<typeof place> => {
-        const { partition, offset, logAppendTimeMs } = results[indexes[at]!]!;
+    const topics = [...byTopic].map(([topic, indexes]) => {
+      const places = indexes.map((index): Infer<typeof place> => {
+        const { timestamp, warnings } = records[index]!.record;
+        const { partition, offset, logAppendTimeMs } = results[index]!;
         return {
           partition,
           offset,
@@ -111,7 +111,7 @@ export const transactionRoute = route({
         };
       });
       return [topic, places] as const;
-    }));
+    });
     return { body: { topics: Object.fromEntries(topics) } };
   },
 });
@@ -119,11 +119,11 @@ export const transactionRoute = route({
 async function choosePartitions(
   records: readonly TopicRecord[],
   { partitioners }: RestContext,
-  by: { readonly chosen: PartitionerChoice | undefined; readonly sender: Sender },
+  chosen: PartitionerChoice | undefined,
 ): Promise<TopicRecord[]> {
   const placed = new Map<TopicRecord, SentRecord>();
   for (const [topic, all] of Map.groupBy(records, ({ topic }) => topic)) {
-    const ofTopic = await partitioners.place(topic, all.map(({ record }) => record), by);
+    const ofTopic = await partitioners.place(topic, all.map(({ record }) => record), chosen);
     for (const [index, record] of ofTopic.records.entries()) placed.set(all[index]!, record);
   }
   return records.map((one) => ({ topic: one.topic, record: placed.get(one)! }));
