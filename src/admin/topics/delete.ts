@@ -8,7 +8,7 @@ import { topicConfigValue } from "../../client/admin/configs.ts";
 import { acceptLosses, corruptReplicas } from "../../client/admin/losses.ts";
 import * as client from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { type StartingPoint, startingPoints } from "../../client/consumer/positions.ts";
+import { type Position, startingPoints } from "../../client/consumer/positions.ts";
 import { withTails } from "../../client/consumer/tail.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
@@ -112,27 +112,16 @@ function missedTrimWarning(cluster: Cluster, { topic, partition }: TopicPartitio
   };
 }
 
-/** Warns for each partition in which a trim to the last `count` records deletes one of the last committed ones. */
-async function withTailWarnings(
-  cluster: Cluster,
-  changes: readonly Change[],
-  { limits, count }: { readonly limits: readonly StartingPoint[]; readonly count: number },
-): Promise<Change[]> {
+/** Returns the first offset to keep in each partition. A count of records at the end covers only committed ones. */
+async function trimLimits(cluster: Cluster, places: readonly TopicPartition[], before: Position) {
+  if (before.at !== "tail" || before.count === 0) return await checkedPoints(cluster, places, before);
+  const { count } = before;
   const isolation = "read_committed";
-  const stable = await startingPoints(cluster, limits, { at: "end" }, isolation);
-  // Records that have arrived since the plan was begun do not count.
-  const estimates = limits.map((one, index) => {
-    const endOffset = Math.min(one.endOffset, stable[index]!.endOffset);
-    return { ...one, endOffset, offset: Math.max(one.startOffset, endOffset - count) };
-  });
-  const committed = await withTails(cluster, estimates, { count, isolation });
-  const warning =
-    `the count includes aborted or pending records, so fewer than ${count} committed records may stay`;
-  return changes.map((change, index) =>
-    committed[index]!.offset < limits[index]!.offset
-      ? { ...change, warning: change.warning ? `${change.warning}; ${warning}` : warning }
-      : change
-  );
+  const estimates = (await startingPoints(cluster, places, { at: "end" }, isolation))
+    .map((one) => ({ ...one, offset: Math.max(one.startOffset, one.endOffset - count) }));
+  const committed = await withTails(cluster, estimates, { count, isolation, isExact: true });
+  const ends = await startingPoints(cluster, places, { at: "end" });
+  return ends.map((one, index) => ({ ...one, offset: committed[index]!.offset }));
 }
 
 export const trimTopic = changeOperation({
@@ -140,7 +129,8 @@ export const trimTopic = changeOperation({
   route: "POST /topics/{topic}/trim",
   tag: "Topics",
   summary: "Deletes the records before a position",
-  description: "The topic and its offsets stay. This cannot be undone.",
+  description:
+    "The topic and its offsets stay. This cannot be undone. To keep a number of records, the user also needs READ.",
   needs: [TopicPermission.DELETE],
   input: {
     topic: topicName,
@@ -172,7 +162,7 @@ export const trimTopic = changeOperation({
     const wanted = new Map(offsets?.map(({ partition, offset }) => [partition, offset]));
     const places = await partitionsOf(cluster, topic, offsets ? [...wanted.keys()] : partitions);
     // An offset below the log start offset deletes nothing.
-    const limits = (await checkedPoints(cluster, places, before ?? { at: "end" }))
+    const limits = (await trimLimits(cluster, places, before ?? { at: "end" }))
       .map((one) => ({ ...one, offset: Math.max(wanted.get(one.partition) ?? one.offset, one.startOffset) }));
     const pinnedChanges = limits.map(({ offset, startOffset, ...one }): Change => ({
       action: "delete",
@@ -185,13 +175,10 @@ export const trimTopic = changeOperation({
     const extents = await deletionExtents(cluster, {
       cuts: limits.filter((one) => one.offset > one.startOffset),
     });
-    const measured = pinnedChanges.map((change) => ({
+    const changes = pinnedChanges.map((change) => ({
       ...change,
       details: [...change.details, ...extentDetails(extents.get(change.name))],
     }));
-    const changes = before?.at === "tail" && before.count > 0
-      ? await withTailWarnings(cluster, measured, { limits, count: before.count })
-      : measured;
     const starts = limits.map(({ offset }) => offset);
     const trim = (limit: client.TrimTo, index: number) =>
       client.trimPartitions(cluster, [limit]).then(([start]) => {

@@ -107,12 +107,13 @@ const flags = {
   })),
   latestPerKey: toggle(
     "--latest-per-key",
-    message`Print only the newest record of each key, unless it is a tombstone: the current state of a compacted topic. Implies --exit and --committed, but waits for open transactions to end.`,
+    message`Print only the newest record of each key, unless it is a tombstone: the current state of a compacted topic. Implies --exit, but waits for open transactions to end.`,
   ),
   committed: toggle(
     "--committed",
-    message`Skip records of aborted transactions, and wait for open transactions to end. With --exit, stop at the first open transaction.`,
+    message`Read only committed records, even if a client config sets isolation.level. This is the default: aborted records are skipped, and --exit stops at the first open transaction.`,
   ),
+  uncommitted: toggle("--uncommitted", message`Also read the records of open and aborted transactions.`),
   format: optional(option("--format", template, {
     description:
       message`The output format: json, raw (only the value bytes), or a template with %v value, %k key, %o offset, %p partition, %t topic, %h headers, %T timestamp, %% and escapes such as \\t. %v{hex} and %v{base64} encode the bytes; the same works for %k. A newline is added unless the template ends with \\n or \\0.`,
@@ -192,6 +193,11 @@ function optionsOf({ short, ...given }: Parsed, startMs: number): ConsumeOptions
     const repeated = (Object.keys(one) as (keyof Short)[]).find((name) => given[name] !== undefined);
     if (repeated !== undefined) throw new UsageError(`-o and --${repeated} cannot be used together`);
     Object.assign(given, one);
+  }
+  if (given.uncommitted && (given.committed || given.latestPerKey)) {
+    throw new UsageError(
+      `--uncommitted and ${given.committed ? "--committed" : "--latest-per-key"} cannot be used together`,
+    );
   }
   // --exit stops at the records that exist at the start, which is before any time such as +5s.
   const exits = given.exit || given.latestPerKey;

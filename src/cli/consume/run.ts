@@ -100,7 +100,7 @@ async function offsetRangesOf(
   const isolation = options.latestPerKey ? "read_uncommitted" : isolationOf(options);
   const points = await checkedPoints(cluster, places, from, isolation);
   refuseMissingOffset(points);
-  if (options.exit && options.committed) {
+  if (options.exit && !options.uncommitted) {
     const held = await withOpenTransactions(cluster, places);
     const effect = options.latestPerKey ? "waiting for" : "reading ends early, at";
     if (held.length > 0) await warn(context, [`${effect} an open transaction in ${held.join(", ")}`]);

@@ -40,22 +40,19 @@ export function resetPosition({ from }: ConsumeOptions, nowMs: number): Position
   return position === undefined || position.at === "offset" ? { at: "start" } : position;
 }
 
-export function isolationOf({ committed }: ConsumeOptions): Isolation {
-  return committed ? "read_committed" : "read_uncommitted";
+export function isolationOf({ uncommitted }: ConsumeOptions): Isolation {
+  return uncommitted ? "read_uncommitted" : "read_committed";
 }
 
 const ISOLATION_CONFIG = "isolation.level";
 const RESET_CONFIG = "auto.offset.reset";
 
-/**
- * Applies the client configs without which the command would print aborted records, or a new group would skip existing
- * ones. --committed and --from take precedence.
- */
+/** Applies the client configs for the isolation level and the start of a new group. Flags take precedence. */
 export async function withConsumerConfigs(given: ConsumeOptions, context: Caller): Promise<ConsumeOptions> {
   const { options } = await withClientConfig(given, context, { isQuiet: true });
   if (options.clientConfig === undefined && options.set.length === 0) return given;
   const settings = (await import("../../access/settings.ts")).clientSettings(options, context);
-  const [level = "read_uncommitted", reset] = [ISOLATION_CONFIG, RESET_CONFIG]
+  const [level = "read_committed", reset] = [ISOLATION_CONFIG, RESET_CONFIG]
     .map((name) => settings.get(name)?.trim().toLowerCase());
   if (level !== "read_committed" && level !== "read_uncommitted") {
     throw new UsageError(
@@ -68,7 +65,7 @@ export async function withConsumerConfigs(given: ConsumeOptions, context: Caller
   return {
     ...given,
     ...{ isOwnConfig },
-    committed: given.committed || level === "read_committed",
+    uncommitted: given.uncommitted || (!given.committed && level === "read_uncommitted"),
     from: given.from ?? (startsAtOldest ? { at: "start" } : undefined),
   };
 }

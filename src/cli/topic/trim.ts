@@ -13,7 +13,7 @@ export const trimCommand = defineCommand({
     name: argument(string({ metavar: "TOPIC" })),
     before: option("--before", position, {
       description:
-        message`The position: an offset, end for everything, -N to keep the last N records of each partition, or a time, in UTC unless it has a time zone.`,
+        message`The position: an offset, end for everything, -N to keep the last N committed records of each partition, or a time, in UTC unless it has a time zone.`,
     }),
     partitions: multiple(option("--partition", integer({ metavar: "N", min: 0 }), {
       description: message`Only this partition. May be repeated.`,

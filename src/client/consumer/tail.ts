@@ -33,6 +33,8 @@ interface TailOptions {
   /** How many records are wanted. */
   readonly count: number;
   readonly isolation: Isolation;
+  /** Whether the search reads every record that it counts, without limits, and throws if it cannot. */
+  readonly isExact?: boolean;
 }
 
 interface SearchOptions extends TailOptions {
@@ -50,7 +52,7 @@ export async function withTails(
   options: TailOptions,
 ): Promise<StartingPoint[]> {
   const found: StartingPoint[] = [];
-  const maxBytes = Math.max(MAX_BYTES.each, MAX_BYTES.all / points.length);
+  const maxBytes = options.isExact ? Infinity : Math.max(MAX_BYTES.each, MAX_BYTES.all / points.length);
   while (found.length < points.length) {
     const group = points.slice(found.length, found.length + MAX_PARALLEL);
     found.push(
@@ -74,15 +76,17 @@ async function tailOffset(
   point: StartingPoint,
   options: SearchOptions,
 ): Promise<number> {
-  const { count } = options;
+  const { count, isExact } = options;
   const { startOffset, endOffset } = point;
   let from = point.offset;
   if (from === startOffset || from === endOffset) return from;
   const tail = new Tail(cluster, point, options);
   try {
-    if (await tail.beginsDense(from, endOffset) || !await tail.read(from, endOffset)) return from;
+    if ((!isExact && await tail.beginsDense(from, endOffset)) || !await tail.read(from, endOffset)) {
+      return from;
+    }
     let step = Math.max(count, FIRST_STEP);
-    for (let steps = 0; steps < MAX_STEPS && tail.missing > 0 && from > startOffset; steps++) {
+    for (let steps = 0; (isExact || steps < MAX_STEPS) && tail.missing > 0 && from > startOffset; steps++) {
       const next = Math.max(startOffset, from - step);
       if (!await tail.read(next, from)) return from;
       from = tail.first ?? next;
@@ -90,10 +94,10 @@ async function tailOffset(
     }
     return from;
   } catch (error) {
-    if (error instanceof WithheldError) throw error;
+    if (isExact || error instanceof WithheldError) throw error;
     if (error instanceof BrokerError && error.code === ErrorCode.THROTTLING_QUOTA_EXCEEDED) throw error;
-    // If reading fails, returns the best estimate so far instead of an error. A user may be allowed to trim a topic or
-    // reset a group without being allowed to read records.
+    // If reading fails, returns the best estimate so far instead of an error. A user may be allowed to reset a group
+    // without being allowed to read records.
     if (error instanceof BrokerError || error instanceof DecodeError) return from;
     throw error;
   }

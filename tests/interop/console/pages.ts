@@ -45,7 +45,7 @@ const visits = ({ isKafka }: Target): readonly Visit[] => [
   ["#/topics/pages/partitions", /Records, at most\s*120/, /Records, at most\s*120/],
   ["#/topics/pages/records?filter=value.total<3&columns=note", /3 matches.*onerror/, /3 matches.*onerror/],
   [
-    "#/topics/classified/records?from=earliest",
+    "#/topics/classified/records?from=earliest&isolation=read_uncommitted",
     /committed.*aborted\s*aborted.*open\s*pending.*plain/,
     /no such topic/,
   ],

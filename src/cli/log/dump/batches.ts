@@ -18,6 +18,10 @@ export interface BatchDumpOptions {
   /** Whether to print only the batch headers, without the records. */
   readonly batchesOnly: boolean;
   readonly showSecrets: boolean;
+  /** Whether to print the records of aborted and open transactions. Otherwise `onLeftOut` gets their number. */
+  readonly uncommitted: boolean;
+  readonly stateOf: (batch: BatchView) => Promise<"aborted" | "pending" | undefined>;
+  readonly onLeftOut: (count: number) => void;
   /** The first offset to dump. */
   readonly from: number;
   /** Called for each problem. All output that precedes the problem is printed before the call. */
@@ -56,18 +60,23 @@ async function dumpBatch(
   reader: SegmentReader,
   output: TextOutput,
   printer: DumpPrinter,
-  { batchesOnly, decoder, from, showSecrets }: BatchDumpOptions,
+  { batchesOnly, decoder, from, showSecrets, uncommitted, stateOf, onLeftOut }: BatchDumpOptions,
 ): Promise<string | null> {
   const { batch, position, isWhole } = reader;
   output.add(printer.batch(batch, position, isWhole ? extentOf(batch) : batch));
   if (batchesOnly) return null;
   if (!isWhole) return `a batch of ${batch.sizeBytes} bytes is too large to show its records`;
+  const transaction = batch.isTransactional ? await stateOf(batch) : undefined;
+  if (transaction !== undefined && !uncommitted) {
+    onLeftOut(batch.recordsCount);
+    return null;
+  }
   const decode = batch.isControl ? decodeControl : decoder;
   try {
     for (const stored of recordsOf(batch)) {
       if (stored.offset < from) continue;
       const record = showSecrets ? stored : withoutSecrets(stored);
-      output.add(printer.record(record, decode === null ? null : meaningOf(record, decode)));
+      output.add(printer.record(record, decode === null ? null : meaningOf(record, decode), transaction));
       if (output.isFull) await output.flush();
     }
   } catch (error) {

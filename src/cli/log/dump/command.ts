@@ -20,6 +20,7 @@ const flags = {
     message`Expected at least one file, such as DIR/orders-0/00000000000000000000.log.`,
   ),
   batches: toggle("--batches", message`Print only the batch headers, not the records.`),
+  uncommitted: toggle("--uncommitted", message`Also print the records of open and aborted transactions.`),
   showSecrets: toggle(
     "--show-secrets",
     message`Print the passwords, secret configs and password hashes in the metadata log, instead of [hidden].`,

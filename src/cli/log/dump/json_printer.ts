@@ -41,7 +41,11 @@ export class JsonPrinter implements DumpPrinter {
     });
   }
 
-  record({ offset, timestamp, key, value, headers }: KafkaRecord, decoded: Decoded | string | null): string {
+  record(
+    { offset, timestamp, key, value, headers }: KafkaRecord,
+    decoded: Decoded | string | null,
+    transaction?: string,
+  ): string {
     const meaning = decoded === null
       ? {}
       : typeof decoded === "string"
@@ -54,6 +58,7 @@ export class JsonPrinter implements DumpPrinter {
       ...jsonBytes("value", value),
       headers: headers.map((header) => ({ key: header.key, ...jsonBytes("value", header.value) })),
       ...meaning,
+      transaction,
     });
   }
 

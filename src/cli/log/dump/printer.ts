@@ -23,7 +23,7 @@ export interface DumpPrinter {
    * Formats a record. For a control record or an internal topic, `decoded` is the decoded content, or the reason why
    * decoding failed. It is null if no decoder applies.
    */
-  record(record: KafkaRecord, decoded: Decoded | string | null): string;
+  record(record: KafkaRecord, decoded: Decoded | string | null, transaction?: "aborted" | "pending"): string;
   /** Formats one entry of a file without batches, such as an index. `type` is the kind of entry. */
   entry(type: string, fields: EntryFields): string;
 }

@@ -4,6 +4,7 @@
  */
 
 import { UsageError } from "../../../core/errors.ts";
+import { counted } from "../../../core/text/amounts.ts";
 import { type KnownFile, knownFile } from "../../../log/inspect/file_kind.ts";
 import { type CliContext, ExitCode, say, sayLine } from "../../context.ts";
 import { styleFor } from "../../shared/terminal/style.ts";
@@ -15,11 +16,16 @@ import { dumpEntries } from "./files.ts";
 import { JsonPrinter } from "./json_printer.ts";
 import type { DumpPrinter } from "./printer.ts";
 import { TextPrinter } from "./text_printer.ts";
+import { Outcomes } from "./transactions.ts";
 
 export async function runDump(options: DumpOptions, context: CliContext): Promise<number> {
   const files = options.files.map((path) => identifyFile(path, context));
-  const dump = new Dump(options, context);
+  const dump = new Dump(options, context, files);
   for (const file of files) await dump.file(file);
+  if (dump.leftOut > 0) {
+    const count = counted(dump.leftOut, "record");
+    await sayLine(context, `left out ${count} of open and aborted transactions; --uncommitted shows all`);
+  }
   return dump.isIntact ? ExitCode.DONE : ExitCode.FAILED;
 }
 
@@ -45,12 +51,16 @@ function identifyFile(given: string, { process }: CliContext): KnownFile {
 
 class Dump {
   isIntact = true;
+  leftOut = 0;
+  readonly #outcomes: Outcomes;
   readonly #options: DumpOptions;
   readonly #context: CliContext;
   readonly #output: TextOutput;
   readonly #printer: DumpPrinter;
 
-  constructor(options: DumpOptions, context: CliContext) {
+  constructor(options: DumpOptions, context: CliContext, files: readonly KnownFile[]) {
+    const segments = files.filter(({ kind }) => kind === "segment").map(({ path }) => path);
+    this.#outcomes = new Outcomes(context.platform.disk, segments);
     this.#options = options;
     this.#context = context;
     this.#output = new TextOutput(context);
@@ -73,7 +83,7 @@ class Dump {
   }
 
   async #batches(file: KnownFile): Promise<void> {
-    const { batches: batchesOnly, from, decode, showSecrets } = this.#options;
+    const { batches: batchesOnly, from, decode, showSecrets, uncommitted } = this.#options;
     const opened = this.#context.platform.disk.open(file.path, { readOnly: true });
     try {
       this.#output.add(this.#printer.file(file, opened.size));
@@ -82,6 +92,9 @@ class Dump {
         batchesOnly,
         from,
         showSecrets,
+        uncommitted,
+        stateOf: (batch) => this.#outcomes.stateOf(file.path, batch),
+        onLeftOut: (count) => void (this.leftOut += count),
         onProblem: (position, what) => this.#reportProblem(file, what, position),
       });
     } finally {

@@ -61,9 +61,11 @@ export class TextPrinter implements DumpPrinter {
     return traits.join(", ");
   }
 
-  record(record: KafkaRecord, decoded: Decoded | string | null): string {
+  record(record: KafkaRecord, decoded: Decoded | string | null, transaction?: string): string {
     const { offset, timestamp } = record;
-    const place = `${String(offset).padStart(8)}  ${shownTime(timestamp)}  `;
+    const place = `${String(offset).padStart(8)}  ${shownTime(timestamp)}  ${
+      transaction ? `(${transaction}) ` : ""
+    }`;
     const headers = record.headers.map(({ key, value }) => `${key}: ${shownBytes(value)}`);
     const tail = headers.length === 0 ? "" : `  [${headers.join(", ")}]`;
     return fitted(place + content(record, decoded) + tail, this.#width) + "\n";

@@ -38,7 +38,7 @@ export const isolationParam = withDefault(
   oneOf(["read_uncommitted", "read_committed"], {
     description: "Whether records of transactions that are open or aborted are shown.",
   }),
-  "read_uncommitted",
+  "read_committed",
 );
 
 export const consumeRoute = route({

@@ -1,12 +1,11 @@
 /** @jsxImportSource preact */
 /**
  * Dialogs for all matches of a search: export them to a file, or produce them again to a chosen topic. Both run the
- * record search again to its end. An export reads uncommitted records too; a send reads only committed ones.
+ * record search again to its end. A send reads only committed records, whatever the search shows.
  */
 
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
-import type { Isolation } from "../../../../client/offsets.ts";
 import { messageOf } from "../../../../core/errors.ts";
 import { printExact } from "../../../../core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
@@ -29,8 +28,10 @@ import {
 
 /** The maximum size of an export in characters. It is limited because the browser holds the export in memory. */
 const MAX_EXPORT_LENGTH = 1_000_000_000;
+const COMMITTED = { isolation: "read_committed" };
+
 /** Runs a search to its end, or until the dialog closes, and shows its progress. */
-function useAllMatches(search: RecordSearch, isolation: Isolation) {
+function useAllMatches(search: RecordSearch, overrides = {}) {
   const stop = useMemo(() => new AbortController(), []);
   useEffect(() => () => stop.abort(), []);
   const status = useSignal("");
@@ -40,7 +41,7 @@ function useAllMatches(search: RecordSearch, isolation: Isolation) {
     take: (records: readonly RecordJson[]) => void,
   ) => {
     let matches = 0;
-    for await (const { records, progress } of search.allMatches(isolation, stop.signal)) {
+    for await (const { records, progress } of search.allMatches(stop.signal, overrides)) {
       take(records);
       unreadable.value = progress.unreadable;
       hasMissed.value = progress.hasMissed;
@@ -76,7 +77,7 @@ export function ExportDialog(
   },
 ) {
   const extension = useSignal("jsonl");
-  const { forEach, status, isPartial } = useAllMatches(search, "read_uncommitted");
+  const { forEach, status, isPartial } = useAllMatches(search);
   const isCsv = extension.value === "csv";
   const refusals = isCsv ? problems : [];
   const undecoded = useSignal<UnreadableRecords | undefined>(undefined);
@@ -138,7 +139,7 @@ const unfinished = new Map<string, BulkSend>();
 
 /** Counts the committed matches when the dialog opens. */
 function useCountedMatches(search: RecordSearch) {
-  const { forEach, stop, status } = useAllMatches(search, "read_committed");
+  const { forEach, stop, status } = useAllMatches(search, COMMITTED);
   const counted = useSignal<CountedMatches | null>(null);
   const problem = useSignal<string | null>(null);
   useEffect(() => {
@@ -177,7 +178,7 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
       stop.aborted ? Promise.reject(new ApiError("Cancelled.", 499)) : target.store(records);
     unfinished.set(key, sending);
     sending.beginPass();
-    for await (const { records, progress } of search.allMatches("read_committed", stop)) {
+    for await (const { records, progress } of search.allMatches(stop, COMMITTED)) {
       const goesOn = await sending.send(records.map(storedRecord), store, {
         repeatsUnknown: repeatsUnknown.value,
       });

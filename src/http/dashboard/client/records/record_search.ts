@@ -1,7 +1,6 @@
 /** The state of the records screen: its form, and the records that the server's search or stream has found. */
 
 import { batch, signal } from "@preact/signals";
-import type { Isolation } from "../../../../client/offsets.ts";
 import { messageOf } from "../../../../core/errors.ts";
 import type { SearchResult } from "../../../rest/records/browse.ts";
 import { path, request } from "../api.ts";
@@ -24,7 +23,7 @@ export const ALL = "all";
 export const FOLLOW = "follow";
 const NEWEST = "newest";
 /** The search fields that are copied unchanged into the page's URL and into the REST request. */
-const TERMS = ["key", "value", "filter", "keyAs", "valueAs"] as const;
+const TERMS = ["key", "value", "filter", "keyAs", "valueAs", "isolation"] as const;
 
 type Query = Readonly<Record<string, string>>;
 
@@ -110,6 +109,8 @@ export class RecordSearch {
   /** The type used to decode keys. If it is empty, each key is decoded with the schema that its record refers to. */
   readonly keyAs = signal("");
   readonly valueAs = signal("");
+  /** If it is empty, only committed records are read. */
+  readonly isolation = signal("");
 
   readonly found = signal<readonly StoredRecord[]>([]);
   /** The index in `found` of the first match that the table shows. */
@@ -239,10 +240,10 @@ export class RecordSearch {
    * order.
    */
   async *allMatches(
-    isolation: Isolation,
     stop: AbortSignal,
+    overrides: Query = {},
   ): AsyncGenerator<Pick<SearchResult, "records"> & { readonly progress: Progress }> {
-    const steps = new PagedSearch(this.topic, { ...this.#query, order: "partition", isolation });
+    const steps = new PagedSearch(this.topic, { ...this.#query, order: "partition", ...overrides });
     while (steps.progress?.isDone !== true) {
       yield { records: await steps.next(BULK_PAGE, stop), progress: steps.progress! };
     }

@@ -30,6 +30,8 @@ const types = [
   ...["long", "int", "short", "double", "uuid", "hex", "string"].map((type) => [type, type] as const),
 ];
 
+const isolations = [["", "committed"], ["read_uncommitted", "all"]] as const;
+
 function SearchForm(
   { search, topic, columns }: { search: RecordSearch; topic: TopicView; columns: Signal<string> },
 ) {
@@ -59,6 +61,7 @@ function SearchForm(
       <TextField label="Value contains" type="search" value={search.value} class="grow" />
       <Choice label="Read keys as" value={search.keyAs} options={types} class="narrow" />
       <Choice label="Read values as" value={search.valueAs} options={types} class="narrow" />
+      <Choice label="Transactions" value={search.isolation} options={isolations} class="narrow" />
       <TextField
         label="Filter"
         type="search"
