@@ -2,7 +2,9 @@
  * Ties an exported offset to a record, so that an import finds the same place in a copy of the topic. Imported records
  * get new offsets wherever the original had gaps: from retention, trimming, compaction or transaction markers.
  *
- * The anchor is the last record that the group has read, or the next one if the log has no earlier record.
+ * The anchor is the last record that the group has read, or the next one if the log has no earlier record. The
+ * topic itself and its mirrors keep the offset. In any other topic the group continues at that record, or the import is
+ * refused.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -13,6 +15,7 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { EARLIEST, findOffsets, LATEST, reachableOffsets } from "../../client/offsets.ts";
 import type { Long } from "../../core/bytes/long.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { messageOf } from "../../core/errors.ts";
 import { counted } from "../../core/text/amounts.ts";
 import { mapConcurrently } from "../../core/work/concurrently.ts";
@@ -20,7 +23,7 @@ import { crc32c } from "../../records/checksums/crc32c.ts";
 import { AclOperation } from "../../security/acl/names.ts";
 import { OperationError } from "../errors.ts";
 import { mirroredTopics } from "../mirrors/topics.ts";
-import { type Infer, integer, long, named, struct } from "../schema.ts";
+import { type Infer, integer, long, named, optional, string, struct } from "../schema.ts";
 
 export const anchor = named(
   "OffsetAnchor",
@@ -32,6 +35,10 @@ export const anchor = named(
     offset: integer({ description: "The offset of the record; -1 if all records were deleted." }),
     timestamp: long(),
     checksum: integer({ description: "A checksum of the record's key and value." }),
+    equalBefore: optional(
+      integer({ description: "The number of earlier records with this timestamp and checksum." }),
+    ),
+    topicId: optional(string()),
   }, {
     description: "The record next to an offset, by which an import finds the offset in a copy of the topic.",
   }),
@@ -48,6 +55,7 @@ interface Log extends TopicPartition {
   readonly start: number;
   readonly end: number;
   readonly partitions: number;
+  readonly topicId: string;
 }
 
 const NO_RECORD = -1;
@@ -88,15 +96,21 @@ async function readableLogs(cluster: Cluster, places: readonly TopicPartition[])
   const ends = await reachableOffsets(cluster, led, LATEST, "read_committed");
   return new Map(led.flatMap((place) => {
     const [start, end] = [starts.get(keyOf(place)), ends.get(keyOf(place))];
-    const partitions = cluster.known(place.topic)!.partitions.length;
+    const { partitions: { length: partitions }, topicId } = cluster.known(place.topic)!;
     return start === undefined || end === undefined
       ? []
-      : [[keyOf(place), { ...place, start, end, partitions }]];
+      : [[keyOf(place), { ...place, start, end, partitions, topicId }]];
   }));
 }
 
 async function anchorIn(cluster: Cluster, log: Log, committed: number): Promise<Anchor | undefined> {
-  const ofLog = { committed, logStart: log.start, logEnd: log.end, partitions: log.partitions };
+  const ofLog = {
+    committed,
+    logStart: log.start,
+    logEnd: log.end,
+    partitions: log.partitions,
+    topicId: log.topicId,
+  };
   if (log.start > 0 && log.start >= log.end) {
     return { ...ofLog, offset: NO_RECORD, timestamp: -1, checksum: 0 };
   }
@@ -110,9 +124,32 @@ async function anchorIn(cluster: Cluster, log: Log, committed: number): Promise<
     await scan(cluster, log, { from, to, visit: (record) => (keep(record), false) });
     to = from;
   }
-  if (found) return found;
-  await scan(cluster, log, { from: Math.max(committed, log.start), visit: (record) => (keep(record), true) });
-  return found;
+  if (found === undefined) {
+    await scan(cluster, log, {
+      from: Math.max(committed, log.start),
+      visit: (record) => (keep(record), true),
+    });
+  }
+  if (found === undefined) return undefined;
+  let equalBefore = 0;
+  await scanEqual(cluster, log, { anchor: found, to: found.offset, visit: () => (equalBefore++, false) });
+  return { ...found, equalBefore };
+}
+
+/** Calls `visit` with the offset of each record that has the anchor's timestamp and checksum, until it returns true. */
+async function scanEqual(
+  cluster: Cluster,
+  log: Log,
+  { anchor, to = log.end, visit }: { anchor: Anchor; to?: number; visit(offset: number): boolean },
+): Promise<void> {
+  const timestamp = Number(anchor.timestamp);
+  const [from = -1] = timestamp < 0 ? [log.start] : await findOffsets(cluster, [log], { timestamp });
+  await scan(cluster, log, {
+    from,
+    to,
+    visit: (one) =>
+      one.timestamp === anchor.timestamp && checksumOf(one) === anchor.checksum && visit(one.offset),
+  });
 }
 
 /** Adds an anchor to each offset above 0 whose partition has a readable record. A failed read goes to `onFailure`. */
@@ -135,75 +172,42 @@ export async function withAnchors<T extends Position>(
 }
 
 /**
- * Returns the offset that the anchor's record has in `log`; null if it has none. Among equal records the search takes
- * the earliest, so that the group repeats records rather than skips them.
+ * Returns the offset that the anchor's record has in `log`; null if it has none. Without `equalBefore`, the earliest of
+ * several equal records counts, unless one of them is still at the exported offset.
  */
 async function locate(cluster: Cluster, log: Log, anchor: Anchor): Promise<number | null> {
-  let found: number | null = null;
-  const isAnchor = (record: FetchedRecord) => checksumOf(record) === anchor.checksum;
-  const shifted = anchor.offset - Math.max(0, anchor.logStart - log.start);
-  for (const from of new Set([shifted, anchor.offset])) {
-    const visit = (record: FetchedRecord) => (found = isAnchor(record) ? record.offset : null, true);
-    await scan(cluster, log, { from, to: from + 1, visit });
-    if (found !== null) return found;
-  }
-  const timestamp = Number(anchor.timestamp);
-  const [from = -1] = timestamp < 0 ? [log.start] : await findOffsets(cluster, [log], { timestamp });
-  await scan(cluster, log, {
-    from,
-    visit(record) {
-      if (record.timestamp === anchor.timestamp && isAnchor(record)) found = record.offset;
-      // The original log may have lost the record to retention, and is then not read to its end.
-      return found !== null || (log.start > anchor.offset && record.timestamp > anchor.timestamp);
-    },
-  });
-  return found;
+  const { equalBefore, offset } = anchor;
+  const equal: number[] = [];
+  const visit = (at: number) =>
+    equal.push(at) > (equalBefore ?? Infinity) || (equalBefore === undefined && at >= offset);
+  await scanEqual(cluster, log, { anchor, visit });
+  return equalBefore === undefined && equal.includes(offset) ? offset : equal[equalBefore ?? 0] ?? null;
 }
 
-/** Whether a log that lacks the anchor's record may still have the exported offsets, as after compaction or an edit. */
-async function mayHaveSameOffsets(cluster: Cluster, log: Log, anchor: Anchor): Promise<boolean> {
-  if (log.start < anchor.logStart || (log.end > 0 && log.end < anchor.logEnd)) return false;
-  let hasOtherRecord = false;
-  const visit = ({ timestamp }: FetchedRecord) => hasOtherRecord = timestamp !== anchor.timestamp;
-  await scan(cluster, log, { from: anchor.offset, to: anchor.offset + 1, visit });
-  return !hasOtherRecord;
-}
-
-function refusal(log: Log, { committed }: Anchor, reason: string): OperationError {
+function refusal(place: TopicPartition, { committed }: Anchor, reason: string): OperationError {
   return new OperationError(
     "conflict",
-    `cannot import offset ${committed} of ${keyOf(log)}: ${reason}`,
+    `cannot import offset ${committed} of ${keyOf(place)}: ${reason}`,
     'Import all records first, into as many partitions. To commit the offset as it is, remove its field "anchor".',
   );
 }
 
 async function translated(cluster: Cluster, log: Log, anchor: Anchor): Promise<number> {
   const { committed } = anchor;
+  if (anchor.topicId === log.topicId && log.topicId !== ZERO_UUID) return committed;
   // The copy of a partition without records starts again at 0, and the group has read nothing of it.
-  if (anchor.offset === NO_RECORD) return log.end < anchor.logStart ? log.start : committed;
+  if (anchor.offset === NO_RECORD) return log.start;
+  if (log.partitions !== anchor.partitions) {
+    const reason = `the exported topic had ${
+      counted(anchor.partitions, "partition")
+    }, and this one has ${log.partitions}`;
+    throw refusal(log, anchor, reason);
+  }
   const found = await locate(cluster, log, anchor);
-  const hasMoved = found !== null && found !== anchor.offset;
-  if (log.partitions < anchor.partitions || (hasMoved && log.partitions > anchor.partitions)) {
-    throw refusal(
-      log,
-      anchor,
-      `the exported topic had ${counted(anchor.partitions, "partition")}, and this one has ${log.partitions}`,
-    );
-  }
   if (found === null) {
-    if (await mayHaveSameOffsets(cluster, log, anchor)) return committed;
-    throw refusal(
-      log,
-      anchor,
-      "this partition has other offsets, and lacks the record that shows where the group continues",
-    );
+    throw refusal(log, anchor, "this partition lacks the record at which the group continues");
   }
-  const next = anchor.offset < committed ? found + 1 : found;
-  if (found !== anchor.offset || next >= committed) return found === anchor.offset ? committed : next;
-  // The exported partition had a gap after the record, which a copy has closed.
-  let hasRecord = false;
-  await scan(cluster, log, { from: next, to: committed, visit: () => hasRecord = true });
-  return hasRecord || log.end < committed ? next : committed;
+  return anchor.offset < committed ? found + 1 : found;
 }
 
 /** Replaces each offset that has an anchor with the offset of the same place in this cluster's partition. */
@@ -218,6 +222,10 @@ export async function withTranslatedOffsets<T extends Position>(
   const logs = await readableLogs(cluster, anchored.filter(({ topic }) => mirrored?.has(topic) !== true));
   return await mapConcurrently(positions, async (one) => {
     const log = logs.get(keyOf(one));
-    return log && isAnchored(one) ? { ...one, offset: await translated(cluster, log, one.anchor!) } : one;
+    // The commit itself fails for a missing partition.
+    const exists = cluster.known(one.topic)?.partitions[one.partition] !== undefined;
+    if (!isAnchored(one) || mirrored?.has(one.topic) || !exists) return one;
+    if (log === undefined) throw refusal(one, one.anchor!, "its records cannot be read");
+    return { ...one, offset: await translated(cluster, log, one.anchor!) };
   });
 }

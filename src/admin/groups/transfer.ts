@@ -67,10 +67,7 @@ export const exportOffsets = operation({
   },
 });
 
-/**
- * Returns a function that warns of an offset outside its partition. Brokers store such an offset, and a restore may
- * import it before the records, so it is not refused.
- */
+/** Returns a function that warns of an offset outside its partition, which brokers store like any other. */
 async function rangeWarnings(cluster: Cluster, offsets: readonly OffsetToCommit[]) {
   await cluster.refresh([...new Set(offsets.map(({ topic }) => topic))]);
   const exists = ({ topic, partition }: OffsetToCommit) =>
