@@ -433,7 +433,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--from --until -p --partition --filter -n --count -e --exit --idle-timeout --latest-per-key --committed --format -o --json-values --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--from --until -p --partition --filter -n --count -e --exit --idle-timeout --latest-per-key --committed --uncommitted --format -o --json-values --null --no-decode --key-as --value-as --registry -g --group --assignor --session-timeout --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
@@ -533,7 +533,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--topic --all-topics --to --share --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--topic --all-topics --to --share --force --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names group) ;;
         esac ;;
       esac ;;
@@ -860,7 +860,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="-y --yes --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--force -y --yes --dry-run --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names mirror) ;;
         esac ;;
       esac ;;
@@ -1106,7 +1106,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--plan --dry-run --prune --scope -y --yes --force --reset-secrets --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--plan --dry-run --prune --scope -y --yes --force --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1677,7 +1677,7 @@ __sluice_words() {
         --decode) words="auto offsets transactions metadata share none" ;;
         -o | --output) words="text json" ;;
         *) case $cur in
-          -*) words="--batches --show-secrets --from --decode -o --output -h --help" ;;
+          -*) words="--batches --uncommitted --show-secrets --from --decode -o --output -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
@@ -1902,7 +1902,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--http --http-tls --allow-host --login --no-login --read-only --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--http --http-tls --allow-remote --allow-host --login --no-login --read-only --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
         esac ;;
       esac ;;
     "bench "*)

@@ -1,6 +1,6 @@
 /** The exports of `sluice/stream`. Loading this file also fills the class registry and installs the argument checks. */
 
-import { warnOfUnusedArguments } from "./dsl/arguments.ts";
+import { refuseUnusedArguments } from "./dsl/arguments.ts";
 import { classes } from "./dsl/classes.ts";
 import { GroupedStream } from "./dsl/groups/grouped_stream.ts";
 import { GroupedTable } from "./dsl/groups/grouped_table.ts";
@@ -8,7 +8,7 @@ import { KStream } from "./dsl/kstream.ts";
 import { KTable } from "./dsl/ktable.ts";
 
 Object.assign(classes, { KStream, KTable, GroupedStream, GroupedTable });
-warnOfUnusedArguments();
+refuseUnusedArguments();
 
 export { globalTable, stream, table } from "./dsl/sources.ts";
 export { type ProcessorContext, store, windowStore } from "./dsl/processor.ts";

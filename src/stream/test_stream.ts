@@ -76,7 +76,7 @@ export async function testStream(declare: () => unknown, options: TestOptions = 
   const application = await declared(declare);
   const topology = topologyOf(application, applicationId);
   let lateCount = 0;
-  const warnings = [...topology.mistakes, ...orderNotes(topology)];
+  const warnings = [...orderNotes(topology)];
   const warn = (text: string) => void (warnings.includes(text) || warnings.push(text));
   Object.assign(topology.schemas, { registry: await givenSchemas(schemas, null), isTest: true, warn });
   const written = new Map<string, SinkRecord[]>();

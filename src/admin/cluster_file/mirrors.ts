@@ -105,7 +105,10 @@ export const mirrorsSection: Section = {
       );
       tellBeyond(options, "mirror", others);
       for (const mirror of others.filter((name) => isPruned(options, name))) {
-        steps.push(...(await section.requested(deleteMirror.plan(options.cluster, { mirror }))).steps);
+        steps.push(
+          ...(await section.requested(deleteMirror.plan(options.cluster, { mirror, force: options.force })))
+            .steps,
+        );
       }
       return steps;
     };

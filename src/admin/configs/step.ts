@@ -13,7 +13,7 @@ import {
 } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
-import { baseName, POLICY_CONFIG } from "../../config/listeners/listener_prefix.ts";
+import { baseName, POLICY_CONFIG, policyPrefixOf } from "../../config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table, topicTable } from "../../config/table.ts";
 import { DeadLetterConfig } from "../../core/dead_letters.ts";
 import type { Change } from "../change.ts";
@@ -60,7 +60,7 @@ export function ownSource({ type, name }: ConfigResource): ConfigEntry["source"]
 }
 
 interface StepOptions {
-  /** Whether the change may delete records of internal topics, such as `__consumer_offsets`, or set an unknown security config. */
+  /** Whether the change may delete records of internal topics, such as `__consumer_offsets`, or set an unknown broker config. */
   readonly force?: boolean;
   /** Whether the plan shows an old value only if it is set on the resource itself. */
   readonly hidesInherited?: boolean;
@@ -85,7 +85,7 @@ export async function configStep(
   // A topic that the broker does not know has no old records.
   const isNew = known.now === null && topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const ineffectiveReasons = sent.map((config) => whyIneffective(config, { ...known, resource }));
-  if (resource.type === ResourceType.BROKER && !options.force) refuseUnknownSecurity(sent, known);
+  if (resource.type === ResourceType.BROKER && !options.force) refuseUnknown(sent, known);
   const acting = sent.filter((_, index) => ineffectiveReasons[index] === null);
   const edit = { source, defaults: asSent(brokerTable, options.defaults ?? []) };
   const lossesBy = (changes: readonly ConfigChange[]) =>
@@ -163,7 +163,7 @@ function overridesOf(changes: readonly ConfigChange[], { askedIds, effective }: 
   );
 }
 
-/** Apache Kafka and earlier releases store a topic policy as an unknown config, which has no effect. */
+/** Apache Kafka stores a topic policy as an unknown config, which has no effect. */
 function unenforcedPolicy(
   changes: readonly ConfigChange[],
   { askedIds, effective }: KnownConfigs,
@@ -224,16 +224,16 @@ function asSent<T extends ConfigChange>(table: Table, configs: readonly T[]): T[
   return configs.map((one) => ({ ...one, value: one.value && sentValue(table, one.name, one.value) }));
 }
 
-/** Brokers store a config of any name, so a misspelled one would leave a listener open. */
-function refuseUnknownSecurity(configs: readonly ConfigChange[], { effective }: KnownConfigs): void {
+/** Brokers store a config of any name, so an unknown one would have no effect, such as a protection that stays off. */
+function refuseUnknown(configs: readonly ConfigChange[], { effective }: KnownConfigs): void {
   const unknown = configs.find(({ name, value }) =>
-    value !== null && /^(ssl|sasl)\./.test(baseName(name)) && !definitionIn(brokerTable, baseName(name)) &&
+    value !== null && !definitionIn(brokerTable, baseName(name)) && policyPrefixOf(name) === null &&
     !effective.flat().some((one) => one.name === baseName(name) && !one.isSensitive)
   );
   if (unknown === undefined) return;
   throw new OperationError(
     "invalid",
-    `unknown security config ${unknown.name}; correct it, or pass --force if a plugin of Apache Kafka reads it`,
+    `unknown config ${unknown.name}; correct it, or pass --force if a plugin of Apache Kafka reads it`,
   );
 }
 

@@ -10,6 +10,7 @@ import type { CommittedOffset, OffsetToCommit } from "../../client/group/group_o
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { comparePlaces, partitionsByTopic, type TopicPartition } from "../../client/leaders.ts";
+import { applicationTopic } from "../../core/topic_names.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { GroupPermission, TopicPermission } from "../../security/acl/permissions.ts";
 import {
@@ -91,12 +92,18 @@ export const resetGroup = changeOperation({
       maxItems: 100_000,
     })),
     share: withDefault(boolean({ description: "If the group does not exist, create a share group." }), false),
+    force: withDefault(
+      boolean({
+        description: "Move a stream application with stores backward, although records then count twice.",
+      }),
+      false,
+    ),
     dryRun: withDefault(boolean({ description: "Only show what would change." }), false),
   },
   output: struct({ groupId: string(), dryRun: boolean(), moves: list(move), warnings }),
   isDryRun: ({ dryRun }) => dryRun,
   waitsFor: "coordinator",
-  async plan(cluster, { group, to, shift, offsets, share, dryRun, ...input }) {
+  async plan(cluster, { group, to, shift, offsets, share, force, dryRun, ...input }) {
     if (
       offsets === undefined
         ? (to === undefined) === (shift === undefined)
@@ -140,17 +147,16 @@ export const resetGroup = changeOperation({
     const caveat = topics === undefined && await mayMissTopics(cluster)
       ? `the reset of group "${group}" may be incomplete: it covers only the topics that this user is authorized to see`
       : undefined;
-    const rewound = planned.find((one) => one.offset < (now!.get(keyOf(one)) ?? 0));
-    const keepsState = rewound !== undefined && await hasChangelogs(cluster, description);
-    const warningOf = (one: OffsetToCommit) => keepsState && one === rewound ? KEEPS_STATE : undefined;
-    const steps = commitSteps(cluster, { group, type, offsets: planned, committed, ranges, warningOf });
+    const isRewound = planned.some((one) => one.offset < (now!.get(keyOf(one)) ?? 0));
+    if (isRewound && !force) await mustBeStateless(cluster, description);
+    const steps = commitSteps(cluster, { group, type, offsets: planned, committed, ranges });
     const risky = new Set(changesIn({ steps }).filter(({ risk }) => risk === "data").map(({ name }) => name));
     const marked = moves.map((one) =>
       risky.has(`${group} ${keyOf(one)}`) ? { ...one, risk: "data" as const } : one
     );
     return {
       steps: steps.map((one) => ({ ...one, caveat })),
-      pinnedInput: { offsets: planned, share },
+      pinnedInput: { offsets: planned, share, force },
       output: () => ({ groupId: group, dryRun, moves: marked, ...warningsOf([caveat]) }),
     };
   },
@@ -168,21 +174,30 @@ async function skipsNoRecord(cluster: Cluster, one: Infer<typeof move>): Promise
   return (await nextTimestamp(cluster, one, { offset, endOffset: one.after })).timestamp === Infinity;
 }
 
-const KEEPS_STATE =
-  "the stores of the application keep their contents, so records that are read again count twice; " +
-  "to start with empty stores, delete its internal topics and the state.dir of each instance";
-
 /** Only a streams group has its topology on the broker. For other groups, the name of the topic decides. */
 function isRepartitionTopic({ groupId, internalTopics }: GroupDescription, topic: string): boolean {
   return internalTopics?.repartitions.includes(topic) ??
     (topic.startsWith(`${groupId}-`) && topic.endsWith("-repartition"));
 }
 
-/** Whether a changelog topic of a streams group exists. */
-async function hasChangelogs(cluster: Cluster, { internalTopics }: GroupDescription): Promise<boolean> {
-  if (internalTopics === undefined || internalTopics.changelogs.length === 0) return false;
-  const { topics } = await cluster.refresh(internalTopics.changelogs);
-  return topics.some(({ partitions }) => partitions.length > 0);
+/** Throws if the group is a stream application, of Sluice or Kafka Streams, and one of its changelog topics exists. */
+async function mustBeStateless(
+  cluster: Cluster,
+  { groupId, internalTopics }: GroupDescription,
+): Promise<void> {
+  const names = (await cluster.refresh(internalTopics?.changelogs ?? null)).topics
+    .flatMap(({ name, partitions }) => partitions.length > 0 ? name ?? [] : []);
+  const isSluice = names.includes(applicationTopic(groupId));
+  const isChangelog = (name: string) => name.startsWith(`${groupId}-`) && name.endsWith("-changelog");
+  if (!(internalTopics === undefined ? isSluice && names.some(isChangelog) : names.length > 0)) return;
+  const reset = isSluice
+    ? `run "sluice stream reset ${groupId}"`
+    : "delete its internal topics and the state.dir of each instance";
+  throw new OperationError(
+    "conflict",
+    `the stores of the application "${groupId}" would keep their contents, so records that are read again would count ` +
+      `twice; to start with empty stores, ${reset}, or else pass --force`,
+  );
 }
 
 const STOP_MEMBERS = 'stop its consumers first, and remove killed ones with "sluice group remove-member"';

@@ -1,6 +1,6 @@
 /**
  * The operations that end the mirroring of another cluster's topics. `promoteMirror` makes the local topics writable.
- * `deleteMirror` forces a promotion, and then deletes the mirror's definition.
+ * `deleteMirror` promotes them too, and then deletes the mirror's definition.
  */
 
 import { counted, firstOf } from "../../core/text/amounts.ts";
@@ -31,6 +31,13 @@ import { STATUS_QUERY } from "./status.ts";
 
 const MAX_NAMED = 10;
 const MAX_WAIT_MS = 86_400_000;
+const QUIET_MS = 2_000;
+const WAIT_MS = 30_000;
+
+const force = withDefault(
+  boolean({ description: "Do not wait for the source, and report what may be missing." }),
+  false,
+);
 
 const output = struct({
   topics: list(string(), { description: "The topics that became writable." }),
@@ -61,17 +68,14 @@ export const promoteMirror = changeOperation({
   input: {
     mirror: mirrorName,
     topics: optional(topicNames),
-    force: withDefault(
-      boolean({ description: "Do not wait for the source, and report what may be missing." }),
-      false,
-    ),
+    force,
     quietMs: withDefault(
       integer({
         description: "How long the source must have had no writes.",
         minimum: 0,
         maximum: MAX_WAIT_MS,
       }),
-      2_000,
+      QUIET_MS,
     ),
     waitMs: withDefault(
       integer({
@@ -79,7 +83,7 @@ export const promoteMirror = changeOperation({
         minimum: 0,
         maximum: MAX_WAIT_MS,
       }),
-      30_000,
+      WAIT_MS,
     ),
   },
   output,
@@ -120,15 +124,20 @@ export const deleteMirror = changeOperation({
   route: "DELETE /mirrors/{mirror}",
   tag: "Mirrors",
   summary: "Deletes a mirror and its credentials, and keeps its topics",
-  description: "Topics that are still read-only become writable at once, as after a forced promotion.",
+  description:
+    "Topics that are still read-only are promoted first. Without `force`, an incomplete copy is refused.",
   needs: [ClusterPermission.ALTER],
-  input: { mirror: mirrorName },
+  input: { mirror: mirrorName, force },
   output,
-  async plan(cluster, { mirror: name }) {
-    const promotion = new Promotion(cluster, name, { topics: null, force: true, quietMs: 0, waitMs: 0 });
-    const mirror = await promotion.query();
+  async plan(cluster, { mirror: name, force: isForced }) {
+    const hasReadOnlyTopics = (await queryMirror(cluster, name)).topics.length > 0;
     await checkPermission(cluster, name);
-    const warning = mirror.topics.length > 0 &&
+    const force = isForced || !hasReadOnlyTopics;
+    const times = force ? { quietMs: 0, waitMs: 0 } : { quietMs: QUIET_MS, waitMs: WAIT_MS };
+    const promotion = new Promotion(cluster, name, { topics: null, force, ...times });
+    const mirror = await promotion.query(force ? undefined : STATUS_QUERY);
+    if (!force) mustBePromotable(mirror);
+    const warning = isForced && hasReadOnlyTopics &&
       {
         warning:
           "this is a forced promotion: its topics keep their records, but never get those that are not copied yet",

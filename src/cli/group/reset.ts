@@ -12,7 +12,7 @@ import { say, warn } from "../context.ts";
 import { argument, message, multiple, option, string, toggle, valueOf } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenTopic } from "../shared/group_names.ts";
-import { dryRunFlag, runChange } from "../shared/change.ts";
+import { dryRunFlag, forceFlag, runChange } from "../shared/change.ts";
 
 /** An ordinary position, or a shift by a number of offsets relative to the committed offset. */
 type ResetPosition = Position | { readonly at: "shift"; readonly by: number };
@@ -43,6 +43,7 @@ const flags = {
       message`The new position: start, end, an offset, -N for N records before the end, a time (in UTC unless it has a time zone, or in Unix milliseconds), -15m for a time before now, or shift:N and shift:-N for N offsets from the committed one. The marker of a transaction has an offset too.`,
   }),
   share: toggle("--share", message`If the group does not exist, create a share group.`),
+  force: forceFlag,
   dryRun: dryRunFlag,
 };
 
@@ -64,10 +65,10 @@ export const resetCommand = defineCommand({
     if (options.allTopics === (options.topics.length > 0)) {
       throw new UsageError("exactly one of --topic and --all-topics is required");
     }
-    const { name: group, to, share } = options;
+    const { name: group, to, share, force } = options;
     const target = to.at === "shift" ? { shift: to.by } : { to };
     const topics = options.allTopics ? undefined : options.topics;
-    await runChange(resetGroup, { group, topics, share, ...target }, {
+    await runChange(resetGroup, { group, topics, share, force, ...target }, {
       options,
       context,
       showsDryRun: true,

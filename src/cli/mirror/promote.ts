@@ -90,15 +90,20 @@ export const promoteCommand = defineCommand({
 });
 
 export const deleteCommand = defineCommand({
-  options: { name, yes: yesFlag, dryRun: dryRunFlag },
+  options: {
+    name,
+    force: toggle("--force", message`Delete the mirror even if its copy is incomplete.`),
+    yes: yesFlag,
+    dryRun: dryRunFlag,
+  },
   sharedOptions: resultFlags,
   description:
-    message`Deletes a mirror and its credentials. Its topics keep their records. Topics that are still read-only become writable at once, as after a forced promotion; on a terminal, the command asks first.`,
+    message`Deletes a mirror and its credentials. Its topics keep their records. Topics that are still read-only are promoted first, so an incomplete copy is refused without --force. With --force on a terminal, the command asks first.`,
   examples: [["sluice mirror delete production", "After a migration"]],
   run(options, context) {
-    const { name: mirror, yes, dryRun } = options;
+    const { name: mirror, force, yes, dryRun } = options;
     const ask = async (changes: readonly Change[]) => {
-      // Scripts have never needed --yes here. Only the deletion of a mirror with read-only topics has a warning.
+      // Only the forced deletion of a mirror with read-only topics has a warning.
       if (yes || dryRun || !context.process.stdin.isTerminal || changes[0]!.warning === undefined) {
         return null;
       }
@@ -106,7 +111,7 @@ export const deleteCommand = defineCommand({
       return `delete mirror "${mirror}" and force its promotion`;
     };
     return withCluster(options, context, async (cluster) => {
-      const plan = await confirmedPlan(() => deleteMirror.plan(cluster, { mirror }), ask, context);
+      const plan = await confirmedPlan(() => deleteMirror.plan(cluster, { mirror, force }), ask, context);
       return await runPlan(plan, {
         cluster,
         context,

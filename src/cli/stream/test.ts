@@ -216,7 +216,6 @@ async function run(
     idleTimeoutMs: options.idleTimeout ?? null,
   });
 
-  await warn(context, topology.mistakes);
   for (const note of orderNotes(topology)) await sayLine(context, `note: ${note}`);
 
   let hasFailed = false;

@@ -1,9 +1,9 @@
 /**
- * Wraps the methods of streams and tables to warn of surplus arguments, and of arguments that should be functions.
+ * Wraps the methods of streams and tables to refuse surplus arguments, and arguments that should be functions.
  * Applications run without a type check. index.ts installs the wrappers once, when it is loaded.
  */
 
-import { noteMistake } from "../graph/mistakes.ts";
+import { UsageError } from "../../core/errors.ts";
 import { Branches } from "./branches.ts";
 import { CogroupedStream } from "./groups/cogrouped_stream.ts";
 import { GroupedStream } from "./groups/grouped_stream.ts";
@@ -43,7 +43,9 @@ function addArgumentChecks<T>(
       const made = method.apply(this, given);
       for (const at of functions[name] ?? USUAL_FUNCTIONS[name] ?? []) {
         if (typeof given[at] === "function") continue;
-        noteMistake(`${name}: argument ${at + 1} has the type ${typeof given[at]}; expected a function`);
+        throw new UsageError(
+          `${name}: argument ${at + 1} has the type ${typeof given[at]}; expected a function`,
+        );
       }
       return made;
     };
@@ -53,8 +55,8 @@ function addArgumentChecks<T>(
 /** A join by a foreign key has a second function. */
 const ofTableJoin: MaxArguments = (given) => typeof given[2] === "function" ? 4 : 3;
 
-/** Makes all methods warn of arguments that they would ignore, and of missing functions. */
-export function warnOfUnusedArguments(): void {
+/** Makes all methods refuse arguments that they would ignore, and missing functions. */
+export function refuseUnusedArguments(): void {
   addArgumentChecks(KStream, {
     filter: 1,
     filterNot: 1,

@@ -2,9 +2,9 @@
  * Validates the options and arguments of stream operators at run time, because applications run without a type check.
  */
 
+import { UsageError } from "../../core/errors.ts";
 import { checkFields } from "../../core/input/options.ts";
 import { ANY, type Rule } from "../../core/input/rules.ts";
-import { noteMistake } from "../graph/mistakes.ts";
 
 export const SERDE_OPTIONS = ["key", "value"] as const;
 export const STORE_OPTIONS = [...SERDE_OPTIONS, "store"] as const;
@@ -38,12 +38,13 @@ export function checked<T>(operator: string, options: T, known: readonly string[
   return options;
 }
 
-/** Warns if a call has more than `most` arguments. An error would break applications that are already deployed. */
+/** Throws {@link UsageError} if a call has more than `most` arguments. */
 export function checkArguments(operator: string, given: ArrayLike<unknown>, most: number): void {
   const extra = Array.from(given).findLastIndex((one) => one !== undefined) + 1 - most;
   if (extra <= 0) return;
-  const ignored = extra === 1 ? "the last argument is" : `the last ${extra} arguments are`;
-  noteMistake(`${operator}: ${ignored} ignored; "sluice help stream-reference" says where each option goes`);
+  throw new UsageError(
+    `${operator}: too many arguments; expected at most ${most}. "sluice help stream-reference" says where each option goes`,
+  );
 }
 
 function ruleOf(name: string): Rule {

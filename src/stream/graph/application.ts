@@ -1,7 +1,6 @@
 /** Collects the streams, tables and operators that a user's stream application declares. */
 
 import { UsageError } from "../../core/errors.ts";
-import { takeMistakes } from "./mistakes.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { ApplicationSchemas } from "../serdes/schemas.ts";
 import type { GlobalTable } from "./topology.ts";
@@ -15,8 +14,6 @@ export class Application {
   readonly schemas: ApplicationSchemas = { registry: null, isTest: false, warn() {} };
   /** The generated names, each paired with its base name (the name without the number). */
   readonly families: (readonly [name: string, family: string])[] = [];
-  /** Warnings about how the application has called its operators. */
-  readonly mistakes: string[] = [];
   readonly #counts = new Map<string, number>();
 
   /** Adds an operator after `parents`. */
@@ -88,7 +85,6 @@ export async function declared(declare: () => unknown): Promise<Application> {
     module = await declare();
   } finally {
     shared[place] = undefined;
-    application.mistakes.push(...takeMistakes());
   }
   if (typeof module !== "object" || module === null) return application;
   if (application.nodes.length === 0) return known.get(module) ?? application;

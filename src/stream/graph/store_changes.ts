@@ -157,7 +157,7 @@ export interface StoreChanges {
   /** Descriptions of the store changes that would lose state or misread it. */
   readonly conflicts: readonly string[];
   /**
-   * Descriptions of the changes that need only a warning: added stores, removed stores, changed sources or operators,
+   * Descriptions of the changes that need only a warning: added stores, removed stores, changed sources,
    * and changed window settings.
    */
   readonly notes: readonly string[];
@@ -224,6 +224,7 @@ export function storeChanges(
     `store "${name}" is no longer used, and its state stays in ${topic}`
   );
   const mixed: string[] = [];
+  const misfits: string[] = [];
   const conflicts = now.flatMap((store) => {
     const before = named(former, store.name);
     if (before === undefined) return [];
@@ -242,8 +243,8 @@ export function storeChanges(
       }, but the application would now read them as ` +
         `${store[misread]}`;
     }
-    if (!hasTopicBytes) mixed.push(...shapeNotes(before, store));
-    mixed.push(...operatorNotes(before, store));
+    if (!hasTopicBytes) misfits.push(...shapeNotes(before, store));
+    misfits.push(...operatorNotes(before, store));
     if (differs("subtraction")) {
       mixed.push(
         `the steps between a table and its aggregate in store "${store.name}" have changed; if they give other ` +
@@ -280,6 +281,7 @@ export function storeChanges(
       ? `store "${store.name}" may now belong to a different operator, which would inherit its state`
       : [];
   });
+  conflicts.push(...misfits);
   // Reports a conflict if one store was removed and another was added, because the store was most likely renamed.
   // A table can be filled again from its topic, but not through `toTable`, whose store names no operator.
   const isRenamed = removed.some(({ isFilled, inputs = [] }) =>

@@ -98,7 +98,6 @@ export function topologyOf(application: Application, applicationId: string): Top
     subtopologies,
     globalTables: application.globals,
     schemas: application.schemas,
-    mistakes: application.mistakes,
     families: [...application.families].sort(([one], [other]) => other.length - one.length),
     keyForm: new KeyForm(),
   };

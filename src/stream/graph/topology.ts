@@ -18,8 +18,6 @@ export interface Topology {
    * Holds the application's schema registry. The code that runs the application sets it before the first task starts.
    */
   readonly schemas: ApplicationSchemas;
-  /** Warnings about how the application has called its operators. */
-  readonly mistakes: readonly string[];
   /** How the application serializes keys that are objects. It is configured before the first task starts. */
   readonly keyForm: KeyForm;
   /**

@@ -237,7 +237,6 @@ export class StreamInstance {
     const haveTopicsChanged = watchTopics(cluster, topology);
     await application.checkBeforeSession();
     this.#taskCounts = topology.subtopologies.map((one) => taskCount(one, counts));
-    for (const mistake of topology.mistakes) this.#warnOnce(mistake);
     this.#warnOnce(fewerReplicasIn(cluster, topology));
     await this.#startQueries();
     this.#firstTopics ??= this.#options.startAt === "end"

@@ -16,7 +16,7 @@ async function linesOf(file: string, lines: readonly string[]): Promise<string[]
   const topology = topologyOf(await declared(() => import(pathToFileURL(file).href)), "app");
   topology.schemas.isTest = true;
   const seen: string[] = [];
-  const warnings = [...topology.mistakes, ...orderNotes(topology)];
+  const warnings = [...orderNotes(topology)];
   const run = new LocalRun(topology, {
     wallMs: Date.parse(`${DAY}12:00:00Z`),
     written: (topic, { key, value }) => {

@@ -2,7 +2,7 @@
  * Keeps two applications whose files have the same name, such as `main.ts`, from sharing the application id that the
  * name gives them. The second would take the offsets of the first, and skip the records that the first has read.
  *
- * A file is a new version of the application if it has the same path, or shares a sink with it.
+ * A file is a new version of the application only if it has the same path.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -12,7 +12,7 @@ import { applicationTopic } from "../../../core/topic_names.ts";
 import { topicsRead, type Topology } from "../../graph/topology.ts";
 import { isDenied, positionsOf } from "./state_checks.ts";
 
-/** The key of the entry in the application's topic. Its value is a JSON array of the path and the sinks. */
+/** The key of the entry in the application's topic. Its value is a JSON array that begins with the path. */
 const OWNER_ENTRY = "owner file";
 
 export interface ApplicationFile {
@@ -21,8 +21,6 @@ export interface ApplicationFile {
   /** Whether the application id was taken from the file's name, because the user gave none. */
   readonly namesApplication: boolean;
 }
-
-const sinksOf = ({ subtopologies }: Topology) => [...new Set(subtopologies.flatMap(({ sinks }) => sinks))];
 
 /** Runs `task` if the application has a topic of its own. Returns undefined if it has none, or access is denied. */
 async function inOwnTopic<T>(
@@ -52,19 +50,16 @@ export async function checkOwnerFile(
   const { applicationId, subtopologies } = topology;
   const stored = file.namesApplication ? await storedOwner(cluster, applicationId) : undefined;
   if (stored === undefined) return;
-  const [path, ...formerSinks] = JSON.parse(stored) as string[];
-  const sinks = sinksOf(topology);
-  const writesAlike = sinks.some((topic) => formerSinks.includes(topic)) ||
-    sinks.length + formerSinks.length === 0;
-  if (path === file.path || writesAlike) return;
+  const [path] = JSON.parse(stored) as string[];
+  if (path === file.path) return;
   const read = topicsRead(topology);
   const hasPatterns = subtopologies.some(({ patterns }) => patterns.length > 0);
   const positions = await positionsOf(cluster, applicationId);
   if (!positions.some(({ topic, offset }) => offset > 0 && (hasPatterns || read.has(topic)))) return;
   throw new UsageError(
     `the application id "${applicationId}" belongs to another application, ${path}, so this one would skip the ` +
-      `records that the other has read; pass ${flag} NAME. If this is a new version of that application, pass ` +
-      `${flag} ${applicationId} once`,
+      `records that the other has read; pass ${flag} NAME. If this is the same application in another place, pass ` +
+      `${flag} ${applicationId}`,
   );
 }
 
@@ -75,7 +70,7 @@ export async function saveOwnerFile(
   file: ApplicationFile,
 ): Promise<void> {
   const { applicationId } = topology;
-  const owner = JSON.stringify([file.path, ...sinksOf(topology)]);
+  const owner = JSON.stringify([file.path]);
   if (await storedOwner(cluster, applicationId) === owner) return;
   await inOwnTopic(cluster, applicationId, () => writeEntry(cluster, applicationId, [OWNER_ENTRY, owner]));
 }
