@@ -146,17 +146,10 @@ export const topicsSection: Section = {
       });
       const mirrored = await mirroredTopics(cluster, [...existing.keys()]);
       const unnamed = usersTopics([...existing.values()]).map(({ name }) => name)
-        .filter((name) => !entries.has(name) && !isReserved(name) && !mirrored?.has(name));
+        .filter((name) => !entries.has(name) && !isReserved(name) && !mirrored.has(name));
       tellBeyond(options, "topic", unnamed);
       const others = unnamed.filter((name) => isPruned(options, name));
       if (others.length === 0) return [...moves, ...concurrent(steps.flat())];
-      if (mirrored === null) {
-        throw section.impossible(
-          `cannot prune topic "${
-            others[0]
-          }", because it may belong to a mirror; with brokers of an earlier release, checking that needs DESCRIBE on the cluster`,
-        );
-      }
       const uses = await usesOf(cluster);
       const deletions = await mapConcurrently(
         others,

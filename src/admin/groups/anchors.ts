@@ -219,12 +219,12 @@ export async function withTranslatedOffsets<T extends Position>(
   const anchored = positions.filter(isAnchored);
   // A mirror has the offsets of its source, even if it lacks the records yet.
   const mirrored = await mirroredTopics(cluster, [...new Set(anchored.map(({ topic }) => topic))]);
-  const logs = await readableLogs(cluster, anchored.filter(({ topic }) => mirrored?.has(topic) !== true));
+  const logs = await readableLogs(cluster, anchored.filter(({ topic }) => !mirrored.has(topic)));
   return await mapConcurrently(positions, async (one) => {
     const log = logs.get(keyOf(one));
     // The commit itself fails for a missing partition.
     const exists = cluster.known(one.topic)?.partitions[one.partition] !== undefined;
-    if (!isAnchored(one) || mirrored?.has(one.topic) || !exists) return one;
+    if (!isAnchored(one) || mirrored.has(one.topic) || !exists) return one;
     if (log === undefined) throw refusal(one, one.anchor!, "its records cannot be read");
     return { ...one, offset: await translated(cluster, log, one.anchor!) };
   });

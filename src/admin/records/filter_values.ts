@@ -236,32 +236,12 @@ export const textMethods: Readonly<Record<string, (text: string, argument: strin
   trim: (text) => text.trim(),
 };
 
-/** A date with the name of its month, as HTTP, mail and `Date.toString` write it, or with slashes. */
-const OTHER_DATE = /\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\b.*\d{4}|\d\/\d+\/\d/i;
-const ZONE = /\b(GMT|UTC?|[ECMP][SD]T)\b|\dZ|:\d\d ?[+-]\d/i;
 const MAX_TIME_LENGTH = 100;
-/** The zones that `Date.parse` knows by name (RFC 5322). */
-const ZONE_OFFSETS: Readonly<Record<string, string>> = {
-  EDT: "-04",
-  EST: "-05",
-  CDT: "-05",
-  CST: "-06",
-  MDT: "-06",
-  MST: "-07",
-  PDT: "-07",
-  PST: "-08",
-};
 
-/** Reads a time as `Date.parse` does, but in UTC unless the text names a zone. Returns null for any other text. */
+/** Reads a time in ISO 8601, in UTC unless it has an offset. Returns null for any other text. */
 export function parseTime(text: string): number | null {
-  if (text.length > MAX_TIME_LENGTH) return null;
-  if (!OTHER_DATE.test(text)) {
-    return parseMoment(
-      // Java writes the region after the offset (RFC 9557).
-      text.replace(/(?<=Z|[+-]\d\d:\d\d)\[[^\]]+\]$/, "")
-        .replace(/[ECMP][SD]T$/, (zone) => ZONE_OFFSETS[zone]!),
-    );
-  }
-  const ms = Date.parse(ZONE.test(text) ? text : `${text} UTC`);
-  return Number.isNaN(ms) ? null : ms;
+  // Java writes the region after the offset (RFC 9557).
+  return text.length > MAX_TIME_LENGTH
+    ? null
+    : parseMoment(text.replace(/(?<=Z|[+-]\d\d:\d\d)\[[^\]]+\]$/, ""));
 }

@@ -82,7 +82,7 @@ export async function searchTopic(
   const topicSuffix = topicSuffixOf(
     await (continuation === undefined ? cluster.topic(topic) : freshTopic(cluster, topic)),
   );
-  if ((TOPIC_SUFFIX.exec(continuation ?? "")?.[0] ?? topicSuffix) !== topicSuffix) {
+  if (continuation?.endsWith(topicSuffix) === false) {
     throw new Problem(
       400,
       `the continuation token is for another topic, or "${topic}" was deleted and created again; start a new search`,
@@ -115,7 +115,7 @@ export async function searchTopic(
 const offsetsIn = (ranges: readonly ScanRange[]) =>
   sum(ranges.map(({ next, end }) => Math.max(0, end - next)));
 
-/** The end of a continuation token, which identifies its topic. The tokens of earlier releases lack it. */
+/** The end of a continuation token, which identifies its topic. */
 const TOPIC_SUFFIX = /\.[\da-f]{12}$/;
 
 /** Uses the name too, because old Kafka brokers have no topic ids. */

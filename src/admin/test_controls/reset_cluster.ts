@@ -66,12 +66,7 @@ async function ask(
   { validateOnly = false } = {},
 ): Promise<ResetContents[]> {
   const action = "reset the cluster";
-  const responses = await askEachBroker(cluster, resetBroker, { request: { scope, validateOnly }, action });
-  if (responses.every((response) => response.scope === scope)) return responses;
-  throw new OperationError(
-    "forbidden",
-    `cannot ${action}: a broker of an earlier release cannot keep the topics`,
-  );
+  return await askEachBroker(cluster, resetBroker, { request: { scope, validateOnly }, action });
 }
 
 async function emptyPartitions(cluster: Cluster, remaining: Set<string>): Promise<void> {

@@ -12,10 +12,10 @@ import { requestHeader } from "../../protocol/header.ts";
 import { envelope } from "../../protocol/messages/58_envelope.ts";
 import { refusalOf } from "../../protocol/refusals.ts";
 import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
+import type { Access } from "../../server/access/access.ts";
 import { isClusterWork } from "../../server/limits/cluster_work.ts";
 import { describeClient } from "../../server/access/forwarded_client.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { Access } from "../../server/access/access.ts";
 import type { ControllerChannel } from "./controller_channel.ts";
 
 export interface ForwardingParts {
@@ -37,7 +37,7 @@ export interface Forwarded<A extends Api> {
  * Forwards a request to the active controller and resolves with the response. Rejects with `NetworkError` on timeout.
  */
 export function forwardToController<A extends Api>(
-  { channel, access, config }: ForwardingParts,
+  { channel, config }: ForwardingParts,
   api: A,
   { request, context }: Forwarded<A>,
 ): Promise<Decoded<A["response"]>> {
@@ -46,14 +46,11 @@ export function forwardToController<A extends Api>(
   const version = context.apiVersion;
   const times = timesOf(request as object, config.get("request.timeout.ms"));
   if (isClusterWork(context.connection)) return channel.send(api, body, { version, ...times });
-  return channel.ask(api.name, async (connection, timeoutMs) => {
-    if (connection.versionsOf(envelope) === undefined && !access.isRestricted) {
-      // Sends the request without an envelope. During an upgrade, the controller may be an older version that supports
-      // no envelopes and checks no permissions.
-      return await connection.send(api, body, { version, timeoutMs });
-    }
-    return await sendEnvelope(connection, api, { body, context, timeoutMs });
-  }, times);
+  return channel.ask(
+    api.name,
+    (connection, timeoutMs) => sendEnvelope(connection, api, { body, context, timeoutMs }),
+    times,
+  );
 }
 
 /**

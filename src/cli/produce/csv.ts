@@ -17,7 +17,6 @@ import { type CellType, type CellTypes, TEXT_CELL } from "../../schemas/cell_typ
 import type { RecordPart } from "../../schemas/wire_format.ts";
 import type { ProduceOptions } from "./command.ts";
 import { type Row, rowsOf } from "./csv_rows.ts";
-import { counted } from "../../core/text/amounts.ts";
 
 /** The parts of `sluice produce` that reading CSV needs beside its flags. */
 export interface CsvReading {
@@ -31,9 +30,6 @@ type CsvOptions = Pick<ProduceOptions, "topic" | "keyColumn" | "jsonColumns" | "
 
 /** A placeholder for the header row and for empty rows. They count for row numbers, but are not sent. */
 const NO_RECORD = new Uint8Array(0);
-
-/** The number of rows at the start of the input, without empty ones, in which a title is recognized. */
-const EXAMINED_ROWS = 12;
 
 /** The numbers that may be a date or time without separators, rather than a count of days or milliseconds. */
 const AMBIGUOUS_TIMES = { dateOrTime: /^[\d.]+$/, timestamp: /^(19|20)\d{6}(\d{4}|\d{6})?$/ };
@@ -52,15 +48,8 @@ export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: numb
 async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): AsyncGenerator<Line[]> {
   let recordOf: ((cells: readonly string[]) => Line) | null = null;
   const lines: Line[] = [];
-  const firstRows: string[][] = [];
   try {
     for await (const rows of batches) {
-      // A pipe's rows are sent as they arrive, so the check ends with the first row after the header.
-      if (firstRows.length < 2) {
-        const filled = rows.filter((row) => !isEmptyRow(row)).slice(0, EXAMINED_ROWS - firstRows.length);
-        firstRows.push(...filled.map(({ record }) => record));
-        refuseTitle(firstRows);
-      }
       for (const row of rows) {
         const cells = row.record;
         const isEmpty = isEmptyRow(row);
@@ -75,7 +64,7 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): A
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    yield [...lines, new UnreadableRest(error.message)];
+    yield [...lines, new UnreadableRest(`${error.message}; this row and all later ones were not sent`)];
   }
 }
 
@@ -88,38 +77,15 @@ function fitsColumns(cells: readonly string[], columns: number): boolean {
   return cells.length >= columns && cells.slice(columns).every((cell) => cell.trim() === "");
 }
 
-/**
- * Throws if the first rows end in a table that has other columns than the first line. The lines above such a table
- * would be stored as records, and all its own rows would fail.
- */
-function refuseTitle(rows: readonly (readonly string[])[]): void {
-  const widthOf = (cells: readonly string[]) => cells.findLastIndex((cell) => cell.trim() !== "") + 1;
-  const columns = widthOf(rows[0] ?? []);
-  const start = rows.findIndex((cells, at) => {
-    const width = widthOf(cells);
-    // Column names are distinct, and are no numbers.
-    const names = cells.slice(0, width).map((cell) => cell.trim());
-    const isHeader = new Set(names).size === width && names.every((name) => Number.isNaN(Number(name)));
-    return isHeader && width !== columns && rows.length - at >= 2 && !fitsColumns(cells, columns) &&
-      rows.slice(at).every((one) => fitsColumns(one, width) && one.length === cells.length);
-  });
-  if (start < 0) return;
-  throw new UsageError(
-    `the file seems to have a title above its header: the first line has ${
-      counted(columns, "column")
-    }, but the ` +
-      `lines from "${rows[start]!.join().slice(0, 60)}" on have ${
-        widthOf(rows[start]!)
-      }; remove the lines above the header`,
-  );
-}
-
 function headerOf(cells: readonly string[]): string[] {
   const names = cells.map((cell) => cell.trim());
   // Drops trailing empty columns, which spreadsheets write.
   while (names.at(-1) === "") names.pop();
   const seen = new Set<string>();
   for (const [index, name] of names.entries()) {
+    if (name.includes("\0")) {
+      throw new UsageError("the input is UTF-16 without a byte-order mark; save it as UTF-8");
+    }
     if (name === "") throw new UsageError(`column ${index + 1} has no name in the header line`);
     if (seen.has(name)) throw new UsageError(`the header line has the column "${name}" twice`);
     seen.add(name);
@@ -144,7 +110,10 @@ function converterFor(names: readonly string[], options: CsvOptions) {
   const keyIndex = keyColumn === undefined ? null : names.indexOf(columnNamed(keyColumn, names));
   return (cells: readonly string[]): Line => {
     if (!fitsColumns(cells, names.length)) {
-      return new UsageError(`the header line has ${names.length} columns, and this row has ${cells.length}`);
+      const title = cells.length > names.length ? "; if the first line is a title, remove it" : "";
+      return new UsageError(
+        `the header line has ${names.length} columns, and this row has ${cells.length}${title}`,
+      );
     }
     const valueAt = (index: number, type = TEXT_CELL) =>
       jsonColumns.includes(names[index]!)

@@ -41,7 +41,7 @@ export async function readLines(
   const { format, whole, schema } = options;
   if (whole) {
     const isJson = format === "json" || schema !== undefined;
-    return generatedLines("input", wholeOf(isJson ? withoutMark(source, { isJson }) : source, maxBytes));
+    return generatedLines("input", wholeOf(isJson ? withoutMark(source) : source, maxBytes));
   }
   if (format === "csv") {
     return (await import("./csv.ts")).csvLines(withoutMark(source), { ...options, ...csv }, maxBytes);

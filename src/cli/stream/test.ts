@@ -108,7 +108,7 @@ export const testCommand = defineCommand({
 });
 
 async function* inputLines(file: string | undefined, { process, platform }: CliContext) {
-  if (file === undefined) yield* linesOf(withoutMark(process.stdin, { isJson: true }));
+  if (file === undefined) yield* linesOf(withoutMark(process.stdin));
   else yield* savedText(file, platform.disk.readFile(process.absolutePath(file))).split(/\r\n?|\n/);
 }
 

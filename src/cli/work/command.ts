@@ -6,6 +6,7 @@ import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlagsWithTimeout } from "../shared/connection/flags.ts";
 import {
   argument,
+  durationWithUnit,
   integer,
   message,
   multiple,
@@ -17,8 +18,6 @@ import {
   valueOf,
   withDefault,
 } from "../shared/values/options.ts";
-
-const jobTimeout = valueOf("DURATION", (text) => ({ ms: parseMs(text), hasUnit: /\D/.test(text) }));
 
 const pause = valueOf("DURATION", (text) => {
   const ms = parseMs(text);
@@ -64,7 +63,7 @@ const flags = {
     }),
     1,
   ),
-  jobTimeout: optional(option("--timeout", jobTimeout, {
+  jobTimeoutMs: optional(option("--timeout", durationWithUnit, {
     description: message`Stop and retry a job that takes longer, such as 30s or 5m (default: no limit).`,
   })),
   rate: optional(option("--rate", valueOf("N/PERIOD", parseRate), {

@@ -46,7 +46,7 @@ const DETAIL_LENGTH = 500;
 
 export function commandJobs(words: readonly string[], options: WorkOptions, context: CliContext): Jobs {
   const { rejectCode = REJECT_CODE, postpone } = options;
-  const jobTimeoutMs = options.jobTimeout?.ms;
+  const { jobTimeoutMs } = options;
   const { process, platform: { timers, clock } } = context;
   if (rejectCode > 255) {
     throw new UsageError(`invalid --reject-code ${rejectCode}; expected an exit code of at most 255`);

@@ -23,10 +23,6 @@ const WAITING =
 export async function runWork(options: WorkOptions, context: CliContext): Promise<void> {
   const topics = topicsOf(options);
   const jobs = jobsOf(options, context);
-  if (options.jobTimeout?.hasUnit === false) {
-    const { ms } = options.jobTimeout;
-    await warn(context, [`--timeout ${ms} has no unit, and means milliseconds; write ${ms}ms or ${ms}s`]);
-  }
   const counts = { accept: 0, release: 0, reject: 0, givenUp: 0, unused: 0 };
   const failures: unknown[] = [];
   let hasWarnedOfRepeatedHeader = false;
@@ -117,8 +113,8 @@ function topicsOf({ topic }: WorkOptions): string[] {
 }
 
 function jobsOf(options: WorkOptions, context: CliContext): Jobs {
-  const { post, words, jobTimeout, group } = options;
-  if (jobTimeout?.ms === 0) {
+  const { post, words, jobTimeoutMs, group } = options;
+  if (jobTimeoutMs === 0) {
     throw new UsageError("invalid --timeout 0; expected a duration above 0, such as 30s");
   }
   if ((options.backoff ?? 0) > (options.maxBackoff ?? Infinity)) {

@@ -40,7 +40,7 @@ const PROBE_TIMEOUT_MS = 2_000;
 
 export function serviceJobs(given: URL, options: WorkOptions, context: CliContext): Jobs {
   const { rejectCode = REJECT_STATUS } = options;
-  const jobTimeoutMs = options.jobTimeout?.ms;
+  const jobTimeoutMs = options.jobTimeoutMs;
   const { platform } = context;
   const { http, timers } = platform;
   if (http === undefined) throw new CommandError("HTTP is not supported on this platform");

@@ -294,8 +294,7 @@ export async function describeGroups(
       const { groups } = await cluster.send(coordinator, describeGroupsApi, { groups: groupIds });
       return groups.filter(isFound).map((group) => classicGroupOf(group, coordinator));
     } catch (error) {
-      // An older Sluice lists the streams groups in its log, but cannot describe them.
-      if (isConnectionError(error) || error instanceof NotServedError) return [];
+      if (isConnectionError(error)) return [];
       throw error;
     }
   }));

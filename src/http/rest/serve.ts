@@ -58,11 +58,12 @@ export class RouteServer {
     };
     const isPreview = route.isDryRun?.(input.body) || (route.hasPlan && input.query["plan"]);
     if (!isPreview && route.method !== "GET") sender.demandChange?.();
-    if (route.method === "DELETE") {
-      const names = ["dryRun", "partitions", ...Object.keys(route.query ?? {})].filter((name) =>
-        !queryOf(request.url).has(name)
-      );
-      refuseParameters(await this.#rest.bodies.read(request, MAX_BODY_BYTES, sender), names);
+    // An ignored field such as `dryRun` would delete more than the sender intended.
+    if (
+      route.method === "DELETE" &&
+      (await this.#rest.bodies.read(request, MAX_BODY_BYTES, sender)).trim() !== ""
+    ) {
+      throw new Problem(400, "a DELETE request takes no body; use the query, such as ?plan=true");
     }
     const { http } = this.#rest;
     const what = `${route.method} ${route.path}`;
@@ -87,20 +88,6 @@ export class RouteServer {
     if (body === undefined) return undefined;
     const isOmitted = text === "" && this.#route.isBodyOptional === true;
     return charged(this.#rest.http.meter, () => readValue(body, isOmitted ? {} : parseJson(text)));
-  }
-}
-
-/**
- * Throws if the body of a DELETE request has one of `names`. The body is never used, so a field such as `dryRun` would
- * be ignored, and more would be deleted than the sender intended.
- */
-function refuseParameters(body: string, names: readonly string[]): void {
-  for (const [, field] of body.matchAll(/"([\w-]{1,100})"\s*:/g)) {
-    if (sameName(field!, names) === undefined) continue;
-    throw new Problem(
-      400,
-      `a DELETE request takes no body, but it has "${field}"; use the query, such as ?plan=true`,
-    );
   }
 }
 

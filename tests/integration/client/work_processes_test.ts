@@ -107,9 +107,12 @@ for (const [runtime, program] of Object.entries(programs)) {
     assert.match(stderr, /paused until SIGCONT.*\n.*resumed\n/);
   });
 
-  test("a job script with trailing binary data runs, and a --timeout without a unit gets a warning", async () => {
-    const { code, stdout, stderr } = await work(program, "cat; exit\n\0", { flags: ["--timeout", "60000"] });
+  test("a job script with trailing binary data runs, and a --timeout without a unit is refused", async () => {
+    const { code, stdout, stderr } = await work(program, "cat; exit\n\0", { flags: ["--timeout", "1m"] });
     assert.deepEqual([code, stdout], [0, "job"], stderr);
-    assert.match(stderr, /--timeout 60000 has no unit, and means milliseconds/);
+    assert.match(
+      (await work(program, "cat", { flags: ["--timeout", "60000"] })).stderr,
+      /expected a number with a unit/,
+    );
   });
 }

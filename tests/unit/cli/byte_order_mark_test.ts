@@ -2,11 +2,7 @@ import assert from "node:assert/strict";
 import { withoutMark } from "../../../src/cli/shared/records/byte_order_mark.ts";
 
 /** What comes through of bytes that arrive in these pieces. */
-function readAll(...pieces: number[][]): Promise<number[]> {
-  return readPieces(pieces);
-}
-
-async function readPieces(pieces: number[][], options?: { readonly isJson: boolean }): Promise<number[]> {
+async function readAll(...pieces: number[][]): Promise<number[]> {
   const source = withoutMark({
     read(target) {
       const piece = pieces.shift() ?? [];
@@ -14,7 +10,7 @@ async function readPieces(pieces: number[][], options?: { readonly isJson: boole
       target.set(piece);
       return Promise.resolve(piece.length);
     },
-  }, options);
+  });
   const target = new Uint8Array(16);
   const read: number[] = [];
   for (let count = await source.read(target); count > 0; count = await source.read(target)) {
@@ -45,13 +41,5 @@ Deno.test("UTF-16 with a byte-order mark is converted to UTF-8, wherever chunks 
       );
       assert.deepEqual(await readAll([...mark], ...pieces), wanted);
     }
-  }
-});
-
-Deno.test("UTF-16 JSON is converted to UTF-8 even without a byte-order mark, and other text is unchanged", async () => {
-  const [little, big] = [[0x7b, 0, 0xac, 0x20, 0x7d, 0], [0, 0x7b, 0x20, 0xac, 0, 0x7d]] as const;
-  for (const bytes of [little, big]) {
-    assert.deepEqual(await readPieces([[...bytes]], { isJson: true }), [...new TextEncoder().encode("{€}")]);
-    assert.deepEqual(await readPieces([[...bytes]], { isJson: false }), [...bytes]);
   }
 });

@@ -4,15 +4,11 @@
  */
 
 import { encodeUtf8Into } from "../../../core/bytes/utf8.ts";
+import { encodingOf } from "../../../core/text/text_file.ts";
 import type { ByteSource } from "./lines.ts";
 
-/**
- * Wraps `source` so that it yields UTF-8 without a byte order mark. Input without a mark is passed through unchanged.
- *
- * With `isJson`, UTF-16 is also converted if it has no mark. JSON in UTF-16 is recognized by a zero among its first two
- * bytes.
- */
-export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSource {
+/** Wraps `source` so that it yields UTF-8 without a byte order mark. Input without a mark is passed through unchanged. */
+export function withoutMark(source: ByteSource): ByteSource {
   let current: ByteSource | null = null;
   return {
     async read(target) {
@@ -21,11 +17,9 @@ export function withoutMark(source: ByteSource, { isJson = false } = {}): ByteSo
       const count = await source.read(target.subarray(0, target.length >> 1));
       current = source;
       const [first, second, third] = target.subarray(0, count);
-      const isMarked = (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff);
-      if (isMarked || (isJson && (first === 0 || second === 0))) {
-        const isLittle = isMarked ? first === 0xff : second === 0;
-        const begun = target.slice(isMarked ? 2 : 0, count);
-        current = fromUtf16(source, isLittle ? "utf-16le" : "utf-16be", begun);
+      const encoding = encodingOf(target.subarray(0, count));
+      if (encoding !== "utf-8") {
+        current = fromUtf16(source, encoding, target.slice(2, count));
         return await current.read(target);
       }
       if (first !== 0xef || second !== 0xbb || third !== 0xbf) return count;

@@ -24,7 +24,7 @@ const NOT_BY_LINES = /^\s*(\[|\{[ \t]*[\r\n]+[ \t]*")/;
  * breaks. An invalid line then does not affect the following lines.
  */
 export function jsonLines(input: ByteSource, maxBytes: number): Lines {
-  const source = withoutMark(input, { isJson: true });
+  const source = withoutMark(input);
   let lines: Lines | null = null;
   return {
     get unit() {

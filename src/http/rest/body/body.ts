@@ -187,14 +187,11 @@ export class BodyReader {
 
 type Bytes = ArrayBuffer | Uint8Array;
 
-/**
- * Returns the charset of the request's body. Returns null if no charset is given. Also returns null for UTF-8 and
- * UTF-16, which `textOfFile` detects from the bytes.
- */
+/** Returns the charset of the request's body; null if it is UTF-8, or is left to a byte-order mark. */
 function charsetOf(request: HttpRequest): string | null {
   const type = request.headers.get("content-type");
   const named = type === null ? undefined : /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1];
-  return named === undefined || /^utf-?(8|16)/i.test(named) ? null : named;
+  return named === undefined || /^utf-?(8|16)$/i.test(named) ? null : named;
 }
 
 /**

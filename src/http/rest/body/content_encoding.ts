@@ -10,12 +10,13 @@ import { Problem } from "../../../admin/problem.ts";
 import type { HttpRequest } from "../../../platform/http_messages.ts";
 
 type Unpack = (bytes: Uint8Array, options: zlib.ZlibOptions) => Promise<Uint8Array>;
-const gunzip: Unpack = promisify(zlib.gunzip);
-const inflate: Unpack = promisify(zlib.inflate);
-const inflateRaw: Unpack = promisify(zlib.inflateRaw);
-const brotli: Unpack = promisify(zlib.brotliDecompress);
+const UNPACK: Readonly<Record<string, Unpack>> = {
+  gzip: promisify(zlib.gunzip),
+  deflate: promisify(zlib.inflate),
+  br: promisify(zlib.brotliDecompress),
+};
 
-const NAMES = ["gzip", "deflate", "br", "zstd"];
+const NAMES = [...Object.keys(UNPACK), "zstd"];
 /** The maximum number of stacked content encodings. Each one costs memory and time before the body can be validated. */
 const MAX_ENCODINGS = 2;
 
@@ -62,14 +63,7 @@ async function unpack(bytes: Uint8Array, encoding: string, { loop, maxBytes }: B
         maxOutputBytes: maxBytes,
       });
     }
-    const run = encoding === "gzip"
-      ? gunzip
-      : encoding === "br"
-      ? brotli
-      : hasZlibHeader(bytes)
-      ? inflate
-      : inflateRaw;
-    return await run(bytes, { maxOutputLength: maxBytes });
+    return await UNPACK[encoding]!(bytes, { maxOutputLength: maxBytes });
   } catch (error) {
     if (isTooLarge(error) || (error as { code?: unknown }).code === "ERR_BUFFER_TOO_LARGE") {
       throw new Problem(413, `the body holds more than ${maxBytes} bytes after decompression`);
@@ -79,12 +73,4 @@ async function unpack(bytes: Uint8Array, encoding: string, { loop, maxBytes }: B
       `the body has the content-encoding ${encoding}, but cannot be decompressed: ${messageOf(error)}`,
     );
   }
-}
-
-/**
- * Returns whether the data has a zlib header. The "deflate" encoding requires one, but many clients send raw deflate
- * data.
- */
-function hasZlibHeader([first = 0, second = 0]: Uint8Array): boolean {
-  return (first & 0x0f) === 8 && (first * 256 + second) % 31 === 0;
 }

@@ -101,9 +101,8 @@ def test_a_reset_starts_the_nodes_that_a_test_has_stopped(sluice_cluster: Broker
 
 def test_a_duration_is_a_timedelta_or_has_a_unit(sluice: Broker) -> None:
     assert dict(sluice.add_fault("produce", delay=timedelta(seconds=1.5)))["delayMs"] == 1500
-    with pytest.warns(DeprecationWarning, match="delay=2 means milliseconds") as caught:
-        assert dict(sluice.add_fault("produce", delay=2))["delayMs"] == 2  # type: ignore[arg-type]
-    assert caught[0].filename == __file__
+    with pytest.raises(ValueError, match="delay=2 has no unit"):
+        sluice.add_fault("produce", delay=2)  # type: ignore[arg-type]
 
 
 def test_values_returns_binary_data_as_bytes_until_a_reset(sluice: Broker) -> None:
