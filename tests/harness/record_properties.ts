@@ -115,13 +115,15 @@ export async function checkExports(address: Address, rest: Rest, runs: number): 
     for (const format of valueFormats) {
       bodies.push([format, printExact({ records: await read(format) })] as const);
     }
-    bodies.push(
-      ["json with doubles", JSON.stringify(JSON.parse(printExact({ records: await read("json") })))] as const,
-    );
     for (const [format, text] of bodies) {
       const copy = await newTopic();
       assert.equal((await rest.ask("POST", `/topics/${copy}/produce`, { text })).status, 200);
       assert.deepEqual(await stored(copy), await stored(topic), format);
     }
+    // A client that parses the records with doubles gets an exact copy, or a refusal.
+    const copy = await newTopic();
+    const text = JSON.stringify(JSON.parse(printExact({ records: await read("json") })));
+    const { status } = await rest.ask("POST", `/topics/${copy}/produce`, { text });
+    assert.deepEqual(await stored(copy), status === 422 ? [] : await stored(topic));
   });
 }

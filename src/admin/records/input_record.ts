@@ -10,6 +10,8 @@ export interface Origin {
   readonly partition: number | undefined;
   readonly offset: number;
   readonly timestamp: ProducerRecord["timestamp"];
+  /** Set for an export of kcat or rpk, which does not state whether the key selected the partition. */
+  readonly isOfOtherTool?: true;
 }
 
 /** A record from the input of a command or a REST request. */

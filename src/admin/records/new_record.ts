@@ -128,12 +128,17 @@ const ownRecord = named(
     atLeastOne: ["value", "valueBase64"],
   }),
 );
-export type NewRecord = Infer<typeof ownRecord>;
+export type NewRecord = Infer<typeof ownRecord> & { readonly isOfOtherTool?: true };
 
 /** A record to produce, also as kcat or rpk prints it. */
 export const newRecord: typeof ownRecord = {
   ...ownRecord,
-  read: (given) => ownRecord.read(fromOtherTools(given)),
+  read(given): NewRecord {
+    const converted = fromOtherTools(given);
+    return converted === given
+      ? ownRecord.read(given)
+      : { ...ownRecord.read(converted), isOfOtherTool: true };
+  },
 };
 
 export const decodedField = (part: RecordPart) => part === "key" ? "decodedKey" : "decodedValue";
@@ -147,9 +152,17 @@ export function mustBeCommitted({ transaction }: Pick<NewRecord, "transaction">)
 }
 
 /** Where a record was read or exported from; undefined for a new one. */
-export function originOf({ topic, partition, offset: given, timestamp }: NewRecord): Origin | undefined {
+export function originOf(
+  { topic, partition, offset: given, timestamp, isOfOtherTool }: NewRecord,
+): Origin | undefined {
   const offset = plainNumber(given);
   if (typeof offset !== "number") return undefined;
   const name = typeof topic === "string" ? topic : undefined;
-  return { topic: name, partition: partition ?? undefined, offset, timestamp: timestamp ?? undefined };
+  return {
+    topic: name,
+    partition: partition ?? undefined,
+    offset,
+    timestamp: timestamp ?? undefined,
+    ...isOfOtherTool && { isOfOtherTool },
+  };
 }

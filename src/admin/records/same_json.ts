@@ -3,7 +3,9 @@
  * spelling of numbers are no edits, because JSON tools change both. A number that such a tool has rounded is refused.
  */
 
+import { decodeUtf8 } from "../../core/bytes/utf8.ts";
 import { parseDigits, parseGiven, plainNumber, printExact } from "../../core/text/exact_json.ts";
+import { PLAIN_TYPES, readPlain } from "../../registry/reading/plain_types.ts";
 import { printTree } from "../../schemas/json/text.ts";
 import { InvalidValue, type Json } from "../schema.ts";
 
@@ -16,6 +18,15 @@ export function unlessEdited(text: string, value: Json): Json {
     if (error instanceof SyntaxError || error instanceof RangeError) return value;
     throw error;
   }
+}
+
+/** Whether `decoded` is what `bytes` give as one of the plain types, such as a long. It is then not edited. */
+export function isPlainReading(decoded: unknown, bytes: Uint8Array | null): boolean {
+  if (bytes === null || typeof plainNumber(decoded) === "object") return false;
+  return PLAIN_TYPES.some((type) => {
+    const { json } = readPlain(type, bytes);
+    return json !== null && printExact(parseGiven(decodeUtf8(json, 0, json.length))) === printExact(decoded);
+  });
 }
 
 /** Sorts the fields and rounds the numbers to doubles. The checksums in exports depend on this exact text. */

@@ -16,7 +16,7 @@ export const details: Details = {
     message`Without --partitioner, the topic config key.partitioner applies. Without that, a partitioner applies if it matches every key in a sample of the topic, with the current partition count, and the chance of a coincidence is below 1 in 1,000. Next comes the partitioner in the keyHash of an exported record, and finally Java's, with a warning if a sampled key contradicts it. The command needs DESCRIBE_CONFIGS to see the config and READ to sample the keys, and warns if it can use neither.`,
   ],
   "Records without keyHash": [
-    message`An exported record without keyHash keeps its partition. That includes the records of kcat and rpk. If the topic already has keys, and its partitioner puts the key elsewhere, the record is refused until you pass --partitioner. A topic with key.partitioner=custom refuses a keyed record that has neither a partition nor --partitioner.`,
+    message`An exported record without keyHash keeps its partition. If the topic already has keys, and its partitioner puts the key elsewhere, the record is refused until you pass --partitioner. So is a record of kcat or rpk whose key no partitioner maps to its partition. A topic with key.partitioner=custom refuses a keyed record that has neither a partition nor --partitioner.`,
   ],
   "Imports into a compacted topic": [
     message`If records with the same key come from different partitions, the command ensures that the newest comes last, and may omit older ones. REST writes the older records of a request first. Other topics get all records in the order of the input, so create the copy of a compacted topic with cleanup.policy=compact. If no single partitioner fits the keys of the topic, a tombstone is written to every partition.`,

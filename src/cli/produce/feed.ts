@@ -207,7 +207,7 @@ class Feeder {
     const { tally } = this.#sending;
     await this.#sendDrafts();
     const reason = `${this.#input.lines.unit} ${this.#lineNumber}: ${error.message}`;
-    if (error instanceof UnreadableRest) tally.inputError = reason;
+    if (error instanceof UnreadableRest) tally.inputError ??= reason;
     else tally.onFailure(reason);
   }
 

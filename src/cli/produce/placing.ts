@@ -128,21 +128,16 @@ export class Placing {
 
   /**
    * Throws {@link UsageError} if a new tombstone has a text key, in a compacted topic with binary keys, where it would
-   * delete nothing. An explicit partition, or a partitioner other than "keep", skips the check.
+   * delete nothing.
    */
-  checkTombstoneKey({ key, origin }: Draft): void {
-    const { topic, partition, partitioner = "keep" } = this.#parts.options;
-    if (
-      origin !== undefined || !this.#target.isCompacted || partition !== undefined ||
-      partitioner !== "keep"
-    ) {
-      return;
-    }
+  checkTombstoneKey({ key, origin, rawParts }: Draft): void {
+    const { topic } = this.#parts.options;
+    if (origin !== undefined || !this.#target.isCompacted || rawParts?.includes("key")) return;
     const isTextKey = key instanceof Uint8Array && key[0] !== SCHEMA_MAGIC_BYTE;
     if (!isTextKey || !this.#target.hasBinaryKeys) return;
     throw new UsageError(
       `this tombstone would delete nothing, because the keys of "${topic}" are not text; pass a schema, as in ` +
-        `--key-schema ${topic}-key, or send it as text with --partitioner ${this.#topicPartitioner}`,
+        `--key-schema ${topic}-key, or send the key's bytes in the JSON field keyBase64`,
     );
   }
 

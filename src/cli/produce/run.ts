@@ -89,6 +89,8 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
     // The records before the error remain stored, except in a transaction.
     const end = options.transaction
       ? "the transaction was aborted"
+      : tally.stored + tally.failed === 0
+      ? `no record was ${done}`
       : `${ofAll(tally.stored)} earlier records were ${done}`;
     return await complain(context, ...tally.reasons, inputError, ...unconfirmed, end);
   }

@@ -172,8 +172,10 @@ function closingNote({ closing: former }: KnownStore, { name, layout, closing }:
 }
 
 function shapeNotes({ shapes: former = {} }: KnownStore, { name, shapes = {} }: KnownStore): string[] {
+  // The two JSON serdes read the same values.
+  const read = (shape: string) => shape === "json-bigint" ? "json" : shape;
   return Object.entries(shapes).flatMap(([part, shape]) =>
-    shape === undefined || (former[part] ?? shape) === shape
+    shape === undefined || read(former[part] ?? shape) === read(shape)
       ? []
       : `store "${name}" was built from the ${part} read as ${
         former[part]

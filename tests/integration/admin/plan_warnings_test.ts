@@ -151,28 +151,23 @@ Deno.test("apply shows a topic's partition increase and lowered retention.ms as 
   }
 });
 
-Deno.test("produce warns that a JSON record's value or decodedValue is ignored if it differs from the record's valueBase64", async () => {
+Deno.test("produce refuses a JSON record whose value or decodedValue differs from the record's valueBase64", async () => {
   const warningOf = async (fields: object) =>
     (await sluice("produce edits --format json", JSON.stringify({ valueBase64: "AAAAAAAAAAc=", ...fields })))
       .stderr;
   assert.equal(await warningOf({ decodedValue: 7 }), "");
-  assert.match(await warningOf({ decodedValue: 8 }), /"decodedValue" was not used; .* only with --schema/);
-  assert.match(await warningOf({ value: null }), /"value" was not used; "valueBase64" was stored instead/);
+  assert.match(await warningOf({ decodedValue: 8 }), /"decodedValue" was edited, but no schema/);
+  assert.match(await warningOf({ value: null }), /"value" conflicts with another form/);
 });
 
-Deno.test("produce warns about keyed lines whose partition does not match their key, and reports the line of a missing key", async () => {
+Deno.test("produce reports the line of a missing key", async () => {
   await sluice("topic create keyed -p 6 -c cleanup.policy=compact");
-  const lines = [0, 1, 2].map((partition) => JSON.stringify({ key: "k", value: "v", partition }));
-  assert.match(
-    (await sluice("produce keyed --format json", lines.join("\n"))).stderr,
-    /field "partition" is not/,
-  );
   const { code, stderr } = await sluice("produce keyed -k : --null NIL", "a:1\nNIL:2\na:3\n");
   assert.equal(code, 1);
   assert.match(stderr, /line 2: missing key.*\n.*1 of 3 records were not stored/);
 });
 
-Deno.test("topic trim that deletes all but the last N records warns if some remaining records are aborted or uncommitted", async () => {
+Deno.test("topic trim that deletes all but the last N records counts only committed records", async () => {
   await sluice("produce kept --transaction", "a\nb\nc\n");
   await sluice("produce kept --transaction", "d\n");
   await using kafka = await connect(bootstrapOf(shared.address));
@@ -180,7 +175,6 @@ Deno.test("topic trim that deletes all but the last N records warns if some rema
   const endsAt = (offset: number) =>
     until(async () => (await plan("latest")).changes[0]!.details[0]!.endsWith(` ${offset}`), "the marker");
   await endsAt(5);
-  await until(async () => (await plan("-2")).changes[0]!.warning === undefined, "a plan without a warning");
   const aborted = await sluice("produce kept --format csv --transaction", "id,n\n1,a\n2\n");
   assert.match(aborted.stderr, /the transaction was aborted/);
   await endsAt(7);
@@ -189,12 +183,8 @@ Deno.test("topic trim that deletes all but the last N records warns if some rema
     (await kafka.admin.plan("trimTopic", { topic: "kept", ...shown.input as object })).id,
     shown.id,
   );
-  for (const flag of [" --dry-run", ""]) {
-    const { code, stderr } = await sluice(`topic trim kept --before -2${flag}`);
-    assert.equal(code, 0);
-    assert.match(stderr, /^warning: records kept-0.*aborted or pending records, so fewer than 2 committed/m);
-  }
-  assert.equal((await sluice("consume kept --committed --exit")).stdout, "d\n");
+  assert.equal((await sluice("topic trim kept --before -2")).code, 0);
+  assert.equal((await sluice("consume kept --exit")).stdout, "c\nd\n");
 });
 
 Deno.test("an offset reset does not warn about skipping records that are already deleted", async () => {

@@ -310,15 +310,15 @@ Deno.test("with -o json, a refused cluster file and a refused dry run print an e
   }
 });
 
-Deno.test("apply --plan warns about a multi-line password file, but not about an escaped asterisk in an ACL resource", async () => {
+Deno.test("apply --plan refuses a multi-line password file, and does not warn about an escaped asterisk in an ACL resource", async () => {
   const warnings = async (file: string) => (await done("apply - --plan", file)).stderr;
   const folder = Deno.makeTempDirSync();
   try {
-    for (const [text, isWarned] of [["secret\r\nurl: x\r\n", true], ["secret\r\n\r\n", false]] as const) {
-      Deno.writeTextFileSync(`${folder}/pw`, text);
-      const said = await warnings(`users: { erin: { password: { file: "${folder}/pw" } } }`);
-      assert.equal(said.includes("users.erin: the password has several lines"), isWarned, said);
-    }
+    const file = `users: { erin: { password: { file: "${folder}/pw" } } }`;
+    Deno.writeTextFileSync(`${folder}/pw`, "secret\r\n\r\n");
+    await warnings(file);
+    Deno.writeTextFileSync(`${folder}/pw`, "secret\r\nurl: x\r\n");
+    await assert.rejects(warnings(file), /users.erin.password: the password has several lines/);
   } finally {
     Deno.removeSync(folder, { recursive: true });
   }

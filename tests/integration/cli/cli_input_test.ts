@@ -68,28 +68,30 @@ Deno.test("produce parses CSV input into the same records with different delimit
   assert.deepEqual([long.records.length, new Set(long.records).size], [2_000, 1]);
 });
 
-Deno.test("produce exits with 1 on malformed input and reports the row or line and the cause", async () => {
+Deno.test("produce stores nothing of a malformed file, and reports the row or line and the cause", async () => {
   const json = ["--format", "json"];
-  const cases: readonly (readonly [readonly string[], string | Uint8Array, RegExp, stored: number])[] = [
-    [CSV, "id,n\n1,2\n1,2,3\n4,5", /row 3: the header line has 2 columns, and this row has 3/, 2],
-    [CSV, "id;n\n1;2,5", /row 2: column "n": "2,5" is not JSON/, 0],
-    [CSV, 'id,n\n1,2\n"3,4\n5,6', /row 3: a cell has no closing quote.*all later ones were not sent/, 1],
-    [CSV, 'id,n\n1,2\n3"x,4\n5,6\n', /row 3: a cell has a quote[^]*1 of 1 earlier records were stored/, 1],
-    [CSV, Uint8Array.from('id,n\n1,"2"\n\xfc,4\n5,6', (one) => one.charCodeAt(0)), /row 3: .*UTF-8/, 1],
-    [json, '[{"id":1}]', /field "id" is an unknown field.*wrap it/, 0],
-    [CSV, "Prices\nid,n\n1,2", /row 1: unknown column "n"; the header line has Prices/, 0],
-    [CSV, "id,n,id\n1,2,3", /the column "id" twice/, 0],
-    [CSV, "id,n;x\n1,2", /choose one with --delimiter/, 0],
-    [CSV, Uint8Array.of(105, 100, 44, 110, 10, 0xfc, 44, 49), /save it as UTF-8/, 0],
-    [[], "one\rtwo\r", /line 1: this file has CR line endings.*--whole/, 0],
-    [json, '[{"value":1},7,{"value":2}]', /object 2: expected an object/, 2],
-    [json, '[{"value":1},{"value":', /object 2: .*ends before its last bracket/, 1],
-    [["--whole"], "x".repeat(1_100_000), /input 1 is longer than/, 0],
+  const cases: readonly (readonly [readonly string[], string | Uint8Array, RegExp])[] = [
+    [CSV, "id,n\n1,2\n1,2,3\n4,5", /row 3: the header line has 2 columns, and this row has 3/],
+    [CSV, "id;n\n1;2,5", /row 2: column "n": "2,5" is not JSON/],
+    [CSV, 'id,n\n1,2\n"3,4\n5,6', /row 3: a cell has no closing quote.*all later ones were not sent/],
+    [CSV, 'id,n\n1,2\n3"x,4\n5,6\n', /row 3: a cell has a quote/],
+    [CSV, Uint8Array.from('id,n\n1,"2"\n\xfc,4\n5,6', (one) => one.charCodeAt(0)), /row 3: .*UTF-8/],
+    [json, '[{"id":1}]', /field "id" is an unknown field.*wrap it/],
+    [CSV, "Prices\nid,n\n1,2", /row 1: unknown column "n"; the header line has Prices/],
+    [CSV, "id,n,id\n1,2,3", /the column "id" twice/],
+    [CSV, "id,n;x\n1,2", /choose one with --delimiter/],
+    [CSV, Uint8Array.of(105, 100, 44, 110, 10, 0xfc, 44, 49), /save it as UTF-8/],
+    [[], '{\r\n  "id": 7\r\n}\r\n', /line 1: this is JSON over several lines/],
+    [[], '\n[{"id": 7,\n  "n": 1}]', /line 2: this is JSON over several lines/],
+    [[], "one\rtwo\r", /line 1: this file has CR line endings.*--whole/],
+    [json, '[{"value":1},7,{"value":2}]', /object 2: expected an object/],
+    [json, '[{"value":1},{"value":', /object 2: .*ends before its last bracket/],
+    [["--whole"], "x".repeat(1_100_000), /input 1 is longer than/],
   ];
-  for (const [flags, content, expected, stored] of cases) {
+  for (const [flags, content, expected] of cases) {
     const { code, stderr, records } = await produced(flags, content);
     assert.match(stderr, expected);
-    assert.deepEqual([code, records.length], [1, stored], stderr);
+    assert.deepEqual([code, records.length], [1, 0], stderr);
   }
   for (
     const flags of [["--value", "a", "--whole"], ["-n", "2"], ["--key-column", "a"], ["--template", "{{m}}"]]
@@ -259,7 +261,8 @@ Deno.test("a CSV column option matches a header in another letter case, unless t
 
 Deno.test("produce takes the delimiter of a CSV file from Excel's sep= line", async () => {
   for (const first of ["sep=|\n", "\ufeffSEP=|\r\n", '"sep=|"\r']) {
-    const { records, stderr } = await produced(CSV, `${first}id|n\nsep=,|1\nshort\n`);
+    const { records } = await produced(CSV, `${first}id|n\nsep=,|1\n`);
+    const { stderr } = await produced(CSV, `${first}id|n\nsep=,|1\nshort\n`);
     assert.deepEqual(records, ['sep=,={"id":"sep=,","n":1}']);
     assert.match(stderr, /row 3/);
   }

@@ -41,6 +41,7 @@ type Case = typeof cases extends fc.Arbitrary<infer T> ? T : never;
 interface Line {
   readonly key: string;
   readonly value: string;
+  readonly offset?: number;
   readonly partition?: number | undefined;
   readonly keyHash?: { readonly name: PartitionerName; readonly partition: number };
 }
@@ -56,6 +57,15 @@ function expectedPartition({ key, partition, keyHash }: Line, { to, count, flag 
   const stays = partition !== undefined && partition < count &&
     (flag === "keep" || partition !== keyHash?.partition);
   return stays ? partition : partitionBy(to ?? keyHash?.name ?? "java", key, count);
+}
+
+/** Whether a record without `keyHash` would be apart from the target's records with its key. */
+function isRefused(
+  { key, partition, keyHash, offset }: Line,
+  { to, count, flag, isConfigured }: Case,
+): boolean {
+  return flag === null && to !== null && !isConfigured && offset !== undefined && keyHash === undefined &&
+    partition! < count && partition !== partitionBy(to, key, count);
 }
 
 function edited(line: Line, edit: Case["edits"][number]): Line {
@@ -130,6 +140,11 @@ Deno.test("produce from a fast or slow pipe, produce from a file and REST produc
     for (const [way, send] of Object.entries(ways)) {
       const topic = `${way}-${id}`;
       await createTarget(topic, given);
+      if (records.some((line) => isRefused(line, given))) {
+        await assert.rejects(send(topic), /is not the partition that the key has/);
+        if (way !== "pipe") assert.ok((await exportOf(topic)).every(({ value }) => value === "old"));
+        continue;
+      }
       await send(topic);
       const stored = (await exportOf(topic)).filter(({ value }) => value === "new");
       assert.deepEqual(

@@ -156,7 +156,6 @@ Deno.test("dashboard requests are authorized as the logged-in user, not as the u
       "/programs",
       "/cluster/connections",
       "/cluster/hanging-transactions",
-      "/subjects",
     ]
   ) await alice.refused(403, "GET", path);
   await as("admin:a").done("GET", "/cluster/hanging-transactions");

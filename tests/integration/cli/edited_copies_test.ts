@@ -38,12 +38,14 @@ for (const [type, schema] of Object.entries(schemas)) {
       const fromRest =
         (await new Rest(shared.broker.httpUrl).done("GET", `/topics/${topic}/records`)).records;
       for (const record of [...exported, ...fromRest]) {
-        for (const edit of [{ [field]: { total: 9 } }, { [part]: { total: 9 } }, { [part]: '{"total":9}' }]) {
-          assert.equal((await sluice(`produce ${topic} --format json`, { ...record, ...edit })).stderr, "");
-          const { status, body } = await post(topic, { ...record, ...edit });
-          assert.deepEqual([status, body.warning], [200, undefined]);
-        }
         const edited = { ...record, [field]: { total: 9 } };
+        assert.equal((await sluice(`produce ${topic} --format json`, edited)).stderr, "");
+        assert.equal((await post(topic, edited)).status, 200);
+        for (const readOnly of [{ total: 9 }, '{"total":9}']) {
+          const conflicting = { ...record, [part]: readOnly };
+          assert.match((await sluice(`produce ${topic} --format json`, conflicting)).stderr, /edit "decoded/);
+          assert.equal((await post(topic, conflicting)).status, 422);
+        }
         assert.equal(
           (await sluice(`produce ${topic} --format json ${flag} ${topic}-${part}`, edited)).stderr,
           "",
@@ -56,7 +58,7 @@ for (const [type, schema] of Object.entries(schemas)) {
         assert.equal((await post(topic, wrong)).status, 422);
       }
       const stored = await lines(`consume ${topic} --exit --format json`);
-      assert.deepEqual(stored.map((line) => JSON.parse(line)[field].total), [1, 1_000, ...Array(28).fill(9)]);
+      assert.deepEqual(stored.map((line) => JSON.parse(line)[field].total), [1, 1_000, ...Array(12).fill(9)]);
     });
   }
 }
@@ -64,7 +66,7 @@ for (const [type, schema] of Object.entries(schemas)) {
 Deno.test("the produce command and REST produce store identical records for the same JSON input, in three input forms", async () => {
   const records = [
     { value_base64: "YQ==", headers: null, timestamp: new Date().toISOString() },
-    { value: "b", valueBase64: "YQ==", partition: null, topic: null, offset: "7" },
+    { valueBase64: "YQ==", partition: null, topic: null, offset: "7" },
     { value: { total: 1 }, value_schema: { schema: schemas.AVRO }, headers: { a: 1 } },
   ];
   for (const record of records) {
@@ -88,7 +90,7 @@ Deno.test("produce stores nothing from an export file in which one line has an e
     await Deno.writeTextFile(file, `${first}\n${second!.replace('"total":2', '"total":"x"')}\n`);
     const { code, stderr } = await sluice(`produce filed --format json -f ${file}`);
     assert.equal(code, 1);
-    assert.match(stderr, /line 2: field "decodedValue" differs .* Nothing was stored/);
+    assert.match(stderr, /line 2: field "decodedValue" differs .*\n.*nothing of .* was stored/);
     await Deno.writeTextFile(file, first!);
     assert.equal((await sluice(`produce filed --format json -f ${file}`)).stderr, "");
     const totals = (await lines("consume filed --exit")).map((line) => JSON.parse(line).total);
@@ -127,18 +129,18 @@ Deno.test("an exported binary record without its base64 fields is refused on imp
   ]);
 });
 
-Deno.test("producing plain JSON to a topic whose values have a schema gets a warning, unless --schema is given", async () => {
+Deno.test("producing plain JSON to a topic whose values have a schema is refused, unless --schema is given", async () => {
   const value = { total: 1 };
   await post("typed", { value, valueSchema: { schema: schemas.AVRO } });
-  const warning =
-    /the value is plain JSON or text, but other values of "typed" have a schema; .* typed-value/;
-  assert.match((await sluice("produce typed", value)).stderr, warning);
-  assert.match((await sluice("produce typed --format json", { value: '{"total":1}' })).stderr, warning);
-  assert.match((await post("typed", { value })).body.warning, warning);
+  const refusal = /the value is plain JSON or text, but the values of "typed" have a schema; .* typed-value/;
+  assert.match((await sluice("produce typed", value)).stderr, refusal);
+  assert.match((await sluice("produce typed --format json", { value: '{"total":1}' })).stderr, refusal);
+  assert.match((await post("typed", { value })).body.detail, refusal);
+  assert.equal((await lines("consume typed --exit")).length, 1);
   assert.equal((await sluice("produce typed --schema typed-value", value)).stderr, "");
 });
 
-Deno.test("a string that is stored as text among keys or values with a schema gets a warning for that part", async () => {
+Deno.test("a string that would be stored as text among keys or values with a schema is refused for that part", async () => {
   const schema = { schema: '"string"' };
   await sluice("produce strings --format json", {
     key: "ann",
@@ -153,13 +155,13 @@ Deno.test("a string that is stored as text among keys or values with a schema ge
     [{ key, value: null }, []],
     [{ key, value: decodedValue }, ["value"]],
     [{ key: decodedKey, value }, ["key"]],
-    [{ key: decodedKey, value: decodedValue }, ["key", "value"]],
+    [{ key: decodedKey, value: decodedValue }, ["key"]],
   ] as const;
-  const warnedParts = (text = "") =>
+  const refusedParts = (text = "") =>
     Array.from(text.matchAll(/the (\w+) is plain JSON or text, .*? strings-\1/g), ([, part]) => part);
   for (const [record, parts] of cases) {
-    assert.deepEqual(warnedParts((await sluice("produce strings --format json", record)).stderr), parts);
-    assert.deepEqual(warnedParts((await post("strings", record)).body.warning), parts);
+    assert.deepEqual(refusedParts((await sluice("produce strings --format json", record)).stderr), parts);
+    assert.deepEqual(refusedParts((await post("strings", record)).body.detail), parts);
   }
 });
 
@@ -219,13 +221,13 @@ Deno.test("an import refuses an edited '<binary: ...>' placeholder, but accepts 
   assert.deepEqual(await lines("consume literal --exit --format %k%v"), Array(3).fill(text + text));
 });
 
-Deno.test("an import restores 64-bit integers that a JSON tool rounded, and refuses the record if they may have been reordered", async () => {
+Deno.test("an import refuses 64-bit integers that a JSON tool has rounded", async () => {
   const ids = "1790000000123456789,1790000000123456790";
   const valueSchema = { schema: '{"type":"map","values":{"type":"array","items":"long"}}' };
   await post("rounded", { value: `{"ids":[${ids}]}`, valueSchema });
   const record = JSON.parse((await lines("consume rounded --exit --format json"))[0]!);
   const rounded = record.decodedValue.ids;
-  for (const decodedValue of [{ ids: rounded.slice(1) }, { renamed: rounded }]) {
+  for (const decodedValue of [{ ids: rounded }, { ids: rounded.slice(1) }, { renamed: rounded }]) {
     const edits = [{ ...record, decodedValue }, { value: decodedValue, valueText: `{"ids":[${ids}]}` }];
     for (const edit of edits) {
       assert.match((await sluice("produce rounded --format json", edit)).stderr, /line 1: .*after rounding/);
@@ -233,11 +235,7 @@ Deno.test("an import restores 64-bit integers that a JSON tool rounded, and refu
     }
   }
   assert.equal((await post("rounded", { ...record, value: "{broken" })).status, 422);
-  await post("rounded", { ...record, value: JSON.stringify({ ids: rounded, more: [1] }) });
-  assert.deepEqual(await lines("consume rounded --exit"), [
-    `{"ids":[${ids}]}`,
-    `{"ids":[${ids}],"more":[1]}`,
-  ]);
+  assert.deepEqual(await lines("consume rounded --exit"), [`{"ids":[${ids}]}`]);
 });
 
 Deno.test("an edited export of a Protobuf record keeps its message type instead of using the schema's first message", async () => {

@@ -9,9 +9,10 @@ import { connect } from "../../../src/package/client/client.ts";
 import { Decimal } from "../../../src/schemas/decimal.ts";
 import { start, stream, testStream } from "../../../src/stream/index.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
-import { commands } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { holds } from "../../harness/plan_properties.ts";
+import { freshTopic } from "../../harness/requests.ts";
 import { Rest } from "../../harness/rest.ts";
 
 const shared = sharedBroker({
@@ -120,7 +121,7 @@ Deno.test("what is written is read back equal", async () => {
       // Text from another producer prints as it was written.
       const other = await newTopic();
       await post(other, JSON.stringify({ value: foreign }));
-      const [{ value: read }] = await consumed(other, 1) as [{ value: unknown }];
+      const read = (await consumed(other, 1))[0]!.value;
       assert.equal(typeof read === "string" ? read : JSON.stringify(read), foreign);
     },
   );

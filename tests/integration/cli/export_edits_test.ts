@@ -165,7 +165,7 @@ Deno.test("importing an edited export stores exactly the edited data or refuses 
   }
 });
 
-Deno.test("JSON written into an exported record's value is encoded with its schema, unless another field has a conflicting edit", async () => {
+Deno.test("JSON written into an exported record's value is encoded with its schema only if its other forms are removed", async () => {
   const schema = JSON.stringify({ type: "record", name: "Bill", fields: [{ name: "total", type: "int" }] });
   await rest().done("POST", "/subjects/bills-value/versions", { schema });
   // Only the first is valid UTF-8.
@@ -176,13 +176,12 @@ Deno.test("JSON written into an exported record's value is encoded with its sche
     );
   const value = { total: 9 };
   const edits = [
-    [{ value }, value],
-    [{ value, valueBase64: undefined }, value],
-    [{ value, decodedValue: undefined }, value],
     [{ value, valueBase64: undefined, decodedValue: undefined }, value],
-    [{ value, valueChecksum: undefined }, value],
-    [{ value, decodedValue: value }, value],
-    [{ value: null, valueBase64: undefined }, null],
+    [{ value: null, valueBase64: undefined, decodedValue: undefined }, null],
+    [{ value }, "refused"],
+    [{ value, valueBase64: undefined }, "refused"],
+    [{ value, decodedValue: value }, "refused"],
+    [{ value: null, valueBase64: undefined }, "refused"],
     [{ value, decodedValue: { total: 8 } }, "refused"],
     [{ value, valueBase64: "/wA=" }, "refused"],
     [{ value: "{broken" }, "refused"],
@@ -199,9 +198,4 @@ Deno.test("JSON written into an exported record's value is encoded with its sche
     }
   }
   assert.deepEqual((await read()).slice(2).map((line) => line.decodedValue ?? line.value), expected);
-  const { stderr } = await sluice(
-    "produce no-subject --format json",
-    JSON.stringify({ ...exported[0], value }),
-  );
-  assert.match(stderr, /stored as plain JSON, because the subject "no-subject-value"/);
 });

@@ -72,23 +72,24 @@ Deno.test("importing an edited JSON value preserves member order and duplicate m
   assert.deepEqual(await stored(node, "t", "%v"), [before, after, after, after]);
 });
 
-Deno.test("an unpaired surrogate in produced JSON causes an error or a warning, and is never silently replaced by U+FFFD", async () => {
+Deno.test("an unpaired surrogate in produced JSON is refused, and never replaced by U+FFFD", async () => {
   await using node = await startRestNode();
   const half = '"\\ud800"';
-  const cases: [record: string, code: number][] = [
-    [`{"key":${half},"value":"a"}`, 1],
-    [`{"value":${half}}`, 0],
-    [`{"value":"a","headers":{"h":${half}}}`, 0],
-    [`{"value":"a","headers":{${half}:"v"}}`, 0],
-    [`{"value":"a","headers":[{"key":${half},"value":"v"}]}`, 0],
-  ];
-  for (const [text, expected] of cases) {
+  for (
+    const text of [
+      `{"key":${half},"value":"a"}`,
+      `{"value":${half}}`,
+      `{"value":"a","headers":{"h":${half}}}`,
+      `{"value":"a","headers":{${half}:"v"}}`,
+      `{"value":"a","headers":[{"key":${half},"value":"v"}]}`,
+    ]
+  ) {
     const { code, stderr } = await commands(node).run("produce t --format json", text);
     assert.match(stderr, /unpaired surrogate/, text);
-    assert.equal(code, expected, text);
+    assert.equal(code, 1, text);
     const { status, body } = await node.rest.ask("POST", "/topics/t/produce", { text });
-    assert.equal(status, expected === 0 ? 200 : 422, text);
-    assert.match(body.detail ?? body.warning, /unpaired surrogate/, text);
+    assert.equal(status, 422, text);
+    assert.match(body.detail, /unpaired surrogate/, text);
   }
   const schemas = [
     ["AVRO", '{"type":"map","values":"string"}'],
@@ -134,15 +135,12 @@ Deno.test("an import is refused if its schema id refers to a different schema in
   assert.equal(refused.code, 1);
   assert.match(refused.stderr, /schema id 2 names another schema/);
   assert.equal((await target.rest.ask("POST", "/topics/other/produce", { text: other })).status, 422);
-  const expected = { same: /^$/, missing: /schema 3: .*no such schema/ };
-  for (const [topic, warning] of Object.entries(expected)) {
+  for (const topic of ["same", "missing"]) {
     const line = (await commands(source).run(`consume ${topic} --exit --format json`)).stdout;
     const { code, stderr } = await commands(target).run(`produce ${topic} --format json`, line);
-    assert.equal(code, 0);
-    assert.match(stderr, warning);
-    assert.match((await post(target, `/topics/${topic}/produce`, line)).warning ?? "", warning);
-    const { topics } = await post(target, "/transactions", `{"topics":{"${topic}":[${line}]}}`);
-    assert.match(topics[topic][0].warning ?? "", warning);
+    assert.deepEqual([code, stderr], [0, ""]);
+    await post(target, `/topics/${topic}/produce`, line);
+    await post(target, "/transactions", `{"topics":{"${topic}":[${line}]}}`);
     const [original] = await stored(source, topic, "%v{hex}");
     assert.deepEqual(await stored(target, topic, "%v{hex}"), Array(3).fill(original));
   }

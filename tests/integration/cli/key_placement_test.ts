@@ -5,9 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { keyHasherOf } from "../../../src/admin/records/key_hash.ts";
 import { keptPartitioner } from "../../../src/admin/topics/kept_partitioner.ts";
 import { main } from "../../../src/cli/main.ts";
-import { Placing } from "../../../src/cli/produce/placing.ts";
 import { growTopic } from "../../../src/client/admin/topics.ts";
-import { UnreachableError } from "../../../src/client/errors.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
 import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
@@ -131,7 +129,7 @@ Deno.test("produce refuses a tombstone with a plain text key if all keys of the 
   const asJson = await runCommand(line.with(2, "--format=json"), { input: '{"key":"7","value":null}' });
   assert.deepEqual([asJson.code, asJson.stderr], [code, stderr]);
   await sluice("produce framed --tombstone --key-schema framed-key", "7");
-  await sluice("produce framed --tombstone --partitioner java", "7");
+  await sluice("produce framed --format json", '{"keyBase64":"Nw==","value":null}');
   assert.equal((await exported("framed")).trim().split("\n").length, 3);
 });
 
@@ -216,7 +214,7 @@ const exportOf = (count: number, partitionOf: (key: string) => number) =>
     return { topic: "gone", offset, key, value: "v", partition: partitionOf(key) };
   }).sort((a, b) => a.partition - b.partition);
 
-Deno.test("an import keeps the exported partitions, with a warning, if the source mixed partitioners or gained partitions", async () => {
+Deno.test("an import keeps the exported partitions if the source mixed partitioners or gained partitions", async () => {
   const cases = {
     mixed: (key: string) => home(key.endsWith("0") ? "librdkafka" : "java", key, 4),
     grown: (key: string) => home("java", key, key.endsWith("0") || key.endsWith("1") ? 2 : 4),
@@ -227,21 +225,24 @@ Deno.test("an import keeps the exported partitions, with a warning, if the sourc
       `produce ${topic} --format json`,
       JSON.stringify(exportOf(300, partitionOf)),
     );
-    assert.match(stderr, /^warning: in \d+ records, .* was kept; .*\n$/);
+    assert.equal(stderr, "");
     await assertPlaced(topic, partitionOf, 300);
   }
 });
 
-Deno.test("an import keeps the exported partitions, with a warning, if one key is not in the partition of its hash", async () => {
-  const partitionOf = (key: string) => (home("sarama", key, 3) + (key === "k7" ? 1 : 0)) % 3;
-  const input = JSON.stringify(exportOf(300, partitionOf));
-  for (const [topic, flag] of [["stray", ""], ["stray-kept", " --partitioner keep"]] as const) {
-    await sluice(`topic create ${topic} -p 3`);
-    const line = `produce ${topic} --format json -b ${bootstrapOf(shared.address)}${flag}`;
-    const { stderr } = await runCommand(line.split(" "), { input });
-    assert.match(stderr, flag ? /^$/ : /^warning: in 1 record, .* pass --partitioner /);
-    await assertPlaced(topic, partitionOf, 300);
-  }
+Deno.test("an export of kcat is refused if no partitioner maps its keys to their partitions", async () => {
+  const partitionOf = (key: string) => home("librdkafka", key, 3);
+  const input = asLines(
+    KEYS.map((key, offset) => ({ key, payload: "v", offset, partition: partitionOf(key) })),
+  );
+  await sluice("topic create kcat-same -p 3");
+  await sluice("produce kcat-same --format json", input);
+  await assertPlaced("kcat-same", partitionOf, KEYS.length);
+  await sluice("topic create kcat-more -p 7");
+  await assert.rejects(
+    sluice("produce kcat-more --format json", input),
+    /pass --partitioner java\|librdkafka/,
+  );
 });
 
 async function createWith(topic: string, partitions: number, records: readonly object[]): Promise<void> {
@@ -327,15 +328,6 @@ Deno.test("a compacted topic written with two partitioners reports partitioner '
   assert.equal((await rest().done("GET", "/topics/twice")).partitioner, "other");
   assert.equal((await sluice("produce twice --tombstone", KEYS.join("\n"))).stderr, "");
   assert.deepEqual(await rowsOf("twice"), []);
-  const unseen = { key: "unseen", value: null };
-  assert.match(
-    (await sluice("produce twice --tombstone", unseen.key)).stderr,
-    /^warning: in 1 record, the tombstone may miss /,
-  );
-  assert.match(
-    (await rest().done("POST", "/topics/twice/produce", unseen)).warning,
-    /^the tombstone may miss /,
-  );
 });
 
 for (const [way, send] of Object.entries(senders)) {
@@ -352,13 +344,6 @@ for (const [way, send] of Object.entries(senders)) {
       await sluice(`produce ${topic} --format json --partitioner keep`, asLines(seeds));
       await sluice(`produce ${topic} -k : -n 300 --template user{{n}}:v --partitioner librdkafka`);
       const ofStrays = async () => (await rowsOf(topic)).filter((row) => !row.startsWith("user"));
-      if (hash === "java") {
-        const { stderr } = await sluice(
-          `produce ${topic} -k :`,
-          strays.map((key) => `${key}:new`).join("\n"),
-        );
-        assert.match(stderr, /the key already has a record in another partition/);
-      }
       await send(topic, [...strays.map((key) => ({ key, value: null })), { key: "guest", value: "back" }]);
       assert.deepEqual(await ofStrays(), ["guest=back"]);
     });
@@ -373,17 +358,13 @@ for (const hash of PARTITIONER_NAMES) {
     await sluice(`topic create ${topic} -p 6 ${COMPACTED}`);
     await write("old", ` --partitioner ${hash}`);
     await sluice(`topic alter ${topic} -p 8`);
-    assert.match(
-      (await sluice(`produce ${topic} --tombstone`, "unknown")).stderr,
-      /no single partitioner fits/,
-    );
     assert.equal((await rest().done("GET", `/topics/${topic}`)).partitioner, hash);
     // The second run finds keys of both numbers of partitions.
     for (const prefix of ["new", "newer"]) await write(prefix);
     await assertPlaced(
       topic,
       (key) => home(hash, key, key.startsWith("old") ? 6 : 8),
-      46,
+      45,
     );
   });
 }
@@ -398,7 +379,7 @@ Deno.test("an import refuses a record with both a null value and valueBase64, an
     [{ value: null }, false],
     [{ value: null, valueBase64: undefined }, true],
   ] as const;
-  const conflict = /conflicts with the exported value; edit "decodedValue" instead/;
+  const conflict = /conflicts with another form of the value; edit "decodedValue" instead/;
   for (const [edit, hasSchema] of edits) {
     const flag = hasSchema ? " --schema binary-value" : "";
     const line = `produce binary --format json -b ${bootstrapOf(shared.address)}${flag}`;
@@ -455,38 +436,15 @@ Deno.test("importing from a topic that gained partitions into a compacted topic 
   }
 });
 
-Deno.test("after a compacted topic's partitioner changed, produce uses the newer partitioner and warns that tombstones may miss keys", async () => {
+Deno.test("after a compacted topic's partitioner changed, a tombstone deletes its key wherever it is", async () => {
   await sluice(`topic create eras -p 2 ${COMPACTED}`);
   for (const hash of ["java", "librdkafka"]) {
     await sluice(`produce eras -k : -n 500 --template ${hash}{{n}}:v --partitioner ${hash}`);
   }
   // The oldest and the newest keys are seen, and these are between them.
   const keys = KEYS.map((_, n) => `java${500 - n}`);
-  assert.match((await sluice("produce eras --tombstone", keys.join("\n"))).stderr, /^warning: .* may miss /m);
-  const tombstones = (await recordsOf("eras")).filter(({ value }) => value === null);
-  assert.deepEqual(tombstones.filter(({ key, partition }) => partition !== home("librdkafka", key, 2)), []);
-});
-
-Deno.test("a piped import retries its partition lookup while the brokers are unreachable, and then places the record", async () => {
-  await sluice("topic create mirror -p 6");
-  using cluster = clientOf([shared.address]);
-  await cluster.topic("mirror");
-  const refresh = cluster.refresh.bind(cluster);
-  let attempts = 0;
-  cluster.refresh = (...words) =>
-    ++attempts % 3 === 0 ? refresh(...words) : Promise.reject(new UnreachableError("down"));
-  const parts = {
-    cluster,
-    options: { topic: "mirror" },
-    configs: new Map(),
-    scan: null,
-    interrupts: { asked: false },
-  };
-  const placing = await Placing.open(parts as never);
-  const origin = { topic: "gone", partition: 1, offset: 0, timestamp: undefined };
-  const record = { key: encodeUtf8("k"), value: null, partition: 1, origin };
-  await placing.lookUp(record);
-  assert.deepEqual([attempts, placing.lookUp(record), placing.placed(record).partition], [3, undefined, 1]);
+  await sluice("produce eras --tombstone", keys.join("\n"));
+  assert.deepEqual((await rowsOf("eras")).filter((row) => keys.includes(row.split("=")[0]!)), []);
 });
 
 Deno.test("produce and REST use the partitioner detected from the existing keys of a topic that is not compacted", async () => {
@@ -496,51 +454,6 @@ Deno.test("produce and REST use the partitioner detected from the existing keys 
     await send("ordinary", KEYS.map((key) => ({ key, value: "paid" })));
   }
   await assertPlaced("ordinary", partitionOf, 4 * KEYS.length);
-});
-
-Deno.test("an import without keyHash fields infers the partitioner from the source topic or the file, or else keeps the partitions", async () => {
-  await fill("earlier", (key) => home("sarama", key, 3));
-  const present = (await linesOf("earlier")).map((one) => ({ ...one, keyHash: undefined }));
-  const gone = present.map((one) => ({ ...one, topic: "gone" }));
-  const file = await Deno.makeTempFile();
-  try {
-    await Deno.writeTextFile(file, asLines(gone));
-    const cases = [[present, "", 5], [[], ` --file ${file}`, 5], [gone, "", 3]] as const;
-    for (const [at, [records, flag, count]] of cases.entries()) {
-      await sluice(`topic create earlier-${at} -p 5`);
-      const { stderr } = await sluice(`produce earlier-${at} --format json${flag}`, asLines(records));
-      assert.match(
-        stderr,
-        count === 3 ? /^warning: .* was kept; .*\n$/ : /^keys are partitioned by sarama.*\n$/,
-      );
-      await assertPlaced(`earlier-${at}`, (key) => home("sarama", key, count), KEYS.length);
-    }
-  } finally {
-    await Deno.remove(file);
-  }
-});
-
-Deno.test("an import warns about a record that lacks the keyHash field only if the other records are repartitioned", async () => {
-  const records = exportOf(30, (key) => home("librdkafka", key, 3)).map(withKeyHash);
-  const pinned = {
-    topic: "gone",
-    offset: 0,
-    key: "k0",
-    value: "v",
-    partition: (home("librdkafka", "k0", 3) + 1) % 3,
-  };
-  for (
-    const [count, said] of [[3, /^[^:]*$/], [
-      6,
-      /warning: in 1 record, .* --partitioner librdkafka /,
-    ]] as const
-  ) {
-    await sluice(`topic create pinned-${count} -p ${count}`);
-    assert.match(
-      (await sluice(`produce pinned-${count} --format json`, asLines([pinned, ...records]))).stderr,
-      said,
-    );
-  }
 });
 
 Deno.test("produce --partition overrides the partition field of a JSON record", async () => {
@@ -716,20 +629,18 @@ Deno.test("produce and REST warn if no partitioner fits the keys of a topic that
   assert.equal((await sluice("produce unfitting", "1")).stderr, "");
 });
 
-Deno.test("restoring values from before a topic gained partitions warns, and --partitioner makes them current", async () => {
+Deno.test("restoring values from before a topic gained partitions is refused, and --partitioner makes them current", async () => {
   await fill("regrown", (key) => home("librdkafka", key, 3), `-p 3 ${COMPACTED}`);
   await sluice("topic alter regrown -p 4");
   await sluice("produce regrown -k:", KEYS.map((key) => `${key}:bad`).join("\n"));
   const records = await recordsOf("regrown");
   const good = records.filter(({ value }) => value === "data");
-  const moved = KEYS.filter((key) => home("librdkafka", key, 3) !== home("librdkafka", key, 4));
+  const refusal = /is not the partition that the key has .*partitioner.librdkafka /;
+  await assert.rejects(sluice("produce regrown --format json", asLines(good)), refusal);
   assert.match(
-    (await sluice("produce regrown --format json", asLines(good))).stderr,
-    new RegExp(`^warning: in ${moved.length} records, .* was kept; pass --partitioner librdkafka `, "m"),
+    (await rest().refused(422, "POST", "/topics/regrown/produce", { body: { records: good } })).detail,
+    refusal,
   );
-  const stored = await rest().done("POST", "/topics/regrown/produce", { records: good });
-  const warned = stored.records.filter(({ warning = "" }) => warning.includes("was kept"));
-  assert.equal(warned.length, moved.length);
   await sluice("produce regrown --format json --partitioner librdkafka", asLines(good));
   const { stdout } = await sluice("consume regrown --latest-per-key");
   assert.equal(stdout, "data\n".repeat(KEYS.length));

@@ -8,7 +8,7 @@ const shared = sharedBroker({});
 const sluice = commands(shared).run;
 
 Deno.test("produce stores lines with LF or CRLF endings intact across batches, and reports the number of an oversized line", async () => {
-  const lines = Array.from({ length: 6_000 }, (_, n) => `{${n}é`.padEnd(200, "x").slice(0, n % 200));
+  const lines = Array.from({ length: 6_000 }, (_, n) => `{${n}é`.padEnd(200, "x").slice(0, (n + 2) % 200));
   const input = lines.toSpliced(5_500, 0, "x".repeat(1_100_000))
     .map((line, n) => line + (n % 3 === 0 ? "\r\n" : "\n")).join("");
   const { stderr } = await sluice("produce lines", `${input}last`);
@@ -17,7 +17,7 @@ Deno.test("produce stores lines with LF or CRLF endings intact across batches, a
   assert.equal(stdout, [...lines, "last"].map((line) => `-${line}\n`).join(""));
 });
 
-Deno.test("produce reports how many plain lines, from the first JSON object on, it wrote to a topic whose values have a schema", async () => {
+Deno.test("produce stops at the first JSON object for a topic that has no subject, but whose values have a schema", async () => {
   await sluice("produce typed --format json", '{"valueBase64":"AAAAAAEC"}');
-  assert.match((await sluice("produce typed", "a\nb\nc\n{}\nd\n{}\n{}\n")).stderr, /4 records.*plain JSON/);
+  assert.match((await sluice("produce typed", "a\nb\nc\n{}\nd\n{}\n{}\n")).stderr, /line 4: .*plain JSON/);
 });

@@ -93,7 +93,7 @@ Deno.test("a group import finds its record in a purged topic, and refuses a copy
   await succeed("topic create filtered -p 2");
   assert.match(
     (await importInto("filtered", records.filter((_, at) => at % 2 === 0))).stderr,
-    /has other offsets/,
+    /lacks the record/,
   );
   await succeed("topic create narrow -p 1");
   assert.match((await importInto("narrow", records)).stderr, /had 2 partitions, and this one has 1/);

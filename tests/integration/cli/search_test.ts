@@ -159,24 +159,32 @@ Deno.test("the search parameters since and until accept ISO 8601 times, and refu
   }
 });
 
+const UNCOMMITTED = { isolation: "read_uncommitted" };
+
 Deno.test("searched and streamed records have a transaction field that shows an aborted or open transaction", async () => {
   await rest().done("POST", "/topics/marked", { partitions: 1 });
   using cluster = clientOf([shared.address]);
   await writeTransactions(cluster, "marked", "marker");
   for (const query of [{ order: "oldest" }, { order: "newest" }, { limit: "1" }]) {
-    const { records } = await search("marked", query);
+    const { records } = await search("marked", { ...query, ...UNCOMMITTED });
     assert.deepEqual(
       records.sort((a, b) => a.offset - b.offset).map(({ key, transaction }) => [key, transaction]),
       [["committed", undefined], ["aborted", "aborted"], ["open", "pending"], ["plain", undefined]],
     );
   }
   const marks = [undefined, "aborted", "pending", undefined];
-  const { records } = await rest().done("GET", "/topics/marked/partitions/0/consume");
+  const { records } = await rest().done(
+    "GET",
+    "/topics/marked/partitions/0/consume?isolation=read_uncommitted",
+  );
   assert.deepEqual(records.map(({ transaction }: { transaction?: string }) => transaction), marks);
-  const events = await (await rest().request("GET", "/topics/marked/stream?from=earliest&limit=4")).text();
+  const events = await (await rest().request(
+    "GET",
+    "/topics/marked/stream?from=earliest&limit=4&isolation=read_uncommitted",
+  )).text();
   const streamed = [...events.matchAll(/^event: record\ndata: (.*)$/gm)];
   assert.deepEqual(streamed.map(([, data]) => JSON.parse(data!).transaction), marks);
-  assert.deepEqual((await search("marked", { isolation: "read_committed" })).records.map(({ key }) => key), [
+  assert.deepEqual((await search("marked", {})).records.map(({ key }) => key), [
     "committed",
   ]);
 });
@@ -187,40 +195,37 @@ Deno.test("a filtered search over random records finds the same matches as a ref
 Deno.test("random records keep their bytes when exported with consume and imported with produce", () =>
   checkExports(shared.address, rest(), 8));
 
-Deno.test("a JSON export omits aborted records, and reports the omission", async () => {
+Deno.test("a JSON import leaves out aborted records, and refuses pending ones", async () => {
   await rest().done("POST", "/topics/partly", { partitions: 1 });
   using cluster = clientOf([shared.address]);
   await writeTransactions(cluster, "partly", "copier");
-  const committed = await sluice(["consume", "partly", "--exit", "--committed"]);
+  const committed = await sluice(["consume", "partly", "--exit"]);
   assert.match(committed.stderr, /ends early, at an open transaction in partly-0/);
-  const { stdout } = await sluice(["consume", "partly", "--exit", "--format", "json"]);
+  const { stdout } = await sluice(["consume", "partly", "--exit", "--uncommitted", "--format", "json"]);
   const { stderr } = await sluice(["produce", "partly-copy", "--format", "json"], stdout);
   assert.match(
     stderr,
-    /left out 1 record of aborted transactions[^]*1 record of transactions that were still open/,
+    /left out 1 record of aborted transactions[^]*line 3: field "transaction" is "pending"/,
   );
   assert.deepEqual((await search("partly-copy", {})).records.map(({ key }) => key), [
     "committed",
-    "open",
     "plain",
   ]);
 });
 
-Deno.test("REST produce refuses a re-imported record whose transaction was aborted, and warns if it is still open", async () => {
+Deno.test("REST produce refuses a re-imported record whose transaction was aborted or is still open", async () => {
   await rest().done("POST", "/topics/unsettled", { partitions: 1 });
   using cluster = clientOf([shared.address]);
   await writeTransactions(cluster, "unsettled", "resender");
-  const { records } = await search("unsettled", {});
+  const { records } = await search("unsettled", UNCOMMITTED);
   await assert.rejects(
     rest().done("POST", "/topics/unsettled-copy/produce", { records }),
     /transaction.*aborted/,
   );
   const others = records.filter(({ transaction }) => transaction !== "aborted");
-  const copies = await rest().done("POST", "/topics/unsettled-copy/produce", { records: others });
-  assert.equal(copies.records[0].offset, 0);
-  assert.deepEqual(
-    copies.records.map(({ warning }: { warning?: string }) => warning?.split(",")[0]),
-    [undefined, "the original is pending", undefined],
+  await assert.rejects(
+    rest().done("POST", "/topics/unsettled-copy/produce", { records: others }),
+    /transaction.*pending/,
   );
 });
 
@@ -234,22 +239,7 @@ Deno.test("consume --filter reports the number of records that could not be deco
   );
 });
 
-Deno.test("produce warns if and only if imported records get different offsets than the originals", async () => {
-  await rest().done("POST", "/topics/placed", { partitions: 1 });
-  const warns = async (topic: string, ...offsets: number[]) => {
-    const lines = offsets.map((offset) => `${JSON.stringify({ partition: 0, offset, value: "v" })}\n`);
-    const { code, stderr } = await sluice(["produce", topic, "--format", "json"], lines.join(""));
-    assert.equal(code, 0, stderr);
-    return /offsets differ from the input in (\d+) record/.exec(stderr)?.[1];
-  };
-  assert.equal(await warns("placed", 0, 1), undefined);
-  assert.equal(await warns("placed", 2, 3), undefined, "the next part of a copy");
-  assert.equal(await warns("placed", 4, 6, 8), "2", "markers, or compaction");
-  assert.equal(await warns("placed", 0, 1), "2", "a target that is not empty");
-  assert.equal(await warns("placed-trimmed", 5), "1", "a trimmed start");
-});
-
-Deno.test("produce and REST warn if a record's timestamp is so old that retention may delete it immediately", async () => {
+Deno.test("produce and REST refuse a record whose timestamp is so old that retention may delete it immediately", async () => {
   const old = { key: "k", value: "v", timestamp: Date.now() - 30 * 86_400_000 };
   const records = [old, { ...old, timestamp: Date.now() - 3_600_000 }, { key: "k", value: "v" }];
   const cases = [
@@ -260,18 +250,20 @@ Deno.test("produce and REST warn if a record's timestamp is so old that retentio
     [{ "retention.ms": 40 * 86_400_000 }, false],
     [{ "message.timestamp.type": "LogAppendTime" }, false],
   ] as const;
-  const warned = ({ warning = "" }: { warning?: string }) => warning.includes("the topic's retention.ms");
   for (const [index, [configs, expires]] of cases.entries()) {
     const topic = `expiring-${index}`;
     await rest().done("POST", `/topics/${topic}`, { partitions: 1, configs });
     const lines = records.map((one) => JSON.stringify(one)).join("\n");
     const { stderr } = await sluice(["produce", topic, "--format", "json"], lines);
-    assert.equal(/(\d+) records? may be deleted at once/.exec(stderr)?.[1], expires ? "1" : undefined, topic);
-    assert.equal(warned(await rest().done("POST", `/topics/${topic}/produce`, old)), expires, topic);
-    const many = await rest().done("POST", `/topics/${topic}/produce`, { records });
-    const atomic = await rest().done("POST", "/transactions", { topics: { [topic]: records } });
-    for (const places of [many.records, atomic.topics[topic]]) {
-      assert.deepEqual(places.map(warned), [expires, false, false], topic);
+    assert.equal(stderr.includes("the topic's retention.ms"), expires, topic);
+    const path = `/topics/${topic}/produce`;
+    for (
+      const [to, body] of [[path, old], [path, { records }], ["/transactions", {
+        topics: { [topic]: records },
+      }]] as const
+    ) {
+      assert.equal((await rest().ask("POST", to, { body })).status, expires ? 422 : 200, topic);
     }
+    assert.equal((await search(topic, {})).records.length === 0, expires, topic);
   }
 });

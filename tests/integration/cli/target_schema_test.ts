@@ -16,16 +16,22 @@ async function exported(topic: string) {
   return stdout.trim().split("\n").map((line) => JSON.parse(line));
 }
 
-Deno.test("produce encodes a JSON object value with the target topic's subject, whichever other export fields are present", async () => {
+Deno.test("produce encodes a JSON object value with the target topic's subject, whichever export fields are left without the other forms", async () => {
   await register("orders-value", avroRecord([{ name: "total", type: "int" }]));
   // Only the first record is valid UTF-8.
   await sluice("produce orders --schema orders-value", '{"total":1}\n{"total":1000}');
-  const optional = ["offset", "valueBase64", "decodedValue", "valueChecksum"];
+  const optional = ["offset", "valueChecksum"];
   const value = { total: 9 };
   const lines = (await exported("orders")).flatMap((line) =>
     Array.from({ length: 2 ** optional.length }, (_, mask) => {
       const removed = optional.filter((_, bit) => mask & 1 << bit).map((name) => [name, undefined]);
-      return JSON.stringify({ ...line, ...Object.fromEntries(removed), value });
+      return JSON.stringify({
+        ...line,
+        ...Object.fromEntries(removed),
+        value,
+        valueBase64: undefined,
+        decodedValue: undefined,
+      });
     })
   );
   for (const topic of ["orders", "plain"]) {
@@ -43,16 +49,14 @@ Deno.test("produce encodes a JSON object value with the target topic's subject, 
   );
 });
 
-Deno.test("produce encodes a JSON object key with the topic's key subject, and stores a string key as text", async () => {
+Deno.test("produce encodes a JSON object key with the topic's key subject, and refuses a string key", async () => {
   await register("keyed-key", avroRecord([{ name: "id", type: "int" }]));
-  await sluice(
-    "produce keyed --format json",
-    '{"key":{"id":1},"value":{}}\n{"key":"{\\"id\\":1}","value":"x"}',
+  const input = '{"key":{"id":1},"value":{}}\n{"key":"{\\"id\\":1}","value":"x"}';
+  assert.match(
+    (await sluice("produce keyed --format json", input)).stderr,
+    /line 2: the key is plain JSON or text/,
   );
-  assert.deepEqual((await exported("keyed")).map((one) => one.decodedKey ?? one.key), [
-    { id: 1 },
-    '{"id":1}',
-  ]);
+  assert.deepEqual((await exported("keyed")).map((one) => one.decodedKey), [{ id: 1 }]);
 });
 
 Deno.test("produce refuses a JSON object value if the schema registry denies the lookup of the topic's subject", async () => {

@@ -362,7 +362,7 @@ Deno.test("client: values are encoded and decoded with the schema from the clust
   assert.deepEqual([raw!.value.length, raw!.value[0], raw!.value[5]], [6, 0, 2]);
 });
 
-Deno.test("client: a decimal keeps all digits when read as a typed value, and is rounded with a warning when read as JSON", async () => {
+Deno.test("client: a decimal keeps all digits when read as a typed value or as JSON", async () => {
   await using other = await startRestNode();
   const schema = JSON.stringify({ type: "bytes", logicalType: "decimal", precision: 30, scale: 2 });
   await other.rest.done("POST", "/subjects/sums-value/versions", { schema });
@@ -373,8 +373,7 @@ Deno.test("client: a decimal keeps all digits when read as a typed value, and is
   const [typed] = await firstRecords(kafka.consume<Decimal>("sums", { value: { typed: true } }), 1);
   assert.equal(String(typed!.value), digits);
   const [plain] = await firstRecords(kafka.consume("sums", { value: "schema" }), 1);
-  assert.equal(plain!.value, Number(digits));
-  assert.match(kafka.warnings.join(), /"sums": the number 12345678901234567890.10 is rounded/);
+  assert.equal(String(plain!.value), digits);
 });
 
 Deno.test("client: an invalid argument throws a TypeError that names the option and reveals no secret", async () => {
@@ -428,7 +427,7 @@ Deno.test("client: an abort signal cancels connect and send, and an unreachable 
   assert.equal((await firstRecords(kafka.consume("signals", { group: "signals" }), 1))[0]!.value, "second");
 });
 
-Deno.test("client: over TLS and SASL, a worker with only READ permission processes the records produced before it started", async () => {
+Deno.test("client: over TLS and SASL, a worker that may not change configs processes the records produced before it started", async () => {
   const secured = await Secured.make(["127.0.0.1"]);
   await using broker = await startBroker({ configs: secured.configs });
   const { authority, user, password } = secured.access;
@@ -450,6 +449,15 @@ Deno.test("client: over TLS and SASL, a worker with only READ permission process
   await assert.rejects(ann.send("jobs", { value: 3 }), { code: /AUTHORIZATION_FAILED/ });
   await assert.rejects(ann.work("jobs", { group: "other" }, () => {}).done, {
     code: "GROUP_AUTHORIZATION_FAILED",
+  });
+  await assert.rejects(ann.work("jobs", {}, () => {}).done, /needs DESCRIBE_CONFIGS on its group/);
+  await admin.send("other", { value: 0 });
+  const first = admin.work("other", { group: "jobs-workers" }, () => void first.close());
+  await first.done;
+  await admin.admin.addAcls({
+    user: "ann",
+    operations: ["describe-configs"],
+    resources: ["group:jobs-workers"],
   });
   const values: unknown[] = [];
   const worker = ann.work("jobs", {}, ({ value }) => values.push(value));

@@ -189,13 +189,13 @@ Deno.test("work: a job gets the last value of a repeated header, and the worker 
   ]);
 });
 
-Deno.test("work: a worker that consumes its own group's dead-letter topic warns that failed jobs are retried forever", async () => {
+Deno.test("work: a worker refuses its own group's dead-letter topic, because failed jobs would be retried forever", async () => {
   await sluice(["topic", "create", "loop"]);
   const cases = [["loop", "loop", false], ["dlq.loop", "loop", true], ["dlq.loop", "other", false]] as const;
-  for (const [topic, group, warns] of cases) {
+  for (const [topic, group, isRefused] of cases) {
     const work = startWork(topic, "--group", group, "--exit", "--", "true");
-    assert.equal(await work.ended, 0);
-    assert.equal(work.process.stderr.text.includes("are retried forever"), warns, `${topic} in ${group}`);
+    assert.equal(await work.ended, Number(isRefused));
+    assert.equal(work.process.stderr.text.includes("use another group"), isRefused, `${topic} in ${group}`);
   }
 });
 

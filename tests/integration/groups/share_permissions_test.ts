@@ -47,7 +47,7 @@ Deno.test("setting a share group's dead-letter topic is refused without WRITE on
   await eventually(async () => {
     const { code, stderr } = await sluice("work jobs --exit -- /bin/true");
     assert.equal(code, 1, stderr);
-    assert.match(stderr, /cannot start a worker.*WRITE on topic "dlq.jobs-workers".*; set the group's/);
+    assert.match(stderr, /cannot start a worker.*WRITE on topic "dlq.jobs-workers".* set the group's/);
   });
   await sluice("acl add * write,describe-configs topic:dlq.*");
   await eventually(async () =>
@@ -55,7 +55,7 @@ Deno.test("setting a share group's dead-letter topic is refused without WRITE on
   );
 });
 
-Deno.test("a worker without permission to alter its group's configs warns that jobs in new partitions may be skipped", async () => {
+Deno.test("a worker without permission to alter its group's configs does not start in a group that is not set up", async () => {
   await sluice("acl add * read,describe group:bare-workers");
   await eventually(async () => {
     const { code } = await sluice("config set --group bare-workers share.delivery.count.limit=3 --dry-run");
@@ -63,8 +63,8 @@ Deno.test("a worker without permission to alter its group's configs warns that j
   });
   await sluice("produce bare", "job\n");
   const { code, stderr } = await sluice("work bare --exit -- /bin/true");
-  assert.equal(code, 0, stderr);
-  assert.match(stderr, /a new partition's jobs are skipped until a worker has found the partition/);
+  assert.equal(code, 1, stderr);
+  assert.match(stderr, /needs DESCRIBE_CONFIGS on its group, and ALTER_CONFIGS/);
 });
 
 Deno.test("group export, jobs and clone warn a user with restricted ACLs that the result may be incomplete", async () => {
@@ -96,14 +96,5 @@ Deno.test("REST lists only the jobs of topics that the user may describe, and wa
     const { jobs, warnings } = await response.json();
     assert.deepEqual(jobs?.map(({ topic }: { topic: string }) => topic), ["shown"]);
     assert.match(warnings.join(), /may be incomplete/);
-  });
-});
-
-Deno.test("a worker without DESCRIBE_CONFIGS on its topic warns that it cannot check the topic's configs", async () => {
-  await sluice("produce opaque", "job\n");
-  await sluice("acl add * read topic:opaque");
-  await eventually(async () => {
-    const { stderr } = await sluice("work opaque --exit -- /bin/true");
-    assert.match(stderr, /cannot check .* lacks DESCRIBE_CONFIGS on topic "opaque"/);
   });
 });

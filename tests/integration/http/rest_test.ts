@@ -53,13 +53,14 @@ async function done(method: string, path: string, body?: unknown): Promise<any> 
 
 let topics = 0;
 
+/** The options of a topic that takes records with old timestamps. */
+const UNLIMITED = { configs: { "retention.ms": -1 } };
+
 async function newTopic(options: object = {}): Promise<string> {
   const name = `topic-${++topics}`;
   await done("POST", `/topics/${name}`, options);
   return name;
 }
-
-const EXPIRED = "the timestamp is older than the topic's retention.ms, so the record may be deleted at once";
 
 Deno.test("REST creates, alters and deletes a topic, and GET shows its current partitions and configs", async () => {
   const created = await done("POST", "/topics/orders", {
@@ -106,7 +107,7 @@ Deno.test("REST refuses invalid topic operations with Kafka's error name, such a
 });
 
 Deno.test("a record produced over REST is read back with the same key and JSON value", async () => {
-  const topic = await newTopic({ partitions: 3 });
+  const topic = await newTopic({ ...UNLIMITED, partitions: 3 });
   const sent = {
     key: "k",
     value: { amount: 12.5, tags: ["a"] },
@@ -120,7 +121,6 @@ Deno.test("a record produced over REST is read back with the same key and JSON v
     partition: 1,
     offset: 0,
     timestamp: 1_700_000_000_000,
-    warning: EXPIRED,
   });
   const { records, nextOffset } = await done("GET", `/topics/${topic}/partitions/1/consume?format=json`);
   assert.equal(nextOffset, 1);
@@ -137,7 +137,7 @@ Deno.test("a record produced over REST is read back with the same key and JSON v
 });
 
 Deno.test("REST produce accepts records in the JSON form that REST reads and the consume command print", async () => {
-  const [from, to] = [await newTopic(), await newTopic()];
+  const [from, to] = [await newTopic(UNLIMITED), await newTopic(UNLIMITED)];
   await done("POST", `/topics/${from}/produce`, {
     records: [
       { keyBase64: "AP8=", valueBase64: "/w==", headers: { a: null }, timestamp: "2026-01-31T12:00:00Z" },
@@ -175,7 +175,7 @@ Deno.test("POST /transactions stores records for several topics atomically, or f
 });
 
 Deno.test("all REST request forms for producing one record return the same response body", async () => {
-  const topic = await newTopic();
+  const topic = await newTopic(UNLIMITED);
   const { rest } = node;
   const path = `/topics/${topic}/produce`;
   const text = `{"value": "v", "timestamp": 5}`;
@@ -188,7 +188,7 @@ Deno.test("all REST request forms for producing one record return the same respo
   ];
   ways.forEach(({ status, body }, offset) => {
     assert.equal(status, 200);
-    assert.deepEqual(body, { topic, partition: 0, offset, timestamp: 5, warning: EXPIRED });
+    assert.deepEqual(body, { topic, partition: 0, offset, timestamp: 5 });
   });
   const unheard = await rest.ask("POST", `${path}?acks=0`, { text });
   assert.equal(unheard.body.offset, null);
@@ -359,7 +359,7 @@ Deno.test("a batch that finds its topic deleted creates the topic again, and is 
 });
 
 Deno.test("a REST read starts at earliest, latest, an absolute offset, a negative relative offset or a timestamp", async () => {
-  const topic = await newTopic();
+  const topic = await newTopic(UNLIMITED);
   const records = Array.from({ length: 10 }, (_, index) => ({ value: index, timestamp: 1_000_000 + index }));
   await done("POST", `/topics/${topic}/produce`, { records });
   const read = async (offset: string) => {
@@ -398,7 +398,7 @@ Deno.test("a REST consume request with a timeout returns as soon as a record arr
 });
 
 Deno.test("a search returns the records that match all terms, page by page", async () => {
-  const topic = await newTopic({ partitions: 2 });
+  const topic = await newTopic({ ...UNLIMITED, partitions: 2 });
   const records = Array.from({ length: 200 }, (_, index) => ({
     key: `order-${index}`,
     value: { state: index % 5 === 0 ? "paid" : "open", index },

@@ -60,8 +60,8 @@ Deno.test("a mirror copies records, offsets and schemas over SASL, and never sho
   assert.match((await run("mirror promote production")).stderr, /add --yes/);
   await done("mirror promote production --yes --quiet-period 0");
   assert.equal((await targetRest.done("GET", `/schemas/ids/${id}`)).schema, '"long"');
-  await done("produce orders", "d\n");
-  assert.equal(await done("consume orders --group billing --exit"), "c\nd\n");
+  await done("produce orders --schema orders-value", "4\n");
+  assert.equal(await done("consume orders --group billing --exit"), "c\n4\n");
 });
 
 Deno.test("a share group that finished all jobs at the source repeats none of them after the mirror is promoted", async () => {
@@ -180,15 +180,20 @@ Deno.test("the metrics of a mirror show missed records, lag and an unreachable s
   await untilAbsent(/^sluice_mirror_lag_/m);
 });
 
-Deno.test("on a terminal, deleting a mirror with read-only topics needs a confirmation", async () => {
+Deno.test("deleting a mirror with an incomplete copy needs --force, and on a terminal a confirmation", async () => {
   await using source = await startNode(CONFIGS);
   await using target = await startNode(CONFIGS);
   const { done } = commandsFor(target);
   await commandsFor(source).done("produce orders", "a\n");
   await done(`mirror create m --source ${bootstrapOf(source.address)}`);
   await becomes(() => done("consume orders --from start --exit"), "a\n");
+  await done("mirror pause m");
+  await assert.rejects(done("mirror delete m --yes"), /the mirror is paused/);
   const answer = (input: string) =>
-    runCommand(["mirror", "delete", "m", "-b", bootstrapOf(target.address)], { isTerminal: true, input });
+    runCommand(["mirror", "delete", "m", "--force", "-b", bootstrapOf(target.address)], {
+      isTerminal: true,
+      input,
+    });
   assert.match((await answer("n\n")).stderr, /forced promotion[^]*not confirmed/);
   assert.match((await answer("y\n")).stderr, /Deleted mirror m/);
 });

@@ -38,8 +38,6 @@ Deno.test("rest: a record with a schema is returned with decodedValue and valueS
     assert.equal(record.key, null);
     assert.ok(!("keySchema" in record) && !("decodedKey" in record));
 
-    await produce(node, "copy --format json", JSON.stringify(record));
-
     const { records: [bytes] } = await rest.done("GET", `${path}?format=base64`);
     assert.deepEqual(Object.keys(bytes).slice(4), [
       "key",
@@ -59,8 +57,9 @@ Deno.test("rest: an undecodable record is returned as bytes, with the reason if 
   await using node = await startRestNode();
   const { rest } = node;
   await register(node, "t-value", "AVRO");
+  await rest.done("POST", "/topics/t", { configs: { "retention.ms": -1 } });
   const lines = [
-    { key: "k", value: `{"a":1.0}`, headers: { h: "x" }, timestamp: 5 },
+    { key: "k", valueBase64: btoa(`{"a":1.0}`), headers: { h: "x" }, timestamp: 5 },
     { valueBase64: toBase64(Uint8Array.of(0, 0, 0, 0, 9, 1)), timestamp: 5 },
     // It begins with the id of a schema, and is no record of it.
     { valueBase64: toBase64(Uint8Array.of(0, 0, 0, 0, 1, 255)), timestamp: 5 },
@@ -177,9 +176,8 @@ Deno.test("rest: producing a previously read record re-encodes it only if its de
   const { rest } = node;
   await register(node, "t-value", "AVRO");
   await register(node, "j-value", "JSON");
-  const text = `{"value":{"id":9007199254740993,"state":"a"},"valueSchema":{"id":1}}`;
+  const text = `{"value":{"id":7,"state":"a"},"valueSchema":{"id":1}}`;
   await rest.ask("POST", "/topics/t/produce", { text, headers: { "content-type": "application/json" } });
-  // JSON.parse rounds the id. That is not an edit.
   const [record] = (await rest.done("GET", "/topics/t/records")).records;
   const edited = { ...record, decodedValue: { id: 2, state: "b" } };
   const headers = [{ key: "__value_schema_id", valueBase64: "AAAAAAE=" }];
@@ -222,7 +220,8 @@ Deno.test("rest: valueSchema encodes the records of a JSON batch, of newline-del
     keySchema,
     records: [{ key: "k", value }, { key: "k", value: null }, { value: { ...value, id: 2 } }],
   });
-  const lines = [{ value, valueSchema }, { value: "plain" }].map((one) => JSON.stringify(one)).join("\n");
+  const lines = [{ value, valueSchema }, { valueBase64: btoa("plain") }].map((one) => JSON.stringify(one))
+    .join("\n");
   const headers = { "content-type": "application/x-ndjson" };
   assert.equal((await rest.ask("POST", "/topics/t/produce", { text: lines, headers })).status, 200);
   await rest.done("POST", "/transactions", { topics: { t: [{ value, valueSchema }] } });

@@ -99,7 +99,7 @@ Deno.test("the password for the brokers goes to a named registry only if a broke
     "listeners": "SASL_PLAINTEXT://127.0.0.1:0",
     "http.listen": `127.0.0.1:${port}`,
     "http.login": "true",
-    "cluster.first.users": "admin:of-admin,ann:secret",
+    "cluster.first.users": "admin:of-admin\nann:secret",
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:admin",
   });

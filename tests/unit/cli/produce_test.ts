@@ -374,11 +374,14 @@ Deno.test("produce exits immediately on a signal while no broker responds", asyn
   }
 });
 
-Deno.test("produce warns about multi-line JSON that is read line by line, and suggests jq -c or --whole", async () => {
+Deno.test("produce refuses multi-line JSON that is read line by line, and suggests jq -c or --whole", async () => {
   const fake = new FakeCluster();
   try {
     const json = '{\n  "id": 1\n}\n';
-    assert.match((await produce(fake, "t", json)).stderr, /^warning: .*"jq -c".* --whole .*\n$/);
+    assert.match(
+      (await produce(fake, "t", json)).stderr,
+      /line 1: .*"jq -c".* --whole .*\n.*no record was stored/,
+    );
     assert.equal((await produce(fake, "whole --whole", json)).stderr, "");
     assert.deepEqual(fake.values("whole"), [json]);
   } finally {

@@ -42,6 +42,13 @@ const comparedValue = (name: string, value: string | null) =>
 const isUnmatched = (name: string, [, , value]: Line) =>
   /^stream-(left|outer)Join/.test(name) && /null/.test(value ?? "");
 
+/** Kafka Streams may give wrong results for these applications, so their records fail here. */
+const REFUSED: Readonly<Record<string, RegExp>> = {
+  "table-chain": /both sides of a join come from the same table/,
+  "table-transformValues-groupBy": /transformValues with stores would run again/,
+  "versioned-mapValues-kept": /an older version of a row would replace a newer one/,
+};
+
 const all = Object.entries(goldenCases).flatMap(([name, declare]) => [
   { name, declare, how: "", Run: LocalRun },
   ...(hasTimers(name) ? [] : [{ name, declare, how: " although its tasks always move", Run: MovingRun }, {
@@ -53,7 +60,7 @@ const all = Object.entries(goldenCases).flatMap(([name, declare]) => [
 ]);
 
 for (const { name, declare, how, Run } of all) {
-  Deno.test(`${name} gives the records that Kafka Streams gives${how}`, async () => {
+  const compare = async () => {
     const written: Line[] = [];
     const topology = topologyOf(await declared(declare), "app");
     const run = new Run(topology, {
@@ -120,7 +127,11 @@ for (const { name, declare, how, Run } of all) {
       );
     }
     assert.deepEqual([...earlier, ...later], []);
-  });
+  };
+  const refusal = REFUSED[name];
+  if (refusal === undefined) Deno.test(`${name} gives the records that Kafka Streams gives${how}`, compare);
+  else {Deno.test(`${name} fails instead of giving a wrong result${how}`, () =>
+      assert.rejects(compare, refusal));}
 }
 
 /** Kafka Streams was recorded without its cache. A changelog needs the last change of each key before a commit. */

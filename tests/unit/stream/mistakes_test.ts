@@ -67,15 +67,16 @@ Deno.test("a flatMap or flatMapValues function that returns undefined fails with
   }
 });
 
-Deno.test("a non-function argument to mapValues or reduce causes a warning that names the operator and the argument", async () => {
-  const app = await testStream(() => {
-    table("a").mapValues(untyped("name")).to("out");
-    table<number>("b").groupBy((value) => ["all", value]).reduce((sum, one) => sum + one, untyped(undefined));
-  });
-  assert.deepEqual(app.warnings, [
-    "mapValues: argument 1 has the type string; expected a function",
-    "reduce: argument 2 has the type undefined; expected a function",
-  ]);
+Deno.test("a non-function argument to mapValues or reduce is an error that names the operator and the argument", async () => {
+  await assert.rejects(
+    testStream(() => table("a").mapValues(untyped("name"))),
+    /mapValues: argument 1 has the type string/,
+  );
+  const grouped = () => table<number>("b").groupBy((value) => ["all", value]);
+  await assert.rejects(
+    testStream(() => grouped().reduce((sum, one) => sum + one, untyped(undefined))),
+    /reduce: argument 2 has the type undefined; expected a function/,
+  );
 });
 
 Deno.test("a stream-table join with an options argument is rejected with 'a join with a table takes no options'", async () => {

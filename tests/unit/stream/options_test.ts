@@ -100,7 +100,7 @@ Deno.test("records yielded by a generator timer callback are forwarded downstrea
   assert.deepEqual(app.read("out").map(({ value }) => value), [1, 5_000]);
 });
 
-Deno.test("passing an extra argument that an operator does not accept causes a warning that names the operator", async () => {
+Deno.test("passing an extra argument that an operator does not accept is an error that names the operator", async () => {
   const extra = [{ grace: "1m" }] as unknown as [];
   const grouped = () => stream("in").groupByKey();
   const cogrouped = () => grouped().cogroup(() => 1);
@@ -116,7 +116,7 @@ Deno.test("passing an extra argument that an operator does not accept causes a w
     ["stream", () => stream("in", {}, ...extra)],
   ];
   for (const [name, declare] of cases) {
-    assert.match((await testStream(declare)).warnings.join("\n"), RegExp(`^${name}: the last argument .*$`));
+    await assert.rejects(testStream(declare), RegExp(`${name}: too many arguments`));
   }
   const { warnings } = await testStream(() => {
     table("in").join(table("other"), String, () => 1, {}).toStream(String, ...[undefined] as unknown as []);

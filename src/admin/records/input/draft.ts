@@ -19,6 +19,7 @@ import { InvalidValue } from "../../schema.ts";
 import { coversJson, hasEditedJson } from "../export_checksum.ts";
 import { decodedField, type NewRecord, originOf } from "../new_record.ts";
 import type { InputRecord } from "../input_record.ts";
+import { isPlainReading } from "../same_json.ts";
 import type { SchemaChoice } from "../schema_choice.ts";
 import { bytesOf, checkReadOnlyForms, type Forms, formsOf, jsonIn } from "./forms.ts";
 import { type Draft, JsonPart, type WithSchemas } from "./json_part.ts";
@@ -45,7 +46,12 @@ interface Drafting {
   readonly reading: Reading;
   readonly headers: Headers;
   readonly isExported: boolean;
+  readonly warnings: string[];
 }
+
+/** The warning for an export whose checksum does not cover its decoded form, so that an edit cannot be detected. */
+export const unusedDecoded = (part: RecordPart, names: OptionNames) =>
+  `the field "${decodedField(part)}" was not used; an edit of it is stored only with ${names[part]}`;
 
 export function editWithoutSchema(part: RecordPart, names: OptionNames): InvalidValue {
   return new InvalidValue(
@@ -59,7 +65,11 @@ export function editWithoutSchema(part: RecordPart, names: OptionNames): Invalid
 export function draftOf(given: NewRecord, reading: Reading): Draft & { readonly headers: Headers } {
   const origin = originOf(given);
   const headers = headersOf(given);
-  const drafting = { reading, headers, isExported: origin !== undefined };
+  const warnings: string[] = [];
+  const drafting = { reading, headers, isExported: origin !== undefined, warnings };
+  const rawParts = RECORD_PARTS.filter((part) =>
+    typeof given[part === "key" ? "keyBase64" : "valueBase64"] === "string"
+  );
   const key = partOf(given, "key", drafting);
   const value = partOf(given, "value", drafting);
   return {
@@ -70,7 +80,8 @@ export function draftOf(given: NewRecord, reading: Reading): Draft & { readonly 
     timestamp: given.timestamp ?? undefined,
     origin,
     keyHash: given.keyHash ?? undefined,
-    rawParts: RECORD_PARTS.filter((part) => typeof given[`${part}Base64`] === "string"),
+    ...warnings.length > 0 && { warnings },
+    ...rawParts.length > 0 && { rawParts },
   };
 }
 
@@ -139,15 +150,22 @@ function decodedWithSchema(forms: Forms, schema: SchemaChoice | "caller", header
 /**
  * Handles decoded JSON for which no schema was chosen. An edit can use only the schema that the stored record names.
  */
-function decodedWithoutSchema(forms: Forms, { reading, headers }: Drafting): Draft[RecordPart] {
+function decodedWithoutSchema(
+  forms: Forms,
+  { reading, headers, isExported, warnings }: Drafting,
+): Draft[RecordPart] {
   const { part, decoded, checksum } = forms;
   const bytes = bytesOf(forms);
+  if (isPlainReading(decoded, bytes)) return bytes;
   const json = printExact(decoded);
   const original = schemaDataOf(part, bytes, headers);
   if (original !== null) {
     return new JsonPart(json, { schema: "original", original, checksum, fallback: bytes });
   }
-  if (hasEditedJson(checksum, json)) throw editWithoutSchema(part, reading.names);
+  if (hasEditedJson(checksum, json) || (!isExported && checksum === undefined)) {
+    throw editWithoutSchema(part, reading.names);
+  }
+  if (!coversJson(checksum)) warnings.push(unusedDecoded(part, reading.names));
   return bytes;
 }
 

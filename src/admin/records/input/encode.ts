@@ -20,11 +20,11 @@ import {
 } from "../../../schemas/wire_format.ts";
 import { InvalidValue } from "../../schema.ts";
 import { compareCopies, type ImportedRecord } from "../copies.ts";
-import { hasEditedJson } from "../export_checksum.ts";
+import { coversJson, hasEditedJson } from "../export_checksum.ts";
 import { decodedField } from "../new_record.ts";
-import type { InputRecord } from "../input_record.ts";
+import { type InputRecord, withWarning } from "../input_record.ts";
 import type { SchemaChoice } from "../schema_choice.ts";
-import { editWithoutSchema, type OptionNames } from "./draft.ts";
+import { editWithoutSchema, type OptionNames, unusedDecoded } from "./draft.ts";
 import { type Draft, JsonPart } from "./json_part.ts";
 import { LimitError } from "../../../registry/sandbox/helper.ts";
 
@@ -146,6 +146,9 @@ class PartEncoder {
     ) {
       const { index, given } = exported[at]!;
       if (found === null || isAtLimit) {
+        if (!coversJson(given.checksum)) {
+          this.#results[index] = withWarning(this.#draftAt(index), unusedDecoded(part, names));
+        }
         const isEdited = hasEditedJson(given.checksum, given.json);
         this.#set(index, isEdited ? editWithoutSchema(part, names) : given.fallback!);
       } else if (json === null) {

@@ -15,11 +15,13 @@ import {
 } from "../../../client/key_placement.ts";
 import {
   PARTITIONER_CHOICES,
+  PARTITIONER_NAMES,
   type PartitionerChoice,
   type PartitionerName,
   PARTITIONERS,
 } from "../../../client/partitioner.ts";
 import type { SchemaParts } from "../../../client/topic_schemas.ts";
+import { isInternalTopic } from "../../../core/topic_names.ts";
 import { hasSchema, isPlainText, RECORD_PARTS, schemaDataOf } from "../../../schemas/wire_format.ts";
 import { OperationError } from "../../errors.ts";
 import { oneOf, optional } from "../../schema.ts";
@@ -112,6 +114,8 @@ export class Target {
     const topic = this.topic;
     const config = configs.get("key.partitioner") ?? undefined;
     const onRecord = (record: FetchedRecord) => {
+      // The records of Kafka's own topics begin with a version, which looks like a schema id.
+      if (isInternalTopic(topic)) return;
       this.#encodedParts = RECORD_PARTS.filter((part) =>
         this.#encodedParts.includes(part) || hasSchema(record, part)
       );
@@ -200,18 +204,23 @@ export class Target {
       : withWarning(byKey, `the key was partitioned by ${hash}, because ${this.#whyUnknown}`);
   }
 
-  /** Throws if an exported value without `keyHash` would be apart from the records that the topic has for its key. */
+  /**
+   * Throws if an exported value without `keyHash` would be apart from other records with its key: those that the topic
+   * has, or the future ones if the export does not state that its producer chose the partition.
+   */
   #kept<T extends InputRecord>(record: T): T {
     const { key, value, partition, origin, keyHash } = record;
+    if (origin === undefined || keyHash !== undefined || value === null || !key?.length) return record;
     const proven = this.#hasKeys ? provenPartitioner(this.#partitioning) : null;
-    if (proven === null || origin === undefined || keyHash !== undefined || value === null || !key?.length) {
-      return record;
-    }
-    if (PARTITIONERS[proven](key, this.count) === partition) return record;
+    const names = proven !== null ? [proven] : origin.isOfOtherTool ? PARTITIONER_NAMES : null;
+    if (names === null || this.count === Infinity) return record;
+    if (names.some((name) => PARTITIONERS[name](key, this.count) === partition)) return record;
     const option = this.#names.partitioner;
     throw new OperationError(
       "invalid",
-      `the field "partition" is not the partition that the key has in "${this.topic}"; pass ${option}${proven} to ` +
+      `the field "partition" is not the partition that the key has in "${this.topic}"; pass ${option}${
+        names.join("|")
+      } to ` +
         `partition all records by key, or ${option}keep`,
     );
   }

@@ -67,7 +67,7 @@ export class ExportReader {
     this.#expect(TOKENS.objectEnd);
     if (!this.#isRecognized || this.#at !== line.length) return null;
     const origin = { topic, partition, offset, timestamp };
-    return { key, value, headers, partition, timestamp, origin, keyHash, warnings: undefined };
+    return { key, value, headers, partition, timestamp, origin, keyHash };
   }
 
   #headers(): Headers {

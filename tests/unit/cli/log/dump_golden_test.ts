@@ -16,6 +16,7 @@ async function dump(file: string): Promise<Line[]> {
     "log",
     "dump",
     "--show-secrets",
+    "--uncommitted",
     "-o",
     "json",
     `${directory}/${file}`,
@@ -161,7 +162,9 @@ Deno.test("dump: the output for every file of a data directory written by Apache
       }}
   }
   assert.ok(paths.length > 80);
-  const { code, stdout, stderr } = await runCommand(["log", "dump", ...paths], { isTerminal: true });
+  const { code, stdout, stderr } = await runCommand(["log", "dump", "--uncommitted", ...paths], {
+    isTerminal: true,
+  });
   assert.equal(code, 0, stderr);
   assert.equal(stderr, "");
   // deno-lint-ignore no-control-regex

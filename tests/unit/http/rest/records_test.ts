@@ -30,7 +30,7 @@ Deno.test("a string is stored as its bytes, null as null, and any other value as
   assert.deepEqual(bytesOf("value", 1.5, undefined), encodeUtf8("1.5"));
   assert.deepEqual(bytesOf("value", "", undefined), new Uint8Array(0));
   assert.deepEqual(bytesOf("value", undefined, "/wA="), Uint8Array.of(255, 0));
-  assert.match(recordOf({ value: "b", valueBase64: "YQ==" }, 0).warnings!.join(), /"value" was not used/);
+  assert.throws(() => recordOf({ value: "b", valueBase64: "YQ==" }, 0), /conflicts with another form/);
   assert.throws(() => bytesOf("value", undefined, "*"), InvalidValue);
 });
 
@@ -116,7 +116,6 @@ Deno.test("a record's headers are accepted as an object or as a list of key-valu
     timestamp: 5,
     origin: undefined,
     keyHash: undefined,
-    warnings: undefined,
   });
   const twice = read({ value: null, headers: [{ key: "a", value: 1 }, { key: "a", valueBase64: "AA==" }] });
   assert.deepEqual(twice.headers, [{ key: "a", value: encodeUtf8("1") }, {

@@ -105,11 +105,10 @@ Deno.test("increasing a store's history or retention reports a warning; decreasi
   }
 });
 
-Deno.test("changing a source's serde or reader schema reports a warning for its downstream stores, and no conflict", async () => {
+Deno.test("changing a source's serde or reader schema is a conflict for its downstream stores", async () => {
   const reader = (type: string) => schema({ reader: { type: "AVRO", schema: `"${type}"` } });
   const serdes = [
     "json",
-    "json-bigint",
     "schema",
     schema({ typed: true }),
     reader("int"),
@@ -122,13 +121,17 @@ Deno.test("changing a source's serde or reader schema reports a warning for its 
     for (const former of serdes) {
       for (const now of serdes) {
         const { conflicts, notes } = await changesOf(application(former), application(now));
-        assert.equal(conflicts, "");
-        assert.match(notes, former === now ? /^$/ : new RegExp(`^store "n" .* ${part} of a read as .*reset`));
+        assert.equal(notes, "");
+        assert.match(
+          conflicts,
+          former === now ? /^$/ : new RegExp(`^store "n" .* ${part} of a read as .*reset`),
+        );
       }
     }
   }
   assert.deepEqual(await changesOf(rows("schema"), rows(schema({ typed: false }))), NONE);
   assert.deepEqual(await changesOf(rows("json"), rows("text")), NONE);
+  assert.deepEqual(await changesOf(counts("json"), counts("json-bigint")), NONE);
 });
 
 Deno.test("a re-added store whose changelog still exists is reported as continuing with its old state", async () => {
@@ -136,11 +139,11 @@ Deno.test("a re-added store whose changelog still exists is reported as continui
   assert.match(notes, /^store "in-count" is used again and continues with its old state/);
 });
 
-Deno.test("moving a named store between count and reduce reports a warning that names both operators", async () => {
+Deno.test("moving a named store between count and reduce is a conflict that names both operators", async () => {
   const count = () => grouped().count({ store: "n" });
   const sum = () => grouped().reduce((all, n) => all + n, 0, { store: "n" });
-  assert.match((await changesOf(count, sum)).notes, /^store "n" has the state of count, .* to reduce/);
-  assert.match((await changesOf(sum, count)).notes, /^store "n" has the state of reduce, .* to count/);
+  assert.match((await changesOf(count, sum)).conflicts, /^store "n" has the state of count, .* to reduce/);
+  assert.match((await changesOf(sum, count)).conflicts, /^store "n" has the state of reduce, .* to count/);
 });
 
 Deno.test("replacing either input topic of a two-input operator reports a conflict or a warning for its store", async () => {
