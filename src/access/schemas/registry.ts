@@ -4,7 +4,7 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { BrokerError, mustSucceed } from "../../client/errors.ts";
+import { BrokerError } from "../../client/errors.ts";
 import { ClientConfig, forRegistry } from "../../config/client_config.ts";
 import { CommandError } from "../../core/command_error.ts";
 import {
@@ -28,10 +28,7 @@ import { warnOfOverride } from "../variables.ts";
 import { RegistryClient, RegistryRefusal } from "./registry_client.ts";
 import { basicAuthOf, type RegistryAccess } from "../../admin/schemas/http_registry.ts";
 import { httpCredentials } from "../../security/client_security.ts";
-import { parseUrl } from "../../admin/schemas/registry_url.ts";
-import { ResourceType } from "../../client/admin/configs.ts";
-import { describeConfigs } from "../../protocol/messages/32_describe_configs.ts";
-import { REGISTRY_ADDRESS_CONFIGS } from "../../config/table/access/http.ts";
+import { parseUrl, registryAddressConfigs } from "../../admin/schemas/registry_url.ts";
 
 export interface RegistryOptions extends ConnectionOptions {
   readonly registry: string | undefined;
@@ -232,12 +229,8 @@ async function registryUrlsOf(
   id: number,
   broker: Address,
 ): Promise<{ readonly main: string | null; readonly all: readonly string[] }> {
-  const resource = { resourceType: ResourceType.BROKER, resourceName: String(id) };
-  const { results } = await cluster.send(id, describeConfigs, {
-    resources: [{ ...resource, configurationKeys: REGISTRY_ADDRESS_CONFIGS }],
-  });
-  mustSucceed(`cannot describe the configs of broker ${id}`, results[0]!);
-  const value = (name: string) => results[0]!.configs.find((one) => one.name === name)?.value ?? "";
+  const configs = await registryAddressConfigs(cluster, id);
+  const value = (name: string) => configs.get(name) ?? "";
   const items = (name: string) => value(name).split(",").map((one) => one.trim()).filter(Boolean);
   const urlsOf = (listener: string) => {
     const [scheme, listen = ""] = listener.split("://");

@@ -1,6 +1,11 @@
 /** The address of a schema registry, as people type it. */
 
+import { ResourceType } from "../../client/admin/configs.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { mustSucceed } from "../../client/errors.ts";
+import { REGISTRY_ADDRESS_CONFIGS } from "../../config/table/access/http.ts";
 import { UsageError } from "../../core/errors.ts";
+import { describeConfigs } from "../../protocol/messages/32_describe_configs.ts";
 
 /** Validates a registry URL, and returns it without a trailing slash. */
 export function parseUrl(text: string): string {
@@ -17,4 +22,17 @@ export function parseUrl(text: string): string {
     );
   }
   return url.origin + url.pathname.replace(/\/+$/, "");
+}
+
+/** Reads the configs that state where a broker serves the schema registry. Sluice shows them to every user. */
+export async function registryAddressConfigs(
+  cluster: Cluster,
+  brokerId: number,
+): Promise<Map<string, string | null>> {
+  const resource = { resourceType: ResourceType.BROKER, resourceName: String(brokerId) };
+  const { results } = await cluster.send(brokerId, describeConfigs, {
+    resources: [{ ...resource, configurationKeys: REGISTRY_ADDRESS_CONFIGS }],
+  });
+  mustSucceed(`cannot describe the configs of broker ${brokerId}`, results[0]!);
+  return new Map(results[0]!.configs.map(({ name, value }) => [name, value]));
 }

@@ -7,7 +7,6 @@ import type { MakeStep } from "../graph/node.ts";
 import { NO_AGGREGATE, NULL_KEY } from "../task/record_problems.ts";
 import type { AnySerde } from "../serdes/serde.ts";
 import { storedText, unshared, valueOfStored } from "../serdes/values.ts";
-import type { TaskParts } from "../task/task_parts.ts";
 import { checkedPair } from "./pairs.ts";
 import { madeBefore, type TableState } from "./tables.ts";
 
@@ -63,7 +62,7 @@ export function checkedAggregate(result: unknown): unknown {
 export const copiesOf = (initial: () => unknown) => (): unknown => unshared(initial());
 
 /** Returns a function that computes the new aggregate from the previous aggregate (null at first) and a record. */
-export function adderOf(task: TaskParts, { initial, add }: Aggregation): Adder {
+export function adderOf({ initial, add }: Aggregation): Adder {
   const first = initial && copiesOf(initial);
   return (former, value, key) => {
     if (former !== null) return checkedAggregate(add(former, value, key));
@@ -74,7 +73,7 @@ export function adderOf(task: TaskParts, { initial, add }: Aggregation): Adder {
 /** Aggregates the records of a stream. Records without a key or a value are ignored. */
 export const aggregating = (state: TableState, aggregation: Aggregation): MakeStep => (task, next) => {
   const rows = task.store(state.store!);
-  const added = adderOf(task, aggregation);
+  const added = adderOf(aggregation);
   return (key, value, recordTimestamp, headers) => {
     if (key === null) return task.warn(NULL_KEY);
     if (value === null) return;
@@ -96,7 +95,7 @@ export interface TableAggregation extends Aggregation {
 export const aggregatingRows =
   (state: TableState, aggregation: TableAggregation): MakeStep => (task, next) => {
     const rows = task.store(state.store!);
-    const added = adderOf(task, aggregation);
+    const added = adderOf(aggregation);
     return changeStep((key, change, recordTimestamp, headers) => {
       if (key === null) return;
       const former = rows.get(key);

@@ -8,7 +8,7 @@ import { currentPlatform } from "../../../src/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { createTopic, freshTopic, readAll, readData, setConfigs } from "../../harness/requests.ts";
+import { createTopic, freshTopic, readData, setConfigs } from "../../harness/requests.ts";
 import {
   ACCEPT,
   newQueue,
@@ -90,7 +90,7 @@ for (const [kind, [settings, expected, gone]] of Object.entries(kinds)) {
     assert.deepEqual(await redrive(), [1, 0, 0]);
     assert.deepEqual(await redrive(), [0, 0, 0]);
     assert.deepEqual(await redrive(" --dry-run --from earliest"), [2 - gone, gone, 0]);
-    const again = (await readAll(client, queue, 2))
+    const again = (await readData(client, queue, 2))
       .map(({ key, value, headers }) => [text(key), text(value), ...headers.map((one) => one.key)].join(" "));
     assert.deepEqual(again, expected);
   });

@@ -91,7 +91,9 @@ Deno.test("a second file with the same name is refused before it takes the offse
     ]);
   };
   await run("/a/main.ts", "out-a");
-  await run("/release-2/main.ts", "out-a");
+  await run("/release-2/main.ts", "out-a", false);
+  await using sameSink = await start("/b/main.ts", "out-a");
+  await assert.rejects(sameSink.ended, /belongs to another application/);
   await using second = await start("/b/main.ts", "out-b");
   await assert.rejects(
     second.ended,

@@ -93,7 +93,7 @@ function editedForm(forms: Forms, isReplaced: boolean): string | null {
   return base64 === undefined ? part : `${part}Base64`;
 }
 
-export function hasEditedText({ text, checksum }: Forms): boolean {
+function hasEditedText({ text, checksum }: Forms): boolean {
   return text !== undefined && checksum !== undefined && hasEditedBytes(checksum, encodeUtf8(text));
 }
 

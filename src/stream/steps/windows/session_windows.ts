@@ -30,7 +30,7 @@ export const aggregatingSessions = (
     next,
   });
   const first = aggregation.initial && copiesOf(aggregation.initial);
-  const added = adderOf(task, aggregation);
+  const added = adderOf(aggregation);
   return (key, value, timestamp, headers) => {
     if (key === null) return task.warn(NULL_KEY);
     observed.see(timestamp);

@@ -94,7 +94,7 @@ export const aggregatingSlidingWindows = (
     emitsAfterMs: onClose ? graceMs : null,
     next,
   });
-  const added = adderOf(task, aggregation);
+  const added = adderOf(aggregation);
   const writer: Writer = {
     rows,
     differenceMs,

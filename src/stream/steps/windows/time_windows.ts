@@ -18,7 +18,7 @@ export const aggregatingWindows = (
     emitsAfterMs: onClose ? graceMs : null,
     next,
   });
-  const added = adderOf(task, aggregation);
+  const added = adderOf(aggregation);
   return (key, value, recordTimestamp, headers) => {
     if (key === null) return task.warn(NULL_KEY);
     observed.see(recordTimestamp);
