@@ -47,19 +47,30 @@ export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: numb
  */
 async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): AsyncGenerator<Line[]> {
   let recordOf: ((cells: readonly string[]) => Line) | null = null;
+  let columns = 0;
+  let hasSentRows = false;
   const lines: Line[] = [];
   try {
     for await (const rows of batches) {
       for (const row of rows) {
         const cells = row.record;
         const isEmpty = isEmptyRow(row);
+        if (!hasSentRows && recordOf !== null && cells.length > columns && !fitsColumns(cells, columns)) {
+          // Below a title, the lines that fit its columns are no records either.
+          const reason = `${columnMismatch(cells, columns)}; if the first line is a title, remove it`;
+          return yield [...lines.fill(NO_RECORD), new UnreadableRest(reason)];
+        }
         if (!isEmpty && recordOf !== null) lines.push(recordOf(cells));
         else {
-          if (!isEmpty) recordOf = converterFor(headerOf(cells), options);
-          else if (cells.join() !== "") options.onEmptyRow?.();
+          if (!isEmpty) {
+            const names = headerOf(cells);
+            columns = names.length;
+            recordOf = converterFor(names, options);
+          } else if (cells.join() !== "") options.onEmptyRow?.();
           lines.push(NO_RECORD);
         }
       }
+      hasSentRows ||= lines.some((line) => line !== NO_RECORD);
       yield lines.splice(0);
     }
   } catch (error) {
@@ -76,6 +87,9 @@ function isEmptyRow({ record, raw }: Row): boolean {
 function fitsColumns(cells: readonly string[], columns: number): boolean {
   return cells.length >= columns && cells.slice(columns).every((cell) => cell.trim() === "");
 }
+
+const columnMismatch = (cells: readonly string[], columns: number) =>
+  `the header line has ${columns} columns, and this row has ${cells.length}`;
 
 function headerOf(cells: readonly string[]): string[] {
   const names = cells.map((cell) => cell.trim());
@@ -109,12 +123,7 @@ function converterFor(names: readonly string[], options: CsvOptions) {
   const fieldTypes = new Map(types?.value?.fields);
   const keyIndex = keyColumn === undefined ? null : names.indexOf(columnNamed(keyColumn, names));
   return (cells: readonly string[]): Line => {
-    if (!fitsColumns(cells, names.length)) {
-      const title = cells.length > names.length ? "; if the first line is a title, remove it" : "";
-      return new UsageError(
-        `the header line has ${names.length} columns, and this row has ${cells.length}${title}`,
-      );
-    }
+    if (!fitsColumns(cells, names.length)) return new UsageError(columnMismatch(cells, names.length));
     const valueAt = (index: number, type = TEXT_CELL) =>
       jsonColumns.includes(names[index]!)
         ? jsonCell(cells[index]!, names[index]!)

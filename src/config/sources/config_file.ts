@@ -32,7 +32,9 @@ export async function readConfigFile({ name, content }: ConfigFile): Promise<Con
   if (text === null) {
     const single = latin1Of(content as Uint8Array);
     if (single.includes("\0") || !(isNamedKafkas || assignment.test(single))) {
-      throw new UsageError(`config file ${name} is neither UTF-8 nor UTF-16; save it as UTF-8`);
+      throw new UsageError(
+        `config file ${name} is neither UTF-8 nor UTF-16 with a byte-order mark; save it as UTF-8`,
+      );
     }
     text = single;
   }

@@ -5,7 +5,7 @@
  */
 
 import { UsageError } from "../../core/errors.ts";
-import { anyText } from "../../core/text/text_file.ts";
+import { propertiesText } from "../../core/text/text_file.ts";
 import { baseName } from "../listeners/listener_prefix.ts";
 import { isPluginStorage } from "./plugin_storage.ts";
 import { parseProperties } from "./properties_file.ts";
@@ -28,11 +28,12 @@ const classes: ReadonlyMap<string, ValueOf> = new Map([
   [`${PACKAGE}EnvVarConfigProvider`, ({ key }, { environment }) => environment?.[key]],
   [
     `${PACKAGE}FileConfigProvider`,
-    ({ path, key }, { readFile }) => readFile && parseProperties(anyText(readFile(path))).get(key),
+    ({ path, key }, { readFile }) =>
+      readFile && parseProperties(propertiesText(path, readFile(path))).get(key),
   ],
   [
     `${PACKAGE}DirectoryConfigProvider`,
-    ({ path, key }, { readFile }) => readFile && anyText(readFile(`${path}/${key}`)),
+    ({ path, key }, { readFile }) => readFile && propertiesText(`${path}/${key}`, readFile(`${path}/${key}`)),
   ],
 ]);
 

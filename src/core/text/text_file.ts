@@ -41,6 +41,11 @@ export function anyText(bytes: Uint8Array): string {
   return textOfFile(bytes) ?? latin1Of(bytes);
 }
 
+/** Like `anyText`, but throws {@link UsageError} for UTF-16 without a byte-order mark, which would be misread. */
+export function propertiesText(name: string, bytes: Uint8Array): string {
+  return bytes.includes(0) ? savedText(name, bytes) : anyText(bytes);
+}
+
 /**
  * Returns the error message for a line that is not valid JSON. If the file seems to use CR line endings or UTF-16, the message
  * reports that problem instead of the parser's error.

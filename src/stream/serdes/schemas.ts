@@ -129,6 +129,14 @@ export async function parsedText({ type, schema }: SchemaText): Promise<Schema> 
   return (await parserOf(type))(schema, new Map());
 }
 
+/** Whether `value` contains a Decimal or a bigint whose digits pass `test`. */
+function hasExactNumber(value: unknown, test: (digits: string) => boolean): boolean {
+  if (typeof value === "bigint" || typeOf(value) === "SluiceDecimal") return test(String(value));
+  if (typeof value !== "object" || value === null) return false;
+  const parts = value instanceof Map || value instanceof Set ? [...value.values()] : Object.values(value);
+  return parts.some((one) => hasExactNumber(one, test));
+}
+
 /** Returns the function that encodes an application's value as data of `schema`. */
 function valueEncoderOf(
   schema: Schema,
@@ -145,7 +153,13 @@ function valueEncoderOf(
     if (json === null || (schema.encodeMixed && hasLarge)) {
       return schema.encodeMixed!(forSchema(value, false), onRounding);
     }
-    const data = ofJson(json, onRounding);
+    const data = ofJson(json, (text, hint) => {
+      // JSON does not show that a number was a Decimal or a bigint, which must not be rounded.
+      if (hasExactNumber(value, (digits) => text.includes(`the number ${digits} is rounded`))) {
+        throw new UsageError(`${text}; round it first, or give the field an exact type`);
+      }
+      onRounding(text, hint);
+    });
     if (typed && !isJson(value) && hasBytes(forSchema(value, false))) {
       onRounding(AS_BASE64, "JSON has no bytes, so convert them to text in the application");
     }

@@ -410,26 +410,25 @@ Deno.test("REST produce stores a record's value field if it differs from valueTe
   assert.equal((await done("consume edited --exit")).stdout, '{"a":2}\n{ "a": 1.0 }\n');
 });
 
-Deno.test("REST produce of an edited record keeps the trailing zero of an unchanged number, without a warning", async () => {
-  const record = { value: { price: 8.5, note: "b" }, valueText: '{"price":8.50,"note":"a"}' };
-  assert.equal((await node.rest.done("POST", "/topics/zeros/produce", record)).warning, undefined);
-  assert.equal((await done("consume zeros --exit")).stdout, '{"price":8.50,"note":"b"}\n');
+Deno.test("REST produce stores the exported text of an unedited value, and an edited value as it is sent", async () => {
+  const valueText = '{"price":8.50,"note":"a"}';
+  const records = ["a", "b"].map((note) => ({ value: { price: 8.5, note }, valueText }));
+  await node.rest.done("POST", "/topics/zeros/produce", { records });
+  assert.equal((await done("consume zeros --exit")).stdout, `${valueText}\n{"price":8.5,"note":"b"}\n`);
 });
 
-Deno.test("importing an exported record restores large numbers that a JSON library rounded, even if another field was edited", async () => {
+Deno.test("an exported record is refused if a JSON library has rounded one of its numbers", async () => {
   const value = '{"id":1712238412889623553,"prices":[10.50],"note":"a"}';
   for (const [topic, field] of [["rounded", "value"], ["rounded-typed", "decodedValue"]] as const) {
     const schema = field === "value" ? "" : ',"valueSchema":{"type":"JSON","schema":"{}"}';
     await node.rest.ask("POST", `/topics/${topic}/produce`, { text: `{"value":${value}${schema}}` });
     const response = await node.rest.request("GET", `/topics/${topic}/records?format=json`);
     const [record] = JSON.parse(await response.text()).records;
-    const records = [record, { ...record, [field]: { ...record[field], note: "b" } }];
-    const sent = await node.rest.done("POST", `/topics/${topic}/produce`, { records });
-    for (const { warning } of sent.records) {
-      assert.match(warning, /keeps the stored number 1712238412889623553 in place of 1712238412889623600/);
+    for (const body of [record, { ...record, [field]: { ...record[field], note: "b" } }]) {
+      const { detail } = await node.rest.refused(422, "POST", `/topics/${topic}/produce`, { body });
+      assert.match(detail, /has 1712238412889623600, which may be the stored number 1712238412889623553/);
     }
-    const { stdout } = await done(`consume ${topic} --exit`);
-    assert.deepEqual(stdout.trimEnd().split("\n"), [value, value, value.replace('"a"', '"b"')]);
+    assert.equal((await done(`consume ${topic} --exit`)).stdout, `${value}\n`);
   }
 });
 
@@ -502,28 +501,31 @@ Deno.test("REST refuses a DELETE with a body, a transaction that names a topic t
   const text = '{"topics":{"paged":[{"value":"}:"}],"p\\u0061ged" :[{"value":2}]}}';
   assert.match((await rest.refused(422, "POST", "/transactions", { text })).detail, /"paged" twice/);
   const { continuation } = await rest.done("GET", "/topics/paged/records?limit=1");
-  for (const token of [continuation, "0-1-2"]) {
-    assert.equal(
-      (await rest.done("GET", `/topics/paged/records?continuation=${token}`)).records[0].value,
-      "2",
-    );
-  }
+  assert.equal(
+    (await rest.done("GET", `/topics/paged/records?continuation=${continuation}`)).records[0].value,
+    "2",
+  );
+  await rest.refused(400, "GET", "/topics/paged/records?continuation=0-1-2");
   await rest.refused(400, "GET", `/topics/paged-too/records?continuation=${continuation}`);
   await done("topic delete paged");
   await done("produce paged", "3\n4\n");
   await rest.refused(400, "GET", `/topics/paged/records?continuation=${continuation}`);
 });
 
-Deno.test("REST produce warns which field was used when a record's decodedValue or decodedKey conflicts with its other fields", async () => {
+Deno.test("REST produce refuses a record whose decodedValue or decodedKey conflicts with its other fields", async () => {
   const path = "/topics/copied/produce";
   const typed = { value: null, decodedValue: 7, valueSchema: { schema: '"long"' } };
   for (const record of [typed, { ...typed, valueBase64: "AAAAAAEO" }]) {
-    assert.match((await node.rest.done("POST", path, record)).warning, /"decodedValue" was stored instead/);
+    assert.match(
+      (await node.rest.refused(422, "POST", path, { body: record })).detail,
+      /conflicts with another form/,
+    );
   }
   const plain = { valueBase64: "AAAAAAEO", keyBase64: "AAAAAAAAAAc=" };
   assert.equal((await node.rest.done("POST", path, { ...plain, decodedKey: 7 })).warning, undefined);
-  const { topics } = await node.rest.done("POST", "/transactions", {
-    topics: { copied: [{ ...plain, decodedKey: 8 }] },
-  });
-  assert.match(topics.copied[0].warning, /"decodedKey" was not used/);
+  const body = { topics: { copied: [{ ...plain, decodedKey: 8 }] } };
+  assert.match(
+    (await node.rest.refused(422, "POST", "/transactions", { body })).detail,
+    /was edited, but no schema/,
+  );
 });

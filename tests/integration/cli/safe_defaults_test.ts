@@ -162,7 +162,7 @@ Deno.test("produce stores nothing from a CSV file with a title above its header"
   for (const title of ["Report,Orders\nCreated,2026-03-04\n", "Report,Orders,\nCreated,2026-03-04,\n,,\n"]) {
     const { code, stderr } = await run("produce titled --format csv", title + table);
     assert.notEqual(code, 0);
-    assert.match(stderr, /seems to have a title above its header/);
+    assert.match(stderr, /if the first line is a title, remove it/);
     assert.equal((await succeed("consume titled --exit")).stdout, "");
   }
 });

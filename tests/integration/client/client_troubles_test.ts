@@ -27,9 +27,8 @@ Deno.test("client: a record that cannot be decoded throws INVALID_RECORD by defa
   await createTopic(kafka, "poison");
   const unknownSchema = new Uint8Array([0, 0, 0, 9, 9, 2]);
   await kafka.send("poison", { value: { id: 0 } }, ORDERS);
-  await kafka.send<unknown, string>("poison", [{ key: "k", value: "no schema", headers: { h: "1" } }, {
-    value: unknownSchema,
-  }]);
+  const plain = { key: "k", value: new TextEncoder().encode("no schema"), headers: { h: "1" } };
+  await kafka.send<Uint8Array, string>("poison", [plain, { value: unknownSchema }], { value: "bytes" });
   await kafka.send("poison", { value: { id: 3 } }, ORDERS);
 
   const { code, retriable, record } = await firstRecords(kafka.consume("poison", ORDERS), 2).catch((one) =>

@@ -305,7 +305,7 @@ test("streams groups: group describe reports a member's shutdown request until t
 
 /** Commits offset 1 of 2 in each topic, resets all topics, and returns the offsets by topic with the warnings. */
 async function resetAll(group: string, topics: readonly string[], to: string) {
-  await sluice(`reset ${group} ${topics.map((topic) => `--topic ${topic}`).join(" ")} --to 1`);
+  await sluice(`reset ${group} ${topics.map((topic) => `--topic ${topic}`).join(" ")} --to 1 --force`);
   const { stderr } = await sluice(`reset ${group} --all-topics --to ${to}`);
   const [{ partitions }] = await json(`describe ${group}`);
   const offsets = topics.map((topic) =>
@@ -328,14 +328,16 @@ test("streams groups: group reset --all-topics rewinds input topics but not repa
   const thread = await threadOf(client, "again", { topology });
   await becomes(async () => (await thread.beat(client)).status!.length, 0);
   await thread.beat(client, { memberEpoch: -1 });
-  const rewound = await resetAll("again", topics, "start");
-  assert.deepEqual(rewound.offsets, [0, 1]);
-  assert.match(rewound.stderr, /the stores of the application keep their contents/);
+  await assert.rejects(
+    resetAll("again", topics, "start"),
+    /the stores of the application "again" would keep/,
+  );
+  assert.deepEqual((await resetAll("again", topics, "start --force")).offsets, [0, 1]);
   assert.deepEqual(await resetAll("again", topics, "end"), { offsets: [2, 2], stderr: "" });
 
   const deleted = await runCommand(["topic", "delete", "again-log", "-b", bootstrapOf(shared.address)]);
   assert.equal(deleted.code, 0, deleted.stderr);
-  await becomes(async () => (await resetAll("again", topics, "start")).stderr, "");
+  await eventually(async () => assert.equal((await resetAll("again", topics, "start")).stderr, ""));
   assert.deepEqual((await json("describe again"))[0].problems, [], "the next member creates the topic");
 
   const withoutTopology = await resetAll("classic", [topics[0]!, "classic-words-repartition"], "start");

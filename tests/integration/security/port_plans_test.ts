@@ -157,7 +157,7 @@ for (const [runtime, [command, ...words]] of Object.entries(programs)) {
 Deno.test("config set refuses a misspelled security config, which a broker would store without effect", async () => {
   await using node = await startNode(SASL);
   const line = "config set listener.name.sasl_plaintext.ssl.client.aut=required --broker 1";
-  await assert.rejects(asAdmin(node).succeed(line), /unknown security config/);
+  await assert.rejects(asAdmin(node).succeed(line), /unknown config/);
   await asAdmin(node).succeed(`${line} --force`);
 });
 

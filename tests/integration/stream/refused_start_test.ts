@@ -9,6 +9,7 @@ import { silentLogger } from "../../../src/core/logger.ts";
 import { stream, table } from "../../../src/stream/index.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { committedRecords, createStreamTopics, startInstance, store } from "../../harness/stream_world.ts";
 
@@ -101,4 +102,18 @@ Deno.test("a second file with the same name is refused before it takes the offse
   );
   assert.deepEqual(await committedRecords(cluster, "out-b"), []);
   await run("/b/main.ts", "out-b", false);
+});
+
+Deno.test("group reset does not move an application with stores backward, and points to stream reset", async () => {
+  using cluster = clientOf([shared.address]);
+  await createStreamTopics(cluster, { clicks: 1, totals: 1 });
+  await store(cluster, "clicks", [["k", "1"]]);
+  {
+    await using _instance = await startInstance([shared.address], "counter", () => {
+      stream("clicks").groupByKey().count().to("totals");
+    });
+    await eventually(async () => assert.equal((await committedRecords(cluster, "totals")).length, 1));
+  }
+  const { code, stderr } = await commands(shared).run("group reset counter --topic clicks --to start");
+  assert.deepEqual([code, /count twice.*"sluice stream reset counter"/.test(stderr)], [1, true], stderr);
 });

@@ -134,7 +134,7 @@ requires(BROWSER).test(
       { input: "id,n\n1,a\n2\n" },
     );
     assert.match(aborted.stderr, /the transaction was aborted/);
-    await page.goto(`${dashboard.url}/#/topics/moved/records`);
+    await page.goto(`${dashboard.url}/#/topics/moved/records?isolation=read_uncommitted`);
     await page.getByText("2 matches").waitFor();
     await click("Send all matches again");
     await page.getByLabel("To cluster").selectOption({ label: "other" });

@@ -31,8 +31,6 @@ Deno.test("each sample filter expression matches its record, and does not match 
     'value.id == "12345678901234567891"',
     'value.name == "Zo\\u00eb" && value.name.toUpperCase().endsWith("Ë") && value.name.length === 3',
     'headers["trace-id"] == 7 && headers["trace-id"] !== 7 && headers.other === undefined',
-    'timestamp == Date.parse("Sat, 31 Jan 2026 00:00:00 GMT") && timestamp == Date.parse("January 31, 2026")',
-    'timestamp == Date.parse("31 Jan 2026 01:00:00 +0100") && timestamp == Date.parse("2026/01/31 00:00")',
     'Date.parse("2026-01-31 01:00:00 UTC") > "2026-01-31" && Date.parse("2026-01-31 01:00 GMT+01") == timestamp',
     'timestamp == Date.parse("2026-01-31") && timestamp < Date.parse("2026-01-31T00:00:01Z")',
     'timestamp < "2026-02-01" && "2026-01-30T23:59" < timestamp && timestamp === "2026-01-31"',
@@ -188,13 +186,12 @@ Deno.test("a filter compares decimals exactly, even with more digits than a doub
   assert.equal(await matches("value[0] > 12345678.12345678", recordOf("", "[12345678.123456780001]")), true);
 });
 
-Deno.test("Date.parse in a filter reads common date formats, and an unparsable string fails the record's evaluation unless guarded", async () => {
+Deno.test("Date.parse in a filter reads ISO 8601, and an unparsable string fails the record's evaluation unless guarded", async () => {
   const at = (text: unknown) => recordOf("k", JSON.stringify({ at: text }));
   const isNoon = 'Date.parse(value.at) == "2026-01-31T12:00"';
   for (
     const text of [
-      "Jan 31 2026 7:00 EST",
-      "2026-01-31 07:00:00 EST",
+      "2026-01-31 07:00:00-05:00",
       "2026-01-31T13:00:00+01:00[Europe/Berlin]",
     ]
   ) {
@@ -202,7 +199,13 @@ Deno.test("Date.parse in a filter reads common date formats, and an unparsable s
   }
   for (const none of [undefined, null, ""]) assert.equal(await matches(isNoon, at(none)), false);
   for (
-    const text of ["Sat Jan 31 13:00:00 CET 2026", "2026-01-31T13:00[Europe/Berlin]", "soon", 1769860800]
+    const text of [
+      "Sat Jan 31 13:00:00 CET 2026",
+      "01/02/2026",
+      "2026-01-31T13:00[Europe/Berlin]",
+      "soon",
+      1769860800,
+    ]
   ) {
     const outcomes = {
       [isNoon]: null,

@@ -180,14 +180,14 @@ Deno.test("produce stores each input line as a record in order, and prints nothi
   }
 });
 
-Deno.test("produce --format json reads UTF-16 input that has no byte-order mark", async () => {
+Deno.test("produce --format json refuses UTF-16 input that has no byte-order mark", async () => {
   const fake = new FakeCluster();
   try {
     const input = new Uint8Array(
       new Uint16Array([...`{"value":"€"}\n`].map((one) => one.charCodeAt(0))).buffer,
     );
-    assert.deepEqual(await produce(fake, "t --format json", input), { code: 0, stdout: "", stderr: "" });
-    assert.deepEqual(fake.values("t"), ["€"]);
+    assert.match((await produce(fake, "t --format json", input)).stderr, /UTF-16 without a byte-order mark/);
+    assert.deepEqual(fake.values("t"), []);
   } finally {
     fake.close();
   }

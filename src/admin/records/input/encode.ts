@@ -149,7 +149,8 @@ class PartEncoder {
         if (!coversJson(given.checksum)) {
           this.#results[index] = withWarning(this.#draftAt(index), unusedDecoded(part, names));
         }
-        const isEdited = hasEditedJson(given.checksum, given.json);
+        const isNew = given.checksum === undefined && this.#draftAt(index).origin === undefined;
+        const isEdited = isNew || hasEditedJson(given.checksum, given.json);
         this.#set(index, isEdited ? editWithoutSchema(part, names) : given.fallback!);
       } else if (json === null) {
         const reason = `differs from the bytes of the ${part}, which cannot be decoded`;

@@ -200,7 +200,6 @@ Deno.test("properties, YAML and JSON config files are recognized by content, and
     "UTF-8": bytes,
     "UTF-8 with a mark": new Uint8Array([0xef, 0xbb, 0xbf, ...bytes]),
     "UTF-16": new Uint8Array([0xff, 0xfe, ...utf16]),
-    "UTF-16 without a mark": utf16,
     "UTF-16, high bytes first": new Uint8Array([
       0xfe,
       0xff,
@@ -210,6 +209,7 @@ Deno.test("properties, YAML and JSON config files are recognized by content, and
     "YAML": new TextEncoder().encode("node.id: 7\nnum: {partitions: 3}\n"),
     "JSON": new TextEncoder().encode('{"node.id": 7, "num.partitions": "3"}'),
   };
+  await assert.rejects(loadConfig({ file: { name: "a.conf", content: utf16 } }), /a.conf .* byte-order mark/);
   for (const [encoding, content] of Object.entries(contents)) {
     for (const name of ["server.properties", "kafka.conf", "sluice.yaml"]) {
       const { config } = await loadConfig({ file: { name, content } });

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { parseProperties } from "../../../../src/config/sources/properties_file.ts";
 import { parseFirstUsers } from "../../../../src/controller/first_users.ts";
 import { UsageError } from "../../../../src/core/errors.ts";
-import { anyText, savedText } from "../../../../src/core/text/text_file.ts";
+import { anyText, propertiesText, savedText } from "../../../../src/core/text/text_file.ts";
 import { openStore } from "../../../../src/security/certificates/key_store.ts";
 import { TestAuthority } from "../../../harness/certificates.ts";
 
@@ -24,7 +24,6 @@ const saved: Readonly<Record<string, (text: string) => Uint8Array>> = {
   "UTF-8 with a mark": (text) => utf8(`\uFEFF${text}`),
   "UTF-16 of Windows": (text) => utf16(`\uFEFF${text}`, true),
   "UTF-16 with the high byte first": (text) => utf16(`\uFEFF${text}`, false),
-  "UTF-16 without a mark": (text) => utf16(text, true),
   "lines that end as on Windows": (text) => utf8(text.replaceAll("\n", "\r\n")),
   "lines that end as on old Macs": (text) => utf8(text.replaceAll("\n", "\r")),
 };
@@ -50,4 +49,11 @@ Deno.test("a text file in a legacy code page is rejected with the advice to save
     (error: unknown) =>
       error instanceof UsageError && /^users\.txt is neither .* save it as UTF-8$/.test(error.message),
   );
+});
+
+Deno.test("UTF-16 without a byte-order mark is refused by name", () => {
+  const bytes = new Uint8Array(Buffer.from("security.protocol=SSL\n", "utf16le"));
+  for (const read of [savedText, propertiesText]) {
+    assert.throws(() => read("client.properties", bytes), /client.properties .* byte-order mark/);
+  }
 });

@@ -63,8 +63,7 @@ Deno.test("a compressed body is decompressed; exceeding the size limit gets 413,
   const packed = {
     gzip: zlib.gzipSync(plain),
     "x-gzip": zlib.gzipSync(plain),
-    deflate: zlib.deflateSync(plain),
-    Deflate: zlib.deflateRawSync(plain),
+    Deflate: zlib.deflateSync(plain),
     br: zlib.brotliCompressSync(plain),
     zstd: compress("zstd", plain),
     identity: plain,
@@ -80,6 +79,7 @@ Deno.test("a compressed body is decompressed; exceeding the size limit gets 413,
       await assert.rejects(read(encoding, bytes.subarray(0, 9)), status(400), encoding);
     }
   }
+  await assert.rejects(read("deflate", zlib.deflateRawSync(plain)), status(400));
   for (const encoding of ["compress", "gzip, lz4", "gzip, gzip, gzip"]) {
     await assert.rejects(read(encoding, packed.gzip), status(415), encoding);
   }
