@@ -194,16 +194,19 @@ function refusal(place: TopicPartition, { committed }: Anchor, reason: string): 
 
 async function translated(cluster: Cluster, log: Log, anchor: Anchor): Promise<number> {
   const { committed } = anchor;
-  if (anchor.topicId === log.topicId && log.topicId !== ZERO_UUID) return committed;
+  const isOriginal = anchor.topicId === log.topicId && log.topicId !== ZERO_UUID;
+  // The original topic may have been trimmed, and then restored from an export.
+  if (isOriginal && (anchor.offset >= log.start || anchor.offset === NO_RECORD)) return committed;
   // The copy of a partition without records starts again at 0, and the group has read nothing of it.
   if (anchor.offset === NO_RECORD) return log.start;
-  if (log.partitions !== anchor.partitions) {
+  if (!isOriginal && log.partitions !== anchor.partitions) {
     const reason = `the exported topic had ${
       counted(anchor.partitions, "partition")
     }, and this one has ${log.partitions}`;
     throw refusal(log, anchor, reason);
   }
-  const found = await locate(cluster, log, anchor);
+  // Records that were trimmed before the anchor count among its equals, so the earliest one is the safe choice.
+  const found = await locate(cluster, log, isOriginal ? { ...anchor, equalBefore: 0 } : anchor);
   if (found === null) {
     throw refusal(log, anchor, "this partition lacks the record at which the group continues");
   }

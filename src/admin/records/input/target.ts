@@ -176,7 +176,10 @@ export class Target {
    */
   placed<T extends InputRecord>(record: T, chosen: PartitionerChoice | undefined): T {
     const { key, partition, keyHash } = record;
-    mustBeEncoded(record, { topic: this.topic, parts: this.#encodedParts, names: this.#names });
+    // The sample may consist of the earlier records of the same import, so only a subject refuses an exported record.
+    if (record.origin === undefined) {
+      mustBeEncoded(record, { topic: this.topic, parts: this.#encodedParts, names: this.#names });
+    }
     const exists = partition !== undefined && partition < this.count;
     if (key === null) return exists || partition === undefined ? record : { ...record, partition: undefined };
     if (chosen !== undefined && chosen !== "keep") return { ...record, partition: undefined, hash: chosen };
