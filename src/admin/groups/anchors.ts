@@ -207,6 +207,7 @@ async function translated(cluster: Cluster, log: Log, anchor: Anchor): Promise<n
   }
   // Records that were trimmed before the anchor count among its equals, so the earliest one is the safe choice.
   const found = await locate(cluster, log, isOriginal ? { ...anchor, equalBefore: 0 } : anchor);
+  if (found === null && isOriginal) return committed;
   if (found === null) {
     throw refusal(log, anchor, "this partition lacks the record at which the group continues");
   }

@@ -1,4 +1,7 @@
-/** All commands and options of the program, for the completion scripts. */
+/**
+ * All commands and options of the program, for the completion scripts. Optique's scripts are not used, because they start
+ * the executable for every completion, even that of an option's name.
+ */
 
 import { clientTable } from "../../config/client_config.ts";
 import { streamTable } from "../../config/stream_config.ts";

@@ -8,6 +8,7 @@ import { type Logger, silentLogger } from "../../../src/core/logger.ts";
 import { stream } from "../../../src/stream/index.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually, until } from "../../harness/eventually.ts";
 import { freshTopic } from "../../harness/requests.ts";
 import { committedRecords, createStreamTopics, startInstance, store } from "../../harness/stream_world.ts";
@@ -97,17 +98,15 @@ Deno.test("an application refuses to start if its store's changelog topic belong
   assert.deepEqual(owner.warnings, []);
 });
 
-Deno.test("a pre-created empty changelog topic is used, with a warning that its retention may delete store rows", async () => {
+Deno.test("a pre-created empty changelog topic is refused if its retention may delete store rows", async () => {
   using cluster = clientOf([shared.address]);
   const id = freshTopic("made");
   const name = `${id}-n-changelog`;
   await createTopics(cluster, [{ name, partitions: 1, replicationFactor: -1, configs: [] }]);
   await cluster.topic(name, { allowAutoCreate: true });
   const app = await counting(cluster, id);
-  await app.counts([1]);
-  assert.deepEqual(app.warnings, [
-    `a store may lose rows, because retention deletes records from its changelog "${name}"`,
-  ]);
+  await app.refuses(/retention deletes records from its changelog .* set that to compact/);
+  await app.counts([1], { isAccepted: true });
 });
 
 Deno.test("an application whose changelog lost records to DeleteRecords refuses to start until the loss is accepted", async () => {
@@ -117,8 +116,9 @@ Deno.test("an application whose changelog lost records to DeleteRecords refuses 
   await createTopics(cluster, [{ name: topic, partitions: 1, replicationFactor: -1, configs: [] }]);
   await cluster.topic(topic, { allowAutoCreate: true });
   const app = await counting(cluster, id);
-  await app.counts([1]);
+  await app.counts([1], { isAccepted: true });
   await trimPartitions(cluster, [{ topic, partition: 0, offset: -1 }]);
+  await commands(shared).succeed(`topic alter ${topic} -c cleanup.policy=compact`);
   await app.refuses(/records were deleted from changelog .*-n-changelog-0 before offset/);
   await app.counts([1, 1], { isAccepted: true });
   assert.match(app.warnings.join(), /store "n" may be missing rows/);

@@ -1,7 +1,6 @@
 /**
- * Converts Avro's binary encoding to JSON (specification 1.12, "Binary Encoding"). The avsc library is not used: it
- * rejects longs beyond 2^53. Also, writing JSON directly is faster than building values
- * (scripts/bench/schemas/schemas.ts).
+ * Converts Avro's binary encoding to JSON (specification 1.12, "Binary Encoding"). Writing JSON directly is
+ * faster than building values with the avsc library and printing them (scripts/bench/schemas/schemas.ts).
  */
 
 import type { ByteReader } from "../../../core/bytes/byte_reader.ts";

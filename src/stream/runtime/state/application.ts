@@ -21,8 +21,8 @@ import {
   isUnread,
   lostTopics,
   positionsOf,
+  retentionLosses,
   trimmedStarts,
-  warnOfRetention,
 } from "./state_checks.ts";
 import { type ApplicationFile, checkOwnerFile, saveOwnerFile } from "./owner_file.ts";
 
@@ -304,7 +304,7 @@ export class Application {
     former: Remembered | null,
   ): Promise<Remembered["trimmed"]> {
     const changelogs = changelogsOf(this.#topology).filter(({ topic }) => existing.includes(topic));
-    await warnOfRetention(this.#cluster, changelogs);
+    for (const loss of await retentionLosses(this.#cluster, changelogs)) this.#throwUnlessAccepted(loss);
     const trimmed = await trimmedStarts(this.#cluster, changelogs);
     const losses = Object.entries(trimmed).filter(([place, start]) => start !== former?.trimmed[place]);
     if (losses.length > 0) {

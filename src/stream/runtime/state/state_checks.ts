@@ -93,21 +93,16 @@ export async function hasCommittedRecord(cluster: Cluster, topic: string): Promi
   return false;
 }
 
-/**
- * Warns if a store keeps its rows forever, but the cleanup policy of its changelog includes "delete". Retention would
- * delete those rows.
- */
-export async function warnOfRetention(cluster: Cluster, changelogs: readonly Changelog[]): Promise<void> {
+/** Describes the stores that keep their rows forever, although retention deletes records from their changelogs. */
+export async function retentionLosses(cluster: Cluster, changelogs: readonly Changelog[]): Promise<string[]> {
   const topics = changelogs.filter(({ retentionMs }) => retentionMs === null).map(({ topic }) => topic);
-  for (const [topic, policy] of await topicConfigValues(cluster, topics, "cleanup.policy")) {
-    if (!policy.includes("delete")) continue;
-    cluster.options.logger.warn(
-      `a store may lose rows, because retention deletes records from its changelog "${topic}"`,
-      {
-        reason: `it has cleanup.policy=${policy}; expected compact`,
-      },
+  return [...await topicConfigValues(cluster, topics, "cleanup.policy")].filter(([, policy]) =>
+    policy.includes("delete")
+  )
+    .map(([topic, policy]) =>
+      `a store may lose rows, because retention deletes records from its changelog "${topic}"; it has ` +
+      `cleanup.policy=${policy}, so set that to compact`
     );
-  }
 }
 
 /**
