@@ -58,12 +58,12 @@ export class RouteServer {
     };
     const isPreview = route.isDryRun?.(input.body) || (route.hasPlan && input.query["plan"]);
     if (!isPreview && route.method !== "GET") sender.demandChange?.();
-    // An ignored field such as `dryRun` would delete more than the sender intended.
-    if (
-      route.method === "DELETE" &&
-      (await this.#rest.bodies.read(request, MAX_BODY_BYTES, sender)).trim() !== ""
-    ) {
-      throw new Problem(400, "a DELETE request takes no body; use the query, such as ?plan=true");
+    if (route.method === "DELETE") {
+      // An ignored field such as `dryRun` would delete more than the sender intended.
+      const text = await this.#rest.bodies.read(request, MAX_BODY_BYTES, sender);
+      if (/[^\s{}]/.test(text)) {
+        throw new Problem(400, "a DELETE request takes no body; use the query, such as ?plan=true");
+      }
     }
     const { http } = this.#rest;
     const what = `${route.method} ${route.path}`;

@@ -185,7 +185,12 @@ Deno.test("rest: producing a previously read record re-encodes it only if its de
     { ...record, decodedValue: { state: "a", id: record.decodedValue.id } },
     { ...record, valueSchema: { ...record.valueSchema, subject: "of another cluster" } },
     edited,
-    { ...edited, headers, valueSchema: { subject: "j-value" } },
+    {
+      valueBase64: btoa("\x0e\x02a"),
+      decodedValue: edited.decodedValue,
+      headers,
+      valueSchema: { subject: "j-value" },
+    },
   ];
   await rest.done("POST", "/topics/u/produce", { records });
   const [original] = await consumed(node, "t");
