@@ -248,7 +248,8 @@ test("the share coordinator merges written record states, and returns FENCED_STA
     const found = only(await client.send(readShareGroupStateSummary, 1, about({ leaderEpoch: 0 })));
     return [found.stateEpoch, found.leaderEpoch, found.startOffset, found.deliveryCompleteCount];
   };
-  assert.deepEqual(await summary(), [3, 2, 2, 4]);
+  // A summary starts at the first unfinished record.
+  assert.deepEqual(await summary(), [3, 2, 6, 0]);
   await client.send(deleteShareGroupState, 0, about({}));
   assert.deepEqual(await summary(), [0, 0, -1, -1]);
 });

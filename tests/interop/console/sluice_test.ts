@@ -278,7 +278,8 @@ requires(BROWSER).test(
     await page.getByRole("button", { name: "Redrive dead letters" }).click();
     await page.getByText("offsets 0 to 2, 3 dead-letter records sent back").waitFor();
     await page.getByRole("button", { name: "Redrive", exact: true }).click();
-    await page.locator(".figures dd").first().filter({ hasText: /^3/ }).waitFor();
+    // The marker of the transaction has an offset too.
+    await page.locator(".figures dd").first().filter({ hasText: /^4/ }).waitFor();
     await page.reload();
     await page.getByRole("button", { name: /^Cancel job: .*@3$/ }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Cancel job" }).click();

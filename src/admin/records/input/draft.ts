@@ -159,7 +159,8 @@ function decodedWithoutSchema(
   if (isPlainReading(decoded, bytes)) return bytes;
   const json = printExact(decoded);
   const original = schemaDataOf(part, bytes, headers);
-  if (original !== null) {
+  // No schema has the id 0, with which a small long begins.
+  if (original !== null && original.schema !== 0) {
     return new JsonPart(json, { schema: "original", original, checksum, fallback: bytes });
   }
   if (hasEditedJson(checksum, json) || (!isExported && checksum === undefined)) {

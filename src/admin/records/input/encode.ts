@@ -149,8 +149,7 @@ class PartEncoder {
         if (!coversJson(given.checksum)) {
           this.#results[index] = withWarning(this.#draftAt(index), unusedDecoded(part, names));
         }
-        const isNew = given.checksum === undefined && this.#draftAt(index).origin === undefined;
-        const isEdited = isNew || hasEditedJson(given.checksum, given.json);
+        const isEdited = hasEditedJson(given.checksum, given.json);
         this.#set(index, isEdited ? editWithoutSchema(part, names) : given.fallback!);
       } else if (json === null) {
         const reason = `differs from the bytes of the ${part}, which cannot be decoded`;
@@ -188,7 +187,11 @@ class PartEncoder {
     const compared = await compareCopies(jobs, party);
     for (const { index, given, writer, isUnchanged, refusal } of compared) {
       if (refusal) {
-        this.#set(index, refusal.inside(this.#part));
+        const isOfId = given.schema === "original";
+        this.#set(
+          index,
+          isOfId ? this.#wrongSchemaError(index, writer.id, refusal.message) : refusal.inside(this.#part),
+        );
         continue;
       }
       if (!isUnchanged) continue;
