@@ -80,7 +80,7 @@ requires(BROWSER).test({
     await dialog.getByRole("textbox", { name: "Value", exact: true }).fill('{"s":"new"}');
     await dialog.getByText(/keeps only what this JSON shows.*field 3/).waitFor();
     await dialog.getByRole("button", { name: "Send" }).click();
-    await dialog.getByText(/the value lacks a part of the original .field 3/).waitFor();
+    await dialog.getByText("Sent to t.").waitFor();
     const { records } = await rest.done("GET", "/topics/t/partitions/0/consume?offset=1");
     assert.equal(records[0].value, `${refund}new`);
   },

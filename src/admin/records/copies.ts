@@ -27,7 +27,7 @@ export interface Original {
 export interface ImportedRecord extends Unwritten {
   /** Null for a new key or value. */
   readonly original: Original | null;
-  /** Whether no JSON library has changed the JSON, so that every difference from the original is an edit. */
+  /** Whether no JSON library has changed the JSON, so that every difference from the original is meant. */
   readonly isExact?: boolean | undefined;
 }
 
@@ -63,7 +63,7 @@ export async function compareCopies<Part extends ImportedRecord>(
     }
   });
   await keepMessageTypes(all, new Set(decoded), party);
-  const changed = decoded.filter(({ isUnchanged }) => !isUnchanged);
+  const changed = decoded.filter(({ isUnchanged, isExact }) => !isUnchanged && !isExact);
   await eachOriginal(changed, { kind: "editLoss" }, party, (copy, { problem }) => {
     if (problem?.kind !== "remark") return;
     copy.refusal ??= new InvalidValue(

@@ -26,7 +26,7 @@ export const schemaChoice = named(
     ),
     exact: optional(boolean({
       description:
-        "Takes every number of a record that was read as it is written, also one that looks rounded.",
+        "Takes the JSON of a record that was read as it is written, even if a number looks rounded or a part of the original is lost.",
     })),
     required: optional(
       boolean({

@@ -175,7 +175,7 @@ function usePart(record: StoredRecord, part: "key" | "value") {
       if (!isEdited) return {};
       if (type !== null) return { [part]: undefined, [`${part}Base64`]: toBase64(plainBytes(type, edited)) };
       if (!schema) return { [base64 === undefined ? part : `${part}Base64`]: edited };
-      // The original bytes stay in the request, so that the server can tell what the edit loses.
+      // The original bytes stay in the request, so that the server can tell whether the JSON has changed.
       return {
         [part === "key" ? "decodedKey" : "decodedValue"]: jsonOf(text.value),
         [`${part}Schema`]: { id: schema.id, message: schema.message, required: true, exact: true },
