@@ -371,7 +371,7 @@ class Redrive {
       this.#lettersRead += letters.length;
       const batches = await this.#batchesOf(letters);
       for (const [index, batch] of batches.entries()) {
-        await this.#send(batch, batches[index + 1]?.records[0]!.at ?? next, writer);
+        await this.#send(batch, batches[index + 1]?.records[0]?.at ?? next, writer);
       }
       await this.#advance(next, writer);
     }

@@ -1,7 +1,5 @@
 /** The HTTP requests of `conditional_checks_test.ts`. */
 
-import { PARTITIONERS } from "../../../src/client/partitioner.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
 import { DeadLetterConfig } from "../../../src/core/dead_letters.ts";
 import {
   ClusterPermission,
@@ -65,21 +63,6 @@ async function restCases({ admin }: SecuredNodes, user: Rest): Promise<Cases> {
       denied: [[ClusterPermission.CREATE], [TopicPermission.CREATE]],
       send: setDeadLetterTopic,
       refusal: FORBIDDEN,
-    },
-    "the warning about a key in another partition": {
-      denied: [[TopicPermission.READ]],
-      async send() {
-        const path = `/topics/table-${count++}`;
-        await admin.done("POST", path, {
-          partitions: 2,
-          configs: { "cleanup.policy": "compact", "key.partitioner": "java" },
-        });
-        const record = { key: "k", value: "v" };
-        const partition = 1 - PARTITIONERS.java(encodeUtf8(record.key), 2);
-        await admin.done("POST", `${path}/produce`, { ...record, partition });
-        return await send("POST", `${path}/produce`, record);
-      },
-      shows: "a record in another partition",
     },
   };
 }

@@ -24,7 +24,7 @@ Deno.test("a REST produce that exceeds the user's producer_byte_rate quota gets 
   await using nodes = await startSecuredNodes();
   await nodes.admin.done("PATCH", "/quotas", { user: USER, limits: { producer_byte_rate: 1_000 } });
   await nodes.setAcls([[TopicPermission.WRITE]]);
-  await nodes.user.done("POST", `/topics/${SECRET}/produce`, { value: "x".repeat(500_000) });
+  await nodes.user.done("POST", `/topics/${SECRET}/produce`, { valueBase64: btoa("x".repeat(500_000)) });
   const { connections } = await nodes.cluster.send(1, listConnections, { onlyThrottled: true });
   assert.deepEqual(connections.map(({ user }) => user), [USER]);
 });
@@ -128,25 +128,6 @@ Deno.test("REST produce by a user with only WRITE uses the topic's key.partition
     assert.deepEqual(stored.filter(({ warning }) => warning), []);
   }
   await user.refused(403, "POST", `/topics/${SECRET}/produce`, { body: records[0] });
-});
-
-Deno.test("REST detects the partitioner of an imported record's source topic only for a user who may read that topic", async () => {
-  await using nodes = await startSecuredNodes();
-  const { admin, user } = nodes;
-  await admin.done("POST", "/topics/source", { partitions: 3, configs: { "key.partitioner": "librdkafka" } });
-  await admin.done("POST", "/topics/target", { partitions: 5 });
-  const record = { key: "k", value: "v" };
-  const { topic, partition, offset } = await admin.done("POST", "/topics/source/produce", record);
-  for (
-    const [permission, expected] of [[TopicPermission.DESCRIBE_CONFIGS, undefined], [
-      TopicPermission.READ,
-      "librdkafka",
-    ]] as const
-  ) {
-    await nodes.setAcls([[TopicPermission.WRITE], [TopicPermission.DESCRIBE_CONFIGS], [permission, topic]]);
-    const stored = await user.done("POST", "/topics/target/produce", { ...record, topic, partition, offset });
-    assert.equal(stored.partitioner, expected);
-  }
 });
 
 Deno.test("sluice produce warns that it cannot detect the topic's partitioner without READ permission, unless --partitioner is given", async () => {

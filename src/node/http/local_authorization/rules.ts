@@ -26,8 +26,10 @@ import { apiVersions } from "../../../protocol/messages/18_api_versions.ts";
 import { deleteRecords } from "../../../protocol/messages/21_delete_records.ts";
 import { initProducerId } from "../../../protocol/messages/22_init_producer_id.ts";
 import { addPartitionsToTxn } from "../../../protocol/messages/24_add_partitions_to_txn.ts";
+import { addOffsetsToTxn } from "../../../protocol/messages/25_add_offsets_to_txn.ts";
 import { endTxn } from "../../../protocol/messages/26_end_txn.ts";
 import { writeTxnMarkers } from "../../../protocol/messages/27_write_txn_markers.ts";
+import { txnOffsetCommit } from "../../../protocol/messages/28_txn_offset_commit.ts";
 import { describeConfigs } from "../../../protocol/messages/32_describe_configs.ts";
 import { describeLogDirs } from "../../../protocol/messages/35_describe_log_dirs.ts";
 import { deleteGroups } from "../../../protocol/messages/42_delete_groups.ts";
@@ -217,6 +219,12 @@ const RULES = new Map([
     check: (request, user) =>
       user.needs(TransactionPermission.WRITE, [request.v3AndBelowTransactionalId]) ||
       user.needsOnTopics(TopicPermission.WRITE, request.v3AndBelowTopics),
+  }),
+  rule(addOffsetsToTxn, {
+    check: (request, user) => inTransaction(request, user) || asMember(request, user),
+  }),
+  rule(txnOffsetCommit, {
+    check: (request, user) => inTransaction(request, user) || onOffsets(GroupPermission.READ)(request, user),
   }),
   rule(endTxn, { check: inTransaction }),
   rule(writeTxnMarkers, { check: onCluster(ClusterPermission.ALTER) }),
