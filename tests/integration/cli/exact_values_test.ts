@@ -5,6 +5,8 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { PARTITIONERS } from "../../../src/client/partitioner.ts";
+import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import { Decimal } from "../../../src/schemas/decimal.ts";
 import { start, stream, testStream } from "../../../src/stream/index.ts";
@@ -290,4 +292,24 @@ Deno.test("an import is right, or it is refused before it stores anything", asyn
       assert.deepEqual(stdout.trim().split("\n"), values.slice(read));
     }
   });
+});
+
+Deno.test("the client and stream sinks follow key.partitioner, and a custom one needs their own partitioner", async () => {
+  const flags = (name: string) => ` -p 7 -c key.partitioner=${name}`;
+  const [sent, sink, custom] = [
+    await newTopic(flags("sarama")),
+    await newTopic(flags("librdkafka")),
+    await newTopic(flags("custom")),
+  ];
+  const keys = ["ann", "ben", "eve", "joe"];
+  await using kafka = await client();
+  await kafka.send(sent, keys.map((key) => ({ key, value: 1 })));
+  await runUntil(() => stream(sent).to(sink), sink, keys.length);
+  for (const [topic, name] of [[sent, "sarama"], [sink, "librdkafka"]] as const) {
+    const expected = keys.map((key) => `${key}${PARTITIONERS[name](encodeUtf8(key), 7)}`);
+    assert.deepEqual((await printed(topic, "%k%p")).sort(), expected);
+  }
+  await assert.rejects(runUntil(() => stream(sent).to(custom), custom, -1), /pass a partitioner to to/);
+  assert.match((await sluice(`produce ${custom} --key ann --value 1`)).stderr, /key.partitioner=custom/);
+  assert.deepEqual(await printed(custom), []);
 });

@@ -36,7 +36,7 @@ def test_values_omits_records_that_are_not_committed(sluice: Broker) -> None:
     sluice.add_fault("end-txn", error="INVALID_TXN_STATE")
     with pytest.raises(SluiceError):
         sluice.run("produce", "orders", "--transaction", stdin="milk")
-    assert sluice.run("consume", "orders", "--exit") == "tea\nmilk\n"
+    assert sluice.run("consume", "orders", "--exit", "--uncommitted") == "tea\nmilk\n"
     assert sluice.values("orders") == ["tea"]
 
 

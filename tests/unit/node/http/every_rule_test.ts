@@ -76,6 +76,8 @@ const EXPECTED: Readonly<Record<string, Expected>> = {
   StreamsGroupDescribe: describingGroups,
   InitProducerId: { needs: [TransactionPermission.WRITE] },
   AddPartitionsToTxn: { needs: [TransactionPermission.WRITE, TopicPermission.WRITE], versions: [3] },
+  AddOffsetsToTxn: { needs: [TransactionPermission.WRITE, GroupPermission.READ] },
+  TxnOffsetCommit: { needs: [TransactionPermission.WRITE, GroupPermission.READ, TopicPermission.READ] },
   EndTxn: { needs: [TransactionPermission.WRITE] },
   WriteTxnMarkers: { needs: [ClusterPermission.ALTER] },
   DescribeTransactions: { needs: [TransactionPermission.DESCRIBE], filtersBy: TopicPermission.DESCRIBE },
