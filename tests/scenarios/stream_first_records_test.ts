@@ -40,7 +40,7 @@ function write(lab: StreamLab, [topic, text, hash]: Write, timestamp: number): P
 
 interface Setup {
   readonly instances?: number;
-  /** The config `key.partitioner` of the application, and that of its topics. */
+  /** The config `key.partitioner` of the application, and that of its sources. */
   readonly partitioner?: PartitionerName | null;
   readonly ofTopics?: string;
 }
@@ -56,7 +56,8 @@ async function run(
 ) {
   const lab = new StreamLab(realHost, 1);
   return await lab.run(async () => {
-    await lab.createTopics(["rows", "orders", "out"], PARTITIONS, { "key.partitioner": ofTopics });
+    await lab.createTopics(["rows", "orders"], PARTITIONS, { "key.partitioner": ofTopics });
+    await lab.createTopics(["out"], PARTITIONS);
     for (let count = 0; count < instances; count++) {
       lab.start({ topology: await topologyWith(application), partitioner });
     }

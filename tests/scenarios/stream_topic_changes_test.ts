@@ -57,7 +57,7 @@ async function grow(lab: StreamLab, name: string): Promise<void> {
 
 async function replace(lab: StreamLab, name: string): Promise<void> {
   await deleteTopics(lab.client, [name]);
-  await lab.createTopics([name], 1);
+  await lab.createTopics([name], 1, name === CHANGELOG ? { "cleanup.policy": "compact" } : {});
   await lab.sleep(100);
   await lab.client.refresh([name]);
 }
