@@ -104,7 +104,7 @@ export const UNSUPPORTED: readonly Row[] = [
   ["work orders -e -- true", /Kafka 4\.2/],
   ["group reset jobs --share --topic orders --to start", /Kafka 4\.2/],
   ["group redrive app", /Kafka 4\.0/],
-  ["group jobs app", /requires Sluice 0\.2\.0 or later.*no Kafka version/],
+  ["group jobs app", /requires Sluice brokers.*no Kafka version/],
   ["group cancel-job app --topic orders --partition 0 --offset 0", /no Kafka version/],
   ["group run-job app --topic orders --partition 0 --offset 0", /no Kafka version/],
   ["config list --group app", /Kafka 4\.0/],

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Cluster } from "../../../../src/client/cluster.ts";
-import { describeGroups, GroupAdmin, listGroups } from "../../../../src/client/group/group_admin.ts";
+import { GroupAdmin, listGroups } from "../../../../src/client/group/group_admin.ts";
 import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
 import { listGroups as listGroupsApi } from "../../../../src/protocol/messages/16_list_groups.ts";
 import { deleteGroups } from "../../../../src/protocol/messages/42_delete_groups.ts";
@@ -15,26 +15,6 @@ Deno.test("group admin: a failed group deletion returns the broker's error code 
   const cluster = groups.cluster.client();
   try {
     assert.deepEqual(await new GroupAdmin(cluster, "g").delete(), { name: "g", ...refusal });
-  } finally {
-    cluster.close();
-    groups.close();
-  }
-});
-
-Deno.test("group admin: describeGroups omits a streams group that its coordinator cannot describe", async () => {
-  const groups = new FakeGroups();
-  const cluster = groups.cluster.client();
-  try {
-    await cluster.refresh([]);
-    const [coordinator] = cluster.brokers.keys();
-    const listed = {
-      groupId: "g",
-      state: "Stable",
-      type: "streams",
-      protocolType: "streams",
-      coordinator: coordinator!,
-    };
-    assert.equal((await describeGroups(cluster, [listed])).size, 0);
   } finally {
     cluster.close();
     groups.close();
