@@ -116,15 +116,15 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   "test-fixtures": { skip: [[/./, "test_kits/fixtures_test.ts runs them"]] },
   running: {
     skip: [[/^(systemctl|journalctl)/, "needs systemd"], [/^(docker|helm)/, "needs Docker and a registry"]],
-    before: [[/config list/, `stop; ${BROKER}`]],
+    before: [[/cluster format/, "stop; rm -r sluice-data"], [/config list/, `stop; ${BROKER}`]],
     replace: [[/--cores all/g, "--cores 2"]],
   },
   sizing: { replace: [[/--cores all/g, "--cores 2"]] },
   clustering: {
-    skip: [[/--controllers 1@a:|node-\d:9092/, "integration/hosts/manual_test.ts runs it"]],
+    skip: [[/--controllers 1@a:|node-\d:9092|cluster format/, "integration/hosts/manual_test.ts runs it"]],
     replace: [[/NODE/g, "4"]],
     before: [[
-      /drain NODE/,
+      /can-stop NODE/,
       "serve 'sluice broker --listen 127.0.0.1:9098 --data-dir node-4 --join 127.0.0.1:9092'",
     ]],
   },
@@ -148,6 +148,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
     env: { SLUICE_PASSWORD: "secret", SLUICE_NEW_PASSWORD: "other" },
     replace: [
       [/,10\.0\.0\.1/g, ""],
+      [/format sluice-data/g, "format data/1"],
       [
         /(:9092 --advertise node-(\d).* )(:9093.*)/g,
         "127.0.0.1$2$01127.0.0.1$2$3 --data-dir data/$2 --http off",
@@ -175,12 +176,14 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   },
   upgrading: {
     setup: BROKER,
+    skip: [[/can-stop/, "integration/hosts/manual_test.ts runs it"]],
     replace: [[/^systemctl stop sluice/g, "stop"], [/^systemctl start sluice/g, BROKER]],
   },
   troubleshooting: {
     setup: `${THREE_NODES}; ${ORDERS}`,
     replace: [
       [/^sluice broker .*/g, "serve '$& --data-dir alone --http off'"],
+      [/format sluice-data/g, "format alone"],
       [/:9092/g, ":9192"],
       [/DIRECTORY\/meta/g, "empty/meta"],
       [/DIRECTORY/g, "sluice-data"],

@@ -22,7 +22,7 @@ for (
     const { lab, client } = machines;
     const server = machines.servers[0]!;
     server.install(program);
-    await server.run("sluice certificate a");
+    await server.run("sluice certificate a; sluice cluster format named");
     await server.start("sluice broker --listen a:9092 --tls certificates/a.pem --data-dir named");
     await client.until(
       `sluice cluster status -b a.:9092 --cert ${server.directory}/certificates/a.pem`,
@@ -58,6 +58,7 @@ test("a controller keeps the name of its machine only if other nodes have used i
   const { servers: [first, second], client } = machines;
   for (const [directory, expected] of [["alone", "a"], ["corrected", "a"], ["upgraded", "machine-1"]]) {
     const command = `sluice broker --data-dir ${directory} --listen :9092 --controller-listen :9093`;
+    await first!.run(`sluice cluster format ${directory}`);
     await first!.start(command);
     if (directory !== "alone") await second!.start(`${command} --advertise b:9092 --join a:9092`);
     await second!.stop();
@@ -73,7 +74,7 @@ test("a controller keeps the name of its machine only if other nodes have used i
 test("all brokers of a machine advertise its host in the list of controllers", async () => {
   await using machines = await openMachines(1, { names: ["a"] });
   const server = machines.servers[0]!;
-  await server.run("sluice certificate a");
+  await server.run("sluice certificate a; sluice cluster format sluice-data");
   await server.start(
     "sluice broker --cores 2 --listen :9092 --controllers 1@a:9093 --tls certificates/a.pem",
   );
@@ -89,7 +90,11 @@ test("doctor names blocked UDP and unreachable addresses, and waits for each add
   const { lab, servers: [first, second], client } = machines;
   const doctor = "sluice doctor -b a:9092";
   await lab.firewall(2, "meta l4proto udp drop");
-  await first!.start("sluice broker --listen :9092 --advertise a:9092 --http off");
+  const command = "sluice broker --listen :9092 --advertise a:9092 --http off";
+  await first!.run(
+    `! ${command} 2>refusal; grep -e '--join.*sluice cluster format' refusal; sluice cluster format sluice-data`,
+  );
+  await first!.start(command);
   await second!.start("sluice broker --listen :9092 --advertise b:9092 --join a:9092");
   await client.until(doctor, /note +gossip of broker 1: node 2 .* UDP at b:9092/);
   await lab.clearFirewall(2);

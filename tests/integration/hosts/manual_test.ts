@@ -49,6 +49,7 @@ async function formCluster({ nodes, client, localized }: Site, text: string): Pr
   assert.equal(starts.length, nodes.length);
   for (const command of commands) {
     if (command.startsWith("export")) nodes.forEach((node) => node.profile = command);
+    else if (command.startsWith("sluice cluster format")) await nodes[0]!.run(command);
     else if (command === starts[0]) {
       const started: Promise<void>[] = [];
       for (const [index, node] of nodes.entries()) {
@@ -106,13 +107,18 @@ procedure("a cluster is upgraded, grows and shrinks", ["IPv4"], async (site) => 
   for (const [index, node] of nodes.entries()) {
     await checkServes(client);
     // The hosts have no systemd, so the test stops and starts the node.
-    await node.run(`${firstCommands(upgrade)[0]} --timeout 30s`);
+    await node.run(`${firstCommands(upgrade)[0]!.replace("1", String(index + 1))} --timeout 30s`);
     await node.stop();
-    await node.start(starts[index]!.replace(/ --join .*/, ""));
+    await node.start(starts[index]!);
     await node.run(found(upgrade, /until curl .*/));
   }
   for (const command of firstCommands(section("upgrading", "Finalize"))) await client.until(command);
-  await spare.start(starts[2]!.replace(localized("node-3:9092"), localized("node-4:9092")));
+  await spare.start(
+    starts[2]!.replace("--node-id 3", "--node-id 4").replace(
+      localized("node-3:9092"),
+      localized("node-4:9092"),
+    ),
+  );
   await client.until(found(section("clustering", "Add a broker"), /`(sluice cluster balance)`/));
   await spare.until("ls sluice-data", /orders-/);
   await client.until(found(section("clustering", "Decommission"), /`(sluice cluster remove) NODE`/) + " 4");
@@ -126,6 +132,7 @@ procedure("a cluster is mirrored, and the mirror is promoted", ["IPv6"], async (
   await checkServes(client);
   const consume = "sluice consume orders --from start --exit --timeout 30s";
   const records = new RegExp(`^${await client.run(consume)}$`);
+  await spare.run("sluice cluster format sluice-data");
   await spare.start(first!.replace(localized("node-1:9092"), localized("node-4:9092")));
   client.profile = localized("export SLUICE_BOOTSTRAP=node-4:9092");
   for (const heading of ["Create a mirror", "Migrate with a promotion"]) {
