@@ -432,7 +432,7 @@ export class Broker {
       describeGroup: () => shareGroupDescribeHandler(context),
     });
     const jobs = new UnfinishedJobs({ config, metadata, shares });
-    this.#options.logs.context.heldFrom = (log) => jobs.firstOffset(log);
+    this.#options.logs.context.expiry.heldFrom = (log) => jobs.firstOffset(log);
     return context;
   }
 

@@ -57,7 +57,7 @@ export function startCleaning(logs: LogManager, config: BrokerConfig): void {
   const apply = () => {
     logs.compaction.settings = compactionSettings(config);
     for (const { writeBack } of logs.directories) writeBack.isEnabled = config.get("log.write.back.enable");
-    logs.context.producerIdExpirationMs = config.get("producer.id.expiration.ms");
+    logs.context.expiry.producerIdMs = config.get("producer.id.expiration.ms");
   };
   apply();
   config.onChange(apply);

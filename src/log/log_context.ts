@@ -93,6 +93,14 @@ export class LogActivity {
   readonly busyLogs = new Set<string>();
 }
 
+/** The rules of expiry that are set after the logs are opened. Each log copies its context, but all share this object. */
+interface Expiry {
+  /** `producer.id.expiration.ms`. */
+  producerIdMs: number;
+  /** Returns the offset from which retention and compaction must keep a log's records, because they are unfinished jobs. */
+  heldFrom?: (log: { readonly name: string; readonly topicId: Uuid | null }) => Promise<number>;
+}
+
 export interface LogContext {
   readonly disk: Disk;
   readonly clock: Clock;
@@ -105,10 +113,7 @@ export interface LogContext {
   readonly latency: DiskLatency;
   /** The write-back of the log's data directory. The metadata log needs none, because it syncs each append. */
   readonly writeBack?: WriteBack;
-  /** `producer.id.expiration.ms`; it can change at runtime. */
-  producerIdExpirationMs: number;
-  /** Returns the offset from which retention and compaction must keep a log's records, because they are unfinished jobs. */
-  heldFrom?: (log: { readonly name: string; readonly topicId: Uuid | null }) => Promise<number>;
+  readonly expiry: Expiry;
   /** Receives events for the operator. */
   readonly report: (event: LogEvent) => void;
 }
@@ -143,7 +148,7 @@ export function createLogContext(options: LogContextOptions): LogContext {
     tailCache: new TailCache(options.tailCacheBytes ?? 32 * 1024 * 1024),
     activity: new LogActivity(),
     latency: new DiskLatency(clock),
-    producerIdExpirationMs: options.producerIdExpirationMs ?? 24 * 3600 * 1000,
+    expiry: { producerIdMs: options.producerIdExpirationMs ?? 24 * 3600 * 1000 },
     report: options.report ?? (() => {}),
   };
 }

@@ -210,7 +210,7 @@ export class CompactionRunner {
   }
 
   async #runPass({ log, directory }: LogInDirectory, choose: ChoosePass): Promise<boolean> {
-    const heldFrom = this.#mayRun ? await log.context.heldFrom?.(log) : 0;
+    const heldFrom = this.#mayRun ? await log.context.expiry.heldFrom?.(log) : 0;
     if (!this.#mayRun || !this.#mayBeCompacted(log)) return false;
     const before = log.firstDirtyOffset;
     const { repairs } = log.integrity;

@@ -99,7 +99,7 @@ export class StateReplay {
     const saved = new ProducerState();
     const snapshots = [this.#offset];
     if (loadNewestSnapshot(context, directory, { producers: saved, snapshots }) === 0) return "unreadable";
-    this.producers.expire(context.clock.wallMs(), context.producerIdExpirationMs);
+    this.producers.expire(context.clock.wallMs(), context.expiry.producerIdMs);
     let isRight = [...this.producers.entries()].every(({ producerId }) => saved.find(producerId));
     const merged = [...saved.entries()].map((entry) => {
       const own = this.producers.find(entry.producerId);

@@ -78,7 +78,7 @@ export function startUpkeep(
     await writeCheckpoints(directories, "recoveryPoints");
   };
   const expireProducers = forEachLog((log) =>
-    log.expireProducers(clock.wallMs(), context.producerIdExpirationMs)
+    log.expireProducers(clock.wallMs(), context.expiry.producerIdMs)
   );
   scheduler.every(highWatermarkCheckpointIntervalMs, saveChangedHighWatermarks);
   // Repairs change that checkpoint too.

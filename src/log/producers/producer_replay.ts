@@ -59,7 +59,7 @@ export function loadNewestSnapshot(
   for (const offset of snapshots.toReversed()) {
     const path = offsetPath(directory, offset, SNAPSHOT_SUFFIX);
     try {
-      producers.load(context.disk.readFile(path), context.clock.wallMs(), context.producerIdExpirationMs);
+      producers.load(context.disk.readFile(path), context.clock.wallMs(), context.expiry.producerIdMs);
       return offset;
     } catch (error) {
       if (error instanceof InvariantError || (error instanceof DiskError && error.isTransient)) throw error;

@@ -68,7 +68,9 @@ async function search(log: PartitionLog, steps: Steps<number>): Promise<number> 
   const { truncations } = log;
   const offset = await runSteps(steps, { loop: log.context, what: "log: retention" });
   // Unfinished jobs stay. A tiered log deletes only local copies here.
-  const held = offset > log.logStartOffset && !isTiered(log) ? await log.context.heldFrom?.(log) : undefined;
+  const held = offset > log.logStartOffset && !isTiered(log)
+    ? await log.context.expiry.heldFrom?.(log)
+    : undefined;
   return log.isBusy || log.truncations !== truncations ? 0 : Math.min(offset, held ?? Infinity);
 }
 

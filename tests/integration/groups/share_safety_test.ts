@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { clientAccess } from "../../../src/package/client/access.ts";
 import { connect, connectWith } from "../../../src/package/client/client.ts";
-import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
+import { bootstrapOf, sharedBroker, startBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { createTopic, freshTopic, readAll, readData, setConfigs } from "../../harness/requests.ts";
@@ -289,6 +289,25 @@ for (
     assert.deepEqual(ran, ["runs", "waits"]);
   });
 }
+
+Deno.test("retention keeps an unfinished job after a restart of the broker", async () => {
+  await using broker = await startBroker({ configs: SHARE_CONFIGS });
+  const servers = bootstrapOf(broker.address);
+  {
+    await using kafka = await connect(servers);
+    await kafka.send("jobs", [{ value: "waits", delay: "30d" }, { value: "runs" }]);
+    const ran: unknown[] = [];
+    kafka.work("jobs", {}, ({ value }) => ran.push(value));
+    await until(() => ran.length === 1, "the job without a delay");
+  }
+  await broker.restart();
+  await using kafka = await connect(servers);
+  await kafka.admin.describeGroup({ group: "jobs-workers" });
+  await runCommand(["config", "set", "retention.ms=1", "--topic", "jobs", "--force", "-b", servers]);
+  await kafka.admin.cleanTopic({ topic: "jobs" });
+  assert.match((await runCommand(["consume", "jobs", "--exit", "-b", servers])).stdout, /waits/);
+  await kafka.admin.runJobNow({ group: "jobs-workers", topic: "jobs", partition: 0, offset: 0 });
+});
 
 test("group redrive reports dead-letter records whose original is deleted, and dead-letter records deleted before any redrive", async (wire) => {
   const topic = freshTopic("gone");
