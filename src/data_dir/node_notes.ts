@@ -66,7 +66,8 @@ export function readNotes(disk: Disk, directory: string): NodeNotes {
   const [id, clusterId, directoryId] = ["node.id", "cluster.id", "directory.id"].map((one) =>
     entries.get(one)
   );
-  const address = entries.get("address");
+  // The last line of a file that was cut off has no line feed, and its port may lack digits.
+  const address = /^address=(.*)\n/m.exec(text)?.[1];
   const isWhole = id !== undefined && clusterId !== undefined && directoryId !== undefined;
   return {
     controllerPort,

@@ -5,6 +5,7 @@ import { listTopics } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { type ConfigEdit, inheritedEdit, loweredLimits } from "../../config/changes/losses.ts";
+import { counted } from "../../core/text/amounts.ts";
 import { mapConcurrently } from "../../core/work/concurrently.ts";
 import { type Cut, deletionExtents, extentDetails } from "../topics/deletion_preview.ts";
 import { type KeptOffsets, keptOffsets, overtakenGroups } from "../topics/readers.ts";
@@ -68,12 +69,20 @@ export async function retentionEffects(
     brokerId: isTopic || resource.name === "" ? undefined : Number(resource.name),
   });
   const deletesRecords = [...kept.values()].some(({ size }) => size > 0);
+  const unknown = [...kept.values()].flatMap((offsets) => [...offsets.values()]).filter((one) =>
+    one === null
+  );
   const retentionMs = isTopic ? limits[0]?.ms ?? Infinity : Infinity;
   return {
     isHarmless: !deletesRecords && retentionMs >= PLAUSIBLE_MS && retentionMs < Infinity,
     overtaken: deletesRecords
       ? await overtakenGroups(cluster, (name) => Promise.resolve(kept.get(name) ?? null))
       : null,
-    details: extentDetails([...extents.values()].flat()),
+    details: [
+      ...extentDetails([...extents.values()].flat()),
+      ...unknown.length === 0
+        ? []
+        : [`an unknown amount goes from ${counted(unknown.length, "unavailable partition")}`],
+    ],
   };
 }

@@ -53,9 +53,13 @@ export async function deletionExtents(
     ),
   );
   const extents = results.flat().flatMap(({ topics }) => topics).flatMap(({ name: topic, partitions }) =>
-    partitions.flatMap(({ partitionIndex: partition, deletion }) =>
-      deletion === null || deletion.firstMs < 0 ? [] : { key: keyOf({ topic, partition }), ...deletion }
-    )
+    partitions.flatMap(({ partitionIndex: partition, deletion }) => {
+      if (deletion === null || deletion.firstMs < 0) return [];
+      const extent = { key: keyOf({ topic, partition }), ...deletion };
+      // Followers delete what their leader deletes, although their own configs stay.
+      const state = cluster.known(topic)?.partitions[partition];
+      return state !== undefined && state.leaderId === brokerId ? state.isr.map(() => extent) : [extent];
+    })
   );
   return Map.groupBy(extents, ({ key }) => key);
 }

@@ -52,8 +52,8 @@ export async function checkRoles(quorum: MetadataQuorum, check: RoleCheck): Prom
   if (!roles.includes("controller") && (isVoter() || joining?.voterIds.has(id))) {
     if (await catchUp(quorum, check) && !isVoter()) return;
     throw new UsageError(
-      `node ${id} is a voter of the quorum, but its roles do not include controller; start it with its former ` +
-        `roles, or first run "sluice cluster quorum remove ${id}"`,
+      `node ${id} is a voter of the quorum, but its roles do not include controller; start it with ` +
+        `"--roles broker,controller", or first run "sluice cluster quorum remove ${id}"`,
     );
   }
   if (roles.includes("broker") || !hadLogs || replicasOn(await quorum.readAll(), id) === 0) return;

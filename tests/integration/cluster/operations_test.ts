@@ -126,6 +126,21 @@ Deno.test(
 );
 
 Deno.test(
+  "the dry run of one broker's retention counts the followers of its partitions",
+  UNSANITIZED,
+  async () => {
+    await using nodes = await startCluster({ nodes: 3, configs: { "log.retention.ms": -1 } });
+    const { output } = commandsOf(nodes);
+    await output("topic create clicks -r 3");
+    await output("produce clicks --format json", `${JSON.stringify({ value: "x", timestamp: 1 })}\n`);
+    const previews = await Promise.all(
+      [1, 2, 3].map((id) => output(`config set log.retention.ms=1d --broker ${id} --dry-run`)),
+    );
+    assert.equal(previews.filter((one) => / in 3 replicas/.test(one)).length, 1);
+  },
+);
+
+Deno.test(
   "dry runs say how many bytes and which time range go, and topic list sorts by size",
   UNSANITIZED,
   async () => {

@@ -66,6 +66,8 @@ requires(KAFKA_TOOLS).test(
       "--login",
       "--registry",
       registry.httpUrl,
+      "--set",
+      "basic.auth.credentials.source=SASL_INHERIT",
     ]);
     const rest = new Rest(dashboard.url, "admin:a");
     await eventually(async () =>

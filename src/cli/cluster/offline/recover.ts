@@ -119,7 +119,8 @@ async function showOrRecover(
   const brokers = await voteAlone(platform, directory, { lost, logger: silentLogger });
   await print(
     context,
-    `Controller ${meta.nodeId} is now the only voter. Start it first, then the other remaining nodes.\n` +
+    `Controller ${meta.nodeId} is now the only voter. Start it first, with the role controller among its ` +
+      "roles, then the other remaining nodes.\n" +
       `Never start ${lost.join()} again with the old data. Start new nodes with empty directories instead; they ` +
       "become voters.\n" +
       (brokers.shrunk === 0
