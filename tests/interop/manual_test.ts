@@ -148,7 +148,10 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
     env: { SLUICE_PASSWORD: "secret", SLUICE_NEW_PASSWORD: "other" },
     replace: [
       [/,10\.0\.0\.1/g, ""],
-      [/format sluice-data/g, "format data/1"],
+      [
+        /format sluice-data/g,
+        "$&; test ! -e certificates/127.0.0.11.pem || (mkdir data; mv sluice-data data/1)",
+      ],
       [
         /(:9092 --advertise node-(\d).* )(:9093.*)/g,
         "127.0.0.1$2$01127.0.0.1$2$3 --data-dir data/$2 --http off",
@@ -156,7 +159,8 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
       [/node-(\d)/g, "127.0.0.1$1"],
     ],
     before: [
-      [/certificate (node-1 .*|broker\S*) --client/, "stop; rm -r certificates data"],
+      [/certificate node-1 .* --client/, "stop; rm -r certificates data"],
+      [/certificate broker\S* --client/, "stop; rm -r certificates data"],
       [
         /acl add alice/,
         `stop; rm -r sluice-data; serve 'sluice broker --set super.users=User:ANONYMOUS \\

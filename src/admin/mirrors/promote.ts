@@ -130,7 +130,8 @@ export const deleteMirror = changeOperation({
   input: { mirror: mirrorName, force },
   output,
   async plan(cluster, { mirror: name, force: isForced }) {
-    const hasReadOnlyTopics = (await queryMirror(cluster, name)).topics.length > 0;
+    const { topics } = await queryMirror(cluster, name);
+    const hasReadOnlyTopics = topics.some(({ state }) => state !== "promoted");
     await checkPermission(cluster, name);
     const force = isForced || !hasReadOnlyTopics;
     const times = force ? { quietMs: 0, waitMs: 0 } : { quietMs: QUIET_MS, waitMs: WAIT_MS };
