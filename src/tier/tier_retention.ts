@@ -27,7 +27,10 @@ export async function retainedFrom(
     offset = to;
     limit = surplusBytes < 0 ? { retentionMs } : { retentionBytes };
   }
-  return { offset: offset > 0 ? Math.min(offset, await log.context.expiry.heldFrom?.(log) ?? Infinity) : 0, limit };
+  return {
+    offset: offset > 0 ? Math.min(offset, await log.context.expiry.heldFrom?.(log) ?? Infinity) : 0,
+    limit,
+  };
 }
 
 /** The partition's segments: those in the store, then those that are only on the disk. */

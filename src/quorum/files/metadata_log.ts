@@ -73,7 +73,7 @@ export class MetadataLog {
       activity: new LogActivity(),
       latency: new DiskLatency(machine.clock),
       tailCache: new TailCache(TAIL_BYTES),
-      producerIdExpirationMs: UNLIMITED,
+      expiry: { producerIdMs: UNLIMITED },
       report: (event) => {
         // Every start verifies the log, so a recovery that removed nothing is logged only at debug level.
         if (event.kind === "recovered" && event.cutBytes === 0) options.logger.debug(event.message);
