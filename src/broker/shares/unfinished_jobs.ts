@@ -14,6 +14,7 @@ import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
 import { groupValue } from "../groups/group_config.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Shares } from "./shares.ts";
+import { isUnavailable } from "./state_client.ts";
 
 interface UnfinishedJobsParts {
   readonly config: BrokerConfig;
@@ -59,6 +60,8 @@ export class UnfinishedJobs {
       state = await summaryOf(0);
     }
     if (state.errorCode === ErrorCode.NONE) return state.stateEpoch > 0 && readsBacklog ? 0 : Infinity;
+    // A coordinator that moves is no problem, and one that stays away is reported as an offline partition.
+    if (isUnavailable(state.errorCode)) return 0;
     shares.warn("retention and compaction wait, because the unfinished jobs of a group are unknown", {
       group: groupId,
       reason: state.errorMessage ?? errorInfo(state.errorCode).name,
