@@ -86,6 +86,16 @@ cluster(
     await using nodes = await startCluster({ form: "controllers" });
     // A broker that has lost the other replicas of its partitions would disconnect the command below.
     assert.equal((await runCommand(["topic", "create", "kept", "-r", "1", "-b", nodes.bootstrap])).code, 0);
+    const move = [
+      "cluster",
+      "reassign",
+      "--partition=kept:0=3",
+      "--execute",
+      "--wait",
+      "-b",
+      nodes.bootstrap,
+    ];
+    assert.equal((await runCommand(move)).code, 0);
     const recover = (...words: string[]) =>
       runCommand(["cluster", "recover", nodes.node(3).dataDir, ...words]);
     assert.match((await recover("--lost", "1,2")).stderr, /stop it first/);

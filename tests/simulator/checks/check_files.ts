@@ -1,7 +1,7 @@
 /** Checks the files of a stopped node: every segment must contain complete, valid batches without gaps. */
 
 import { decodeCheckpoint } from "../../../src/log/files/checkpoint_file.ts";
-import { LOG_START_OFFSET_CHECKPOINT } from "../../../src/log/files/file_names.ts";
+import { LOG_START_OFFSET_CHECKPOINT, SPLIT_MARKER } from "../../../src/log/files/file_names.ts";
 import { BatchCursor, verifyBatch } from "../../../src/records/batch.ts";
 import type { FileContent } from "../disk/file_content.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
@@ -23,6 +23,9 @@ export function checkFiles(world: World, node: SimNode, { compacts, isFlipped }:
   const next = new Map<string, number>();
   const files = [...node.machine.medium.root.files("")];
   const startOffsets = logStartOffsets(files);
+  const splitting = new Set(
+    files.flatMap(([path]) => path.endsWith(`/${SPLIT_MARKER}`) ? path.slice(0, path.lastIndexOf("/")) : []),
+  );
   for (const [path, file] of files) {
     const match = LOG_FILE.exec(path);
     if (match === null || match[1]!.endsWith("-delete") || isFlipped(file)) continue;
@@ -35,8 +38,11 @@ export function checkFiles(world: World, node: SimNode, { compacts, isFlipped }:
     // Corruption in deleted records is not repaired, so it may leave a gap below the log start offset.
     const deletedTo = node.machine.wasCorrupt ? startOffsets.get(directory!) ?? 0 : 0;
     const gapsUpTo = compacts(topic) ? Infinity : deletedTo;
+    // While a log is being split, its first file still has the batches that have moved to the second.
+    const mayOverlap = splitting.has(directory!) && next.has(directory!) && splitting.delete(directory!);
     world.findings.require(
-      wanted === baseOffset || (wanted < baseOffset && baseOffset <= gapsUpTo),
+      wanted === baseOffset || (wanted > baseOffset && mayOverlap) ||
+        (wanted < baseOffset && baseOffset <= gapsUpTo),
       "segments leave no gaps",
       () => `${path} begins at ${baseOffset}, wanted ${wanted}`,
     );
