@@ -113,17 +113,26 @@ export async function findCluster(
 /** How long a starting node waits for a node that it can do without. */
 const IDENTIFY_MS = 1_000;
 
-/** Returns the cluster id of the node `id` if that node responds at `address`; otherwise null. */
+/** Whether one of `members` responds as a node of a cluster. */
+export async function isAnyInCluster(
+  members: readonly Address[],
+  options: ClusterSearchOptions,
+): Promise<boolean> {
+  const ids = await Promise.all(members.map((address) => identify(address, null, options)));
+  return ids.some((id) => id !== null);
+}
+
+/** Returns the cluster id of the node `id` (null for any) if that node responds at `address`; otherwise null. */
 export function identify(
   address: Address,
-  id: number,
+  id: number | null,
   options: ClusterSearchOptions,
 ): Promise<string | null> {
   const query = async () => {
     const connection = await openAny(address, { ...options, connectTimeoutMs: IDENTIFY_MS });
     try {
       const { clusterId } = await clusterOf(connection);
-      return await isItself({ send: (_, api, request) => connection.send(api, request) }, id)
+      return id === null || await isItself({ send: (_, api, request) => connection.send(api, request) }, id)
         ? clusterId
         : null;
     } finally {

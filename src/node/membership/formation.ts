@@ -10,10 +10,11 @@ import { UsageError } from "../../core/errors.ts";
 import type { Uuid } from "../../core/ids.ts";
 import { isFormattedByKafka } from "../../data_dir/format_mark.ts";
 import { formatAddress, isLoopback } from "../../platform/network/address.ts";
+import type { Address } from "../../platform/network/network.ts";
 import { quorumVoters } from "../../quorum/raft_config.ts";
-import { controllerListener, voterAddress } from "../listeners/listeners.ts";
+import { configuredListeners, controllerListener, voterAddress } from "../listeners/listeners.ts";
 import type { NodeContext } from "../node_context.ts";
-import { type ClusterSearchOptions, identify } from "./cluster_search.ts";
+import { type ClusterSearchOptions, identify, isAnyInCluster } from "./cluster_search.ts";
 import type { Membership } from "./membership.ts";
 
 /**
@@ -48,6 +49,26 @@ export function checkFormation(
       "If the node had data, mount its disk. To join a cluster, pass --join HOST:PORT. To form a new cluster, " +
       `run "sluice cluster format ${directory}" once`,
   );
+}
+
+/**
+ * Whether a formatted node forms the cluster, and does not join `members`. Kafka's users format every node, so of the
+ * nodes in a shared list only the first one does, and only if none of the others is in a cluster already.
+ */
+export async function isFounder(
+  config: BrokerConfig,
+  members: readonly Address[],
+  search: ClusterSearchOptions,
+): Promise<boolean> {
+  const own = (["broker", "controller"] as const).flatMap((role) => configuredListeners(config, role))
+    .map(({ advertised, address }) => formatAddress(advertised ?? address));
+  const others = members.filter((one) => !own.includes(formatAddress(one)));
+  const isListedLater = others.length < members.length && others[0] === members[0];
+  if (!isListedLater && !await isAnyInCluster(others, search)) return true;
+  search.logger.info("this node is formatted, but joins the others", {
+    reason: isListedLater ? `only ${formatAddress(members[0]!)} may form the cluster` : "they have a cluster",
+  });
+  return false;
 }
 
 function namesPeers(config: BrokerConfig): boolean {

@@ -20,7 +20,7 @@ import { brokerRegistration } from "../../protocol/messages/62_broker_registrati
 import { type ClusterFacts, type ClusterSearchOptions, findCluster, waitingLog } from "./cluster_search.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import { type NodeNotes, readNotes } from "../../data_dir/node_notes.ts";
-import { clusterIdOfVoters, derivedClusterId } from "./formation.ts";
+import { clusterIdOfVoters, derivedClusterId, isFounder } from "./formation.ts";
 
 /** What a node knows about its cluster and its roles before it opens its listeners. */
 export interface Membership {
@@ -66,13 +66,14 @@ export async function findMembership(
 ): Promise<Membership> {
   const existing = readMetaProperties(search, directory);
   const isEmpty = !hasMetadata(search.disk, directory);
-  const isFormatted = isEmpty && hasFormatMark(search.disk, directory);
+  const setting = memberSetting(config, existing);
+  const members = config.get(setting).map((one) => parsePeerAddress(one, setting));
+  const isFormatted = isEmpty && hasFormatMark(search.disk, directory) &&
+    await isFounder(config, members, search);
   const written = readNotes(search.disk, directory);
   // Ignores the saved controllers if there is no `meta.properties`. A missing file means that the first start failed
   // before the node joined.
   const notes = existing === null || isFormatted ? { ...written, controllers: [] } : written;
-  const setting = memberSetting(config, existing);
-  const members = config.get(setting).map((one) => parsePeerAddress(one, setting));
   const looks = members.length > 0 && (isEmpty && !isFormatted || isAdditional);
   if (members.length > 0 && !isEmpty && !looks) {
     search.logger.info("ignoring cluster.join, because this node has metadata", {
@@ -143,7 +144,7 @@ async function lookFor(
     return await findCluster(members, FIRST_JOIN_TIMEOUT_MS, search).catch((error) => {
       if (!(error instanceof UnreachableError)) throw error;
       throw new UnreachableError(
-        `${error.message}. If this is the first node of a new cluster, run "sluice cluster format DIR" once`,
+        `${error.message}. To form a new cluster, run "sluice cluster format DIR" once, on the first of these nodes`,
       );
     });
   }

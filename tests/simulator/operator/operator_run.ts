@@ -42,7 +42,9 @@ export async function operate(world: World, nodes: number): Promise<string> {
 async function form(operator: Operator, nodes: number): Promise<void> {
   const servers = operator.servers = Array.from({ length: nodes }, () => operator.newServer());
   for (const server of servers) server.flags = operator.peerFlags(servers.slice(0, 3));
-  if (!operator.isListed) await operator.run(`cluster format ${DATA_DIRECTORY}`, { on: servers[0]! });
+  // Someone who comes from Kafka formats every node that is listed.
+  const formatted = operator.isListed ? [] : servers.slice(0, operator.prng.pick([1, 3]));
+  for (const server of formatted) await operator.run(`cluster format ${DATA_DIRECTORY}`, { on: server });
   await operator.startAll(servers);
   await operator.run(`topic create ${TOPIC} --partitions ${PARTITIONS}`);
 }
