@@ -40,10 +40,10 @@ export function raftConfigOf(options: QuorumOptions, image: () => MetadataImage)
     bootstrapVoters: isAlone ? [{ ...localKey, endpoints, ...SUPPORTED_KRAFT_VERSIONS }] : named,
     bootstrapKRaftVersion: named.length > 0 ? 0 : 1,
     writesVoterDirectoryIds: named.length > 0,
-    // By default, a controller in the configured voter list joins the quorum automatically. This lets it become a voter
-    // again after it has lost its disk.
+    // By default, a controller that is in the configured voter list, or has formed the cluster, joins the quorum
+    // automatically. This lets it become a voter again after it has lost its disk, or has run without it.
     autoJoin: config.get("controller.quorum.auto.join.enable") ||
-      isConfiguredVoter && !config.statics.has("controller.quorum.auto.join.enable"),
+      (isConfiguredVoter || isAlone) && !config.statics.has("controller.quorum.auto.join.enable"),
     // A controller that was removed from the cluster never joins automatically. The limits on the number of voters do
     // not apply to a controller in the configured voter list, or with an explicit `process.roles`. A former voter with
     // a new disk also rejoins if the number of voters is even without it.

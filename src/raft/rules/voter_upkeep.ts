@@ -56,9 +56,11 @@ function upkeepRequest(replica: Replica, state: FollowerState): RaftRequest | nu
     return voter === undefined ? null : { type: "updateVoter", currentLeaderEpoch: replica.epoch, voter };
   }
   const isCaughtUp = state.leaderHighWatermark >= 0 && replica.log.logEndOffset >= state.leaderHighWatermark;
-  if (
-    config.autoJoin !== true || replica.hasJoined || !isCaughtUp || replica.voters.kraftVersion.version < 1
-  ) return null;
+  if (config.autoJoin !== true || !isCaughtUp || replica.voters.kraftVersion.version < 1) return null;
+  // No administrator has removed this replica if its node has an entry with another directory: the node has run without
+  // its disk. It takes the entry back only once, so that two running nodes with one id do not take turns.
+  if (entry !== undefined && !replica.hasReplacedDisk) replica.hasJoined = false;
+  if (replica.hasJoined) return null;
   const timeoutMs = config.requestTimeoutMs;
   if (entry !== undefined) {
     replica.hasReplacedDisk = true;

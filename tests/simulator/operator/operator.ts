@@ -210,6 +210,8 @@ export class Operator {
       ...voterIds.filter((id) => !controllers.some((one) => one.id === id)).map((id) =>
         `voter ${id} does not vote`
       ),
+      ...controllers.filter(({ id, parts }) => voterIds.includes(id) && parts?.quorum.role === "observer")
+        .map(({ id }) => `the voter ${id} has another directory than its node`),
       ...voterIds.length < 3 && controllers.length >= 3 ? [`the voters are only ${voterIds.join()}`] : [],
       ...this.#visibleFaults(image),
     ].join("; ");
