@@ -55,7 +55,7 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): A
       for (const row of rows) {
         const cells = row.record;
         const isEmpty = isEmptyRow(row);
-        if (!hasSentRows && recordOf !== null && cells.length > columns && !fitsColumns(cells, columns)) {
+        if (!hasSentRows && recordOf !== null && isWiderHeader(cells, columns)) {
           // Below a title, the lines that fit its columns are no records either.
           const reason = `${columnMismatch(cells, columns)}; if the first line is a title, remove it`;
           return yield [...lines.fill(NO_RECORD), new UnreadableRest(reason)];
@@ -86,6 +86,12 @@ function isEmptyRow({ record, raw }: Row): boolean {
 /** Whether a row has the header's columns. Further cells must be empty, as spreadsheets write them. */
 function fitsColumns(cells: readonly string[], columns: number): boolean {
   return cells.length >= columns && cells.slice(columns).every((cell) => cell.trim() === "");
+}
+
+/** Whether a row has more columns than the first line, and could name them. */
+function isWiderHeader(cells: readonly string[], columns: number): boolean {
+  return cells.length > columns && !fitsColumns(cells, columns) &&
+    !cells.some((cell) => /^\s*\d+\s*$/.test(cell));
 }
 
 const columnMismatch = (cells: readonly string[], columns: number) =>

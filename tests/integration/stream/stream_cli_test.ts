@@ -65,7 +65,7 @@ Deno.test("stream test reads UTF-16 input, and stream test, run and deploy refus
   Deno.writeFileSync(application, Buffer.from(text, "latin1"));
   for (const command of ["test", "run", "deploy"]) {
     const { code, stderr } = await runSluice(["stream", command, application]);
-    assert.match(stderr, /app\.ts is neither UTF-8 nor UTF-16; save it as UTF-8/);
+    assert.match(stderr, /app\.ts is neither UTF-8 nor UTF-16 with a byte-order mark; save it as UTF-8/);
     assert.equal(code, 2);
   }
 });
