@@ -11,6 +11,7 @@ const PATHS = [
   "scripts",
   "tests/simulator",
   "tests/harness",
+  "tests/unit",
   "deno.json",
   "deno.lock",
   "package.json",

@@ -215,9 +215,11 @@ const recover: Procedure = {
     }
     const others = operator.servers.filter((one) => one !== survivor && !lost.includes(one));
     await operator.stop(survivor, ...others);
-    await operator.run(`cluster recover ${DATA_DIRECTORY} --lost ${lost.map(({ id }) => id)}`, {
-      on: survivor,
-    });
+    // The survivor may not have heard of the newest voter.
+    const advice = await operator.run(`cluster recover ${DATA_DIRECTORY}`, { on: survivor });
+    const known = /--lost (\S+)/.exec(advice)![1]!.split(",").map(Number);
+    const lostIds = lost.map(({ id }) => id).filter((id) => known.includes(id));
+    await operator.run(`cluster recover ${DATA_DIRECTORY} --lost ${lostIds}`, { on: survivor });
     await operator.start(survivor);
     await operator.startAll(others);
     for (const server of lost) await operator.start(server);
