@@ -16,6 +16,7 @@ import {
   LOG_SUFFIX,
   offsetOfName,
   offsetPath,
+  SPLIT_MARKER,
 } from "../files/file_names.ts";
 import type { EpochEntry } from "../files/leader_epoch_cache.ts";
 import { join } from "../files/paths.ts";
@@ -57,7 +58,9 @@ export async function verifyPartition(options: VerifyPartitionOptions): Promise<
   const epochs = verifySmallFiles(options, names);
   const nextOffset = await verifySegments(options, names, epochs);
   if (nextOffset !== null) compareCheckpoints(options, nextOffset);
-  if (names.includes(INVENTORY)) compareInventory(options, { names, epochs });
+  if (names.includes(INVENTORY) && !names.includes(SPLIT_MARKER)) {
+    compareInventory(options, { names, epochs });
+  }
   for (const name of names) {
     const path = join(directory, name);
     const kind = knownFile(path)?.kind;
@@ -104,6 +107,12 @@ async function verifySegments(
     isLive && names.some((name) => /\.(cleaned|swap|deleted)$/.test(name));
   const bases = names.map((name) => offsetOfName(name, LOG_SUFFIX)).filter((offset) => offset !== null)
     .sort((a, b) => a - b);
+  if (names.includes(SPLIT_MARKER) && bases.length > 1) {
+    report.note(
+      offsetPath(directory, bases.shift()!, LOG_SUFFIX),
+      "not verified, because a deletion within it is unfinished; the broker finishes it, at the latest at its next start",
+    );
+  }
   let nextOffset = bases[0] ?? null;
   let hasGaps = isCompacted;
   for (const [index, baseOffset] of bases.entries()) {

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
 import { runSteps } from "../../../../src/core/work/runner.ts";
+import { type Finding, VerifyReport } from "../../../../src/log/inspect/finding.ts";
+import { verifyPartition } from "../../../../src/log/inspect/verify_partition.ts";
 import type { LogConfig } from "../../../../src/log/log_config.ts";
 import { LogManager } from "../../../../src/log/log_manager.ts";
 import type { PartitionLog } from "../../../../src/log/partition_log.ts";
@@ -26,6 +28,8 @@ const MIB = 1024 * 1024;
 const VALUE = "v".repeat(32 * 1024);
 const BATCH_BYTES = batchOf([VALUE]).length;
 const CLOCK = retentionAt(10_000);
+/** Where a log starts after the trim that a crash interrupts. */
+const START = 30;
 
 async function open(disk: CrashDisk, limits: Partial<LogConfig> = {}) {
   const config = {
@@ -70,6 +74,16 @@ async function contentOf(log: PartitionLog, from: number) {
     batches: batches.map(({ baseOffset, crc }) => [baseOffset, crc]),
     aborted: aborted.filter(({ firstOffset }) => firstOffset >= from).map(({ firstOffset }) => firstOffset),
   };
+}
+
+/** What `sluice log verify` reports as damage. */
+async function damageIn(disk: CrashDisk): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  const report = new VerifyReport((finding) => findings.push(finding));
+  const checkpoints = { recoveryPoint: undefined, logStartOffset: START, highWatermark: undefined };
+  const state = { isLive: false, isUnclean: true, isCompacted: false };
+  await verifyPartition({ disk, report, directory: "/data/t-0", deep: false, ...checkpoints, ...state });
+  return findings.filter(({ severity }) => severity === "damage");
 }
 
 async function deleteFiles(time: RestlessTime): Promise<void> {
@@ -123,7 +137,6 @@ Deno.test("a trim that would copy much to free little leaves the disk after an h
 });
 
 Deno.test("a crash at any point of a split loses no kept record and no aborted transaction, and the split is finished later", async () => {
-  const START = 30;
   for (let operations = 0, isInterrupted = true; isInterrupted; operations += 3) {
     const prng = new Prng(operations);
     const disk = new CrashDisk();
@@ -139,6 +152,7 @@ Deno.test("a crash at any point of a split loses no kept record and no aborted t
     };
     await enforceRetention(log, CLOCK);
     isInterrupted = left < 0;
+    assert.deepEqual(await damageIn(disk.afterKill()), [], `after ${operations} operations`);
     const after = await open(prng.chance(0.3) ? disk.afterKill() : disk.crash(() => prng.next()));
     const where = `after ${operations} operations`;
     assert.deepEqual(after.log.integrity.ranges, [], where);
