@@ -304,8 +304,8 @@ Deno.test({
     assert.match(torn.stderr, /1 of 2 records were not stored, so the transaction was aborted/);
     await becomes(() => committed(wire, topic), "left ended a b c, 3 aborted");
     const last = async (...words: string[]) => (await sluice(["consume", topic, "--exit", ...words])).stdout;
-    assert.equal(await last("--from", "-3"), "a\nb\nc\n");
-    assert.equal(await last("--from", "-1", "--committed"), "b\n");
+    assert.equal(await last("--from", "-3", "--uncommitted"), "a\nb\nc\n");
+    assert.equal(await last("--from", "-1"), "b\n");
   },
 });
 
