@@ -83,7 +83,7 @@ Deno.test("install: the libraries load from ES modules, CommonJS, Jest, Deno and
       const schema = '{"type":"record","name":"Order","fields":[{"name":"at","type":{"type":"long","logicalType":"timestamp-millis"}}]}';
       const avro = { value: { typed: true, writer: { type: "AVRO", schema } } };
       const first = async (...args) => { for await (const record of kafka.consume(...args)) return record; };
-      expect(await kafka.send("plain", { value: '{ "a": [1] }' })).toStrictEqual({ partition: 0, offset: 0 });
+      expect(await kafka.send("plain", { value: '{ "a": [1] }' }, { value: "text" })).toStrictEqual({ partition: 0, offset: 0 });
       await kafka.send("orders", { value: { at: new Date(5) } }, avro);
       const plain = await first("plain");
       expect([plain.value, plain.headers]).toStrictEqual([{ a: [1] }, {}]);
