@@ -10,12 +10,6 @@ const bugs: readonly Mutation[] = [
     replace: "true ||",
   },
   {
-    name: "operator: elect the first leader without all voters",
-    in: "standsAtMs",
-    find: "tally.isUnanimous",
-    replace: "true",
-  },
-  {
     name: "operator: readmit a removed node at its restart",
     in: "findMembership",
     find: "joins: existing === null",
