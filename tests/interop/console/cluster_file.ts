@@ -36,5 +36,7 @@ export async function checkClusterFile(login: readonly string[], env: Record<str
   );
   const exported = await run(["export"]);
   assert.match(exported.stdout, /^ {2}filed:\n {4}partitions: 3\n/m, exported.stderr);
-  assert.equal(await applied(exported.stdout, "--prune", "--plan"), "");
+  // An export names a variable for each password. A user without one keeps it.
+  const withoutPasswords = exported.stdout.replace(/^ {4}password:.*\n( {6}.*\n)?/gm, "    {}\n");
+  assert.equal(await applied(withoutPasswords, "--prune", "--plan"), "");
 }
