@@ -8,6 +8,7 @@ import { ClientConnection } from "../../client/connection/connection.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { messageOf } from "../../core/errors.ts";
 import { formatAddress } from "../../platform/network/address.ts";
+import type { Address } from "../../platform/network/network.ts";
 import { ErrorCode } from "../../protocol/error_codes.ts";
 import { describeLogDirs } from "../../protocol/messages/35_describe_log_dirs.ts";
 import { describeCluster } from "../../protocol/messages/60_describe_cluster.ts";
@@ -16,12 +17,16 @@ import { type Finding, shortened } from "./finding.ts";
 const MAX_CLOCK_DIFFERENCE_MS = 1_000;
 /** A fenced broker is usually down, so it gets little time for each step of a connection. */
 const FENCED_WAIT_MS = 2_000;
+const SPLIT_ADVICE =
+  "if a node has started with an empty directory, first copy the records that it has taken since. " +
+  "Then stop it, and mount its disk, or empty the directory and start it with --join";
 
 export async function brokerFindings(
   cluster: Cluster,
-  { brokers, quorum, clusterId }: ClusterOverview,
+  overview: ClusterOverview,
   unreachable: readonly number[] = [],
 ): Promise<Finding[]> {
+  const { brokers, quorum, clusterId } = overview;
   const addresses = await Promise.all(
     brokers.map(async (broker) =>
       broker.state === "fenced"
@@ -35,7 +40,13 @@ export async function brokerFindings(
     // Apache Kafka, and a broker that has not responded, have no build.
     Promise.all(alive.filter(({ build }) => build !== null).map(({ id }) => ownFindings(cluster, id))),
   ]);
-  return [...addresses.flat(), clock, builds(alive), ...own.flat()];
+  return [
+    ...addresses.flat(),
+    ...await splitFindings(cluster, overview),
+    clock,
+    builds(alive),
+    ...own.flat(),
+  ];
 }
 
 /** Returns the findings that a broker derives from its own health checks and metrics. */
@@ -71,22 +82,17 @@ async function fencedFindings(
     "it is registered, but the controller gets no heartbeats from it; is it running? If it is gone for " +
       `good, run "sluice cluster remove ${id}"`,
   );
-  const options = { ...cluster.options, connectTimeoutMs: FENCED_WAIT_MS };
   // Whatever keeps the broker from responding, the finding is that it is down.
-  const connection = await ClientConnection.open({ host, port }, options).catch(() => null);
+  const connection = await tryConnect(cluster, { host, port });
   if (connection === null) return [down];
   try {
     const direct: Pick<Cluster, "send"> = { send: (_, api, request) => connection.send(api, request) };
-    const found = await connection.send(describeCluster, { includeClusterAuthorizedOperations: false }).catch(
-      () => null,
-    );
-    if (found?.errorCode === ErrorCode.NONE && found.clusterId !== clusterId) {
+    const otherId = await otherClusterId(connection, clusterId);
+    if (otherId !== null) {
       return [wrong(
-        `a node of another cluster (${found.clusterId}) responds at its address ${
+        `a node of another cluster (${otherId}) responds at its address ${
           formatAddress({ host, port })
-        }; if ` +
-          "that node has started with an empty directory, stop it, and mount its disk, or empty the directory and " +
-          "start it with --join",
+        }; ${SPLIT_ADVICE}`,
       )];
     }
     if (!await isItself(direct, id).catch(() => false)) return [down];
@@ -97,6 +103,35 @@ async function fencedFindings(
   } finally {
     connection.close();
   }
+}
+
+/** A cluster that was formed by mistake knows nothing of the real one, but the bootstrap addresses still lead to both. */
+async function splitFindings(cluster: Cluster, { brokers, clusterId }: ClusterOverview): Promise<Finding[]> {
+  const { bootstrap } = cluster.options;
+  const known = new Set(brokers.map(formatAddress));
+  const others = bootstrap.length > 1 ? bootstrap.filter((one) => !known.has(formatAddress(one))) : [];
+  const findings = await Promise.all(others.map(async (address): Promise<Finding[]> => {
+    const connection = await tryConnect(cluster, address);
+    const otherId = connection && await otherClusterId(connection, clusterId);
+    connection?.close();
+    if (otherId === null) return [];
+    const detail = `${
+      formatAddress(address)
+    } belongs to cluster ${otherId}, not to ${clusterId}; ${SPLIT_ADVICE}`;
+    return [{ status: "wrong", check: "bootstrap addresses", detail }];
+  }));
+  return findings.flat();
+}
+
+function tryConnect({ options }: Cluster, address: Address): Promise<ClientConnection | null> {
+  return ClientConnection.open(address, { ...options, connectTimeoutMs: FENCED_WAIT_MS }).catch(() => null);
+}
+
+/** The cluster of the node behind `connection`; null if that is `clusterId`, or the node does not say. */
+async function otherClusterId(connection: ClientConnection, clusterId: string): Promise<string | null> {
+  const request = { includeClusterAuthorizedOperations: false };
+  const found = await connection.send(describeCluster, request).catch(() => null);
+  return found?.errorCode === ErrorCode.NONE && found.clusterId !== clusterId ? found.clusterId : null;
 }
 
 /** Names the build of each broker. Different builds work together, but should be left only during an upgrade. */

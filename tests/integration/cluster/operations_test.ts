@@ -140,6 +140,14 @@ Deno.test(
   },
 );
 
+Deno.test("doctor reports bootstrap addresses that belong to different clusters", UNSANITIZED, async () => {
+  await using one = await startCluster({ nodes: 1 });
+  await using other = await startCluster({ nodes: 1 });
+  const { code, stdout } = await runCommand(["doctor", "-b", `${one.bootstrap},${other.bootstrap}`]);
+  assert.match(stdout, /bootstrap addresses.* belongs to cluster/);
+  assert.equal(code, 1);
+});
+
 Deno.test(
   "dry runs say how many bytes and which time range go, and topic list sorts by size",
   UNSANITIZED,
