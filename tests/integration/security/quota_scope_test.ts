@@ -157,6 +157,7 @@ Deno.test("a REST search counts toward the request quota of the node that filter
     /a quota throttles.*request_percentage/.test(line) && !line.includes("127.0.0.1");
   for (let searches = 0; !nodes.userLog.some(isPause); searches++) {
     assert.ok(searches < 1_000, "the searches were never paused");
-    await nodes.user.done("GET", `/topics/${SECRET}/records?filter=value.id<0`);
+    // The records are behind an open transaction.
+    await nodes.user.done("GET", `/topics/${SECRET}/records?filter=value.id<0&isolation=read_uncommitted`);
   }
 });
