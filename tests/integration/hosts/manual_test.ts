@@ -133,7 +133,9 @@ procedure("a cluster is mirrored, and the mirror is promoted", ["IPv6"], async (
   const consume = "sluice consume orders --from start --exit --timeout 30s";
   const records = new RegExp(`^${await client.run(consume)}$`);
   await spare.run("sluice cluster format sluice-data");
-  await spare.start(first!.replace(localized("node-1:9092"), localized("node-4:9092")));
+  await spare.start(
+    first!.replace(/ --join .*/, "").replace(localized("node-1:9092"), localized("node-4:9092")),
+  );
   client.profile = localized("export SLUICE_BOOTSTRAP=node-4:9092");
   for (const heading of ["Create a mirror", "Migrate with a promotion"]) {
     for (const command of firstCommands(section("mirroring", heading))) {
