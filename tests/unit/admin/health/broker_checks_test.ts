@@ -18,7 +18,7 @@ function clusterOf(aheadMs: readonly (number | null)[]) {
       name === "DescribeLogDirs" ? { clockMs: NOW_MS + ahead } : { results: [{ errorCode: 0 }] },
     );
   };
-  const cluster = { options: { clock: { wallMs: () => NOW_MS } }, send } as unknown as Cluster;
+  const cluster = { options: { bootstrap: [], clock: { wallMs: () => NOW_MS } }, send } as unknown as Cluster;
   return {
     cluster,
     overview: { brokers: brokers as unknown as BrokerOverview[] } as unknown as ClusterOverview,

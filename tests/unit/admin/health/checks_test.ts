@@ -30,7 +30,7 @@ async function disksWith(logDirs: readonly LogDir[], about = "disk"): Promise<st
     ...dir,
   }));
   const cluster = {
-    options: { clock: { wallMs: () => 1 }, logger: silentLogger },
+    options: { bootstrap: [], clock: { wallMs: () => 1 }, logger: silentLogger },
     brokers: new Map([[1, {}], [2, {}]]),
     refresh: () => Promise.resolve({ topics: [{ name: "t", errorCode: ErrorCode.NONE, partitions: [] }] }),
     known: (name: string) => name === "t" ? { name, errorCode: ErrorCode.NONE, partitions: [] } : undefined,
