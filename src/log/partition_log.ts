@@ -551,16 +551,9 @@ export class PartitionLog {
   /** Deletes the expired records before `offset`. */
   expireTo(offset: number, deleteDelayMs: number): void {
     if (offset <= this.logStartOffset || this.#isClosing) return;
-    let end = offset;
-    try {
-      // Rolls the active segment if it has expired too, because only closed segments can be removed.
-      if (offset > this.active.baseOffset) this.roll();
-    } catch (error) {
-      refuseFailure(this, error);
-      // The active segment could not be rolled, so only the older segments are removed. If the disk is full, that frees
-      // space for the next attempt to roll.
-      end = this.active.baseOffset;
-    }
+    // Rolls the active segment if it has expired too, because only closed segments can be removed. If that fails, only
+    // the older segments are removed. On a full disk, that frees space for the next attempt to roll.
+    const end = offset <= this.active.baseOffset || this.tryRoll() ? offset : this.active.baseOffset;
     this.raiseLogStartOffset(end, { deleteDelayMs });
     this.#parts.hooks.onExpired();
   }

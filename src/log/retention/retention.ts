@@ -12,7 +12,6 @@ import { DiskError } from "../../platform/disk.ts";
 import type { BatchView } from "../../records/batch.ts";
 import { isReported } from "../corruption/integrity.ts";
 import { type OffsetRange, overlaps, rangeText } from "../offset_range.ts";
-import { refuseFailure } from "../append/log_appender.ts";
 import { largestTimestamp } from "../read/list_offsets.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { firstTimestampOf } from "../append/roll_policy.ts";
@@ -122,11 +121,7 @@ async function rollExpiredActive(log: PartitionLog, clock: Pick<RetentionClock, 
   if (active.sizeBytes === 0 || log.logEndOffset > log.highWatermark) return;
   const isOld = retentionMs >= 0 && await writtenMs(log, active) < clock.limitMs(retentionMs);
   if (!isOld && retentionBytes !== 0 || log.isBusy || active !== log.active) return;
-  try {
-    log.roll();
-  } catch (error) {
-    refuseFailure(log, error);
-  }
+  log.tryRoll();
 }
 
 /**
