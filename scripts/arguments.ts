@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { parseArgs, type ParseArgsConfig } from "node:util";
-import { messageOf } from "../src/core/errors.ts";
+import { messageOf } from "../src/common/core/errors.ts";
 
 export const FLAG = { type: "boolean", default: false } as const;
 export const TEXT = { type: "string" } as const;

@@ -8,7 +8,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { messageOf } from "../src/core/errors.ts";
+import { messageOf } from "../src/common/core/errors.ts";
 import { FLAG, taskArguments, TEXT } from "./arguments.ts";
 import { withoutInvalidSignature } from "./build/code_signature.ts";
 import { buildDashboard } from "./build/dashboard.ts";

@@ -3,7 +3,7 @@
  * own. Needs dpkg-deb.
  */
 
-import { VERSION } from "../src/core/version.ts";
+import { VERSION } from "../src/common/core/version.ts";
 import { manualPages } from "../src/manual/pages.ts";
 import { taskArguments } from "./arguments.ts";
 import { root, runProgram } from "./checks/check.ts";

@@ -7,7 +7,7 @@
 import { readFileSync, rmSync } from "node:fs";
 import deno from "../deno.json" with { type: "json" };
 import npm from "../package.json" with { type: "json" };
-import { VERSION } from "../src/core/version.ts";
+import { VERSION } from "../src/common/core/version.ts";
 import { taskArguments } from "./arguments.ts";
 import { signatureState } from "./build/code_signature.ts";
 import { buildWheel, wheelName } from "./build/wheel.ts";

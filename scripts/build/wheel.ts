@@ -5,7 +5,7 @@
 
 import type { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
-import { VERSION } from "../../src/core/version.ts";
+import { VERSION } from "../../src/common/core/version.ts";
 import { taskArguments } from "../arguments.ts";
 import { root, runProgram } from "../checks/check.ts";
 import { compile, OWN_EXECUTABLE, OWN_TARGET, type Target } from "../compile.ts";

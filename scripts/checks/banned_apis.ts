@@ -1,4 +1,4 @@
-/** Nothing but src/platform/adapters and main.ts may touch the outside world: the rest must run in the simulator. */
+/** Nothing but src/common/platform/adapters and main.ts may touch the outside world: the rest must run in the simulator. */
 
 import ts from "typescript";
 import type { Check, Outcome, Problem } from "./check.ts";
@@ -37,8 +37,8 @@ const modules =
 
 /** Where runtime APIs are allowed: at the seam, in the page, to load zlib, and outside of `src` and the simulator. */
 export function isSeam(path: string): boolean {
-  return path.startsWith("src/platform/adapters/") || path.startsWith("src/http/dashboard/client/") ||
-    path === "src/records/compression/lazy_zlib.ts" || !/^(src|tests\/simulator)\//.test(path);
+  return path.startsWith("src/common/platform/adapters/") || path.startsWith("src/tools/http/dashboard/client/") ||
+    path === "src/common/records/compression/lazy_zlib.ts" || !/^(src|tests\/simulator)\//.test(path);
 }
 
 function isMemberName(node: ts.Identifier): boolean {
@@ -125,6 +125,6 @@ function run(): Outcome {
 export const bannedApiCheck: Check = {
   name: "banned APIs",
   hint:
-    "Runtime APIs live in src/platform/adapters; everything else takes a Platform, so that it runs in the simulator.",
+    "Runtime APIs live in src/common/platform/adapters; everything else takes a Platform, so that it runs in the simulator.",
   run,
 };

@@ -1,8 +1,8 @@
 /** The config table says which configs Sluice acts on. This check holds it to that. */
 
 import ts from "typescript";
-import { baseName } from "../../src/config/listeners/listener_prefix.ts";
-import { brokerTable, synonymGroups, type Table, topicTable } from "../../src/config/table.ts";
+import { baseName } from "../../src/common/config/listeners/listener_prefix.ts";
+import { brokerTable, synonymGroups, type Table, topicTable } from "../../src/common/config/table.ts";
 import type { Check, Outcome, Problem } from "./check.ts";
 import { ownFiles, walk } from "./program.ts";
 
@@ -18,7 +18,7 @@ function textsIn(isWanted: (path: string) => boolean): Set<string> {
   return texts;
 }
 
-/** Code that acts on configs: src/config reads them, and acts only on variables. */
+/** Code that acts on configs: src/common/config reads them, and acts only on variables. */
 const mayAct = (path: string) => /^src\/(?!config\/(?!sources\/file_variables))/.test(path);
 
 /** Tests that see what a config does. Those of the table and of reading configs name them for other reasons. */
@@ -77,7 +77,7 @@ function run(): Outcome {
 export const configUseCheck: Check = {
   name: "configs",
   hint:
-    "Set or remove `acts: true` in the row in src/config/table, so that the documentation tells the truth, and test " +
+    "Set or remove `acts: true` in the row in src/common/config/table, so that the documentation tells the truth, and test " +
     "the effect of what acts (tests/integration/node/config_effects_test.ts).",
   run,
 };

@@ -164,7 +164,7 @@ export const recordRequests =
 /** A single fetch may be empty for many reasons, so only these files interpret one. */
 export const singleFetch = {
   path: "src/client/consumer/fetch_once.ts",
-  users: ["src/client/consumer/range_reader.ts", "src/mirror/records/record_copier.ts"],
+  users: ["src/client/consumer/range_reader.ts", "src/node/mirror/records/record_copier.ts"],
 };
 
 /** The code behind the operations on records, which HTTP reaches through `admin/records/operations.ts`. */

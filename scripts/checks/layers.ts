@@ -62,7 +62,7 @@ export function importsOf(path: string, file: ts.SourceFile): Import[] {
 
 const inSrc = (path: string) => path.startsWith("src/");
 const layer = (path: string) => layerOf(path.slice("src/".length));
-/** A file that answers one API, such as `src/broker/handlers/00_produce.ts`. */
+/** A file that answers one API, such as `src/engine/broker/handlers/00_produce.ts`. */
 const isHandler = (path: string) => /\/handlers\/\d\d_\w+\.ts$/.test(path);
 
 /** The command whose folder has a file; null for all other files. */
@@ -71,7 +71,7 @@ const commandOf = (path: string) => /^src\/cli\/(?!shared\/)(\w+)\//.exec(path)?
 /** What is wrong with one import, or null. */
 export function importProblem({ from, to, typeOnly }: Import): string | null {
   if (from === "main.ts") {
-    const isEntry = to.startsWith("src/cli/") || to.startsWith("src/platform/adapters/");
+    const isEntry = to.startsWith("src/cli/") || to.startsWith("src/common/platform/adapters/");
     return isEntry ? null : `main.ts imports ${to}: only the CLI and the adapters are its business`;
   }
   // `start` of the library is an entry point: it loads the code that connects and runs an application.
@@ -79,7 +79,7 @@ export function importProblem({ from, to, typeOnly }: Import): string | null {
   if (!inSrc(from)) return null;
   if (!inSrc(to)) return `src imports ${to}, which does not ship`;
   if (isHandler(from) && isHandler(to)) return `a handler imports another one (${to})`;
-  if (to === "src/broker/context.ts" && !/^src\/broker\/(handlers\/|broker\.ts)/.test(from)) {
+  if (to === "src/engine/broker/context.ts" && !/^src\/broker\/(handlers\/|broker\.ts)/.test(from)) {
     return "only handlers get the whole BrokerContext; declare the parts that this file uses";
   }
   const command = commandOf(to);
@@ -89,10 +89,10 @@ export function importProblem({ from, to, typeOnly }: Import): string | null {
   const fromLayer = layer(from);
   const toLayer = layer(to);
   if (frontEnds.includes(fromLayer ?? "") && adminRequests.test(to)) {
-    return `builds an administrative request itself (${to}); use an operation of src/admin`;
+    return `builds an administrative request itself (${to}); use an operation of src/tools/admin`;
   }
   if (fromLayer === "http" && (recordRequests.test(to) || (recordWork.test(to) && !typeOnly))) {
-    return `reads or stores records itself (${to}); use src/admin/records/operations.ts`;
+    return `reads or stores records itself (${to}); use src/tools/admin/records/operations.ts`;
   }
   if (fromLayer !== null && to === singleFetch.path && !singleFetch.users.includes(from)) {
     return `handles fetch responses itself (${to}); use RangeReader`;
@@ -175,7 +175,7 @@ function run(): Outcome {
     if (inSrc(path) && layer(path) === null) problems.push({ at: path, message: "is in no known layer" });
     imports.push(...importsOf(path, file));
     for (const at of registryChangesIn(path, file)) {
-      problems.push({ at, message: "changes a schema registry itself; use a plan of src/admin/schemas" });
+      problems.push({ at, message: "changes a schema registry itself; use a plan of src/tools/admin/schemas" });
     }
   }
   for (const one of imports) {

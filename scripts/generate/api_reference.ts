@@ -1,10 +1,10 @@
 /** Generates the manual's table of Kafka APIs from the ApiVersions responses of a node. */
 
 import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
-import type { Address } from "../../src/platform/network/network.ts";
-import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
-import { pushTelemetry } from "../../src/protocol/messages/72_push_telemetry.ts";
-import type { Api } from "../../src/protocol/schema.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
+import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
+import { pushTelemetry } from "../../src/common/protocol/messages/72_push_telemetry.ts";
+import type { Api } from "../../src/common/protocol/schema.ts";
 import { clientOf } from "../../tests/harness/client.ts";
 import { becomes } from "../../tests/harness/eventually.ts";
 import { startNode } from "../../tests/harness/node.ts";
@@ -26,7 +26,7 @@ advertise the two telemetry APIs only while a subscription exists.
 | -: | - | - | - |`;
 
 async function declaredApis(): Promise<Api[]> {
-  const directory = new URL("../../src/protocol/messages/", import.meta.url);
+  const directory = new URL("../../src/common/protocol/messages/", import.meta.url);
   const files = [...Deno.readDirSync(directory)].filter(({ name }) => /^\d/.test(name));
   const modules = await Promise.all(files.map(({ name }) => import(new URL(name, directory).href)));
   return modules.flatMap((module) => Object.values<Api>(module)).filter((one) => "key" in one)

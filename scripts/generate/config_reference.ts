@@ -1,8 +1,8 @@
 /** Generates the reference documentation of configs from the config table. */
 
-import { type Definition, LONG_MAX, unitOf } from "../../src/config/definition.ts";
-import { brokerAreas, groupTable, type Table, topicTable } from "../../src/config/table.ts";
-import { formatValue } from "../../src/config/values.ts";
+import { type Definition, LONG_MAX, unitOf } from "../../src/common/config/definition.ts";
+import { brokerAreas, groupTable, type Table, topicTable } from "../../src/common/config/table.ts";
+import { formatValue } from "../../src/common/config/values.ts";
 
 const durations = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1000]] as const;
 const sizes = [["GiB", 1024 ** 3], ["MiB", 1024 ** 2], ["KiB", 1024]] as const;
@@ -56,7 +56,7 @@ function section(title: string, entries: readonly Entry[]): string[] {
 }
 
 const HEAD = `<!-- deno-fmt-ignore-file -->
-<!-- Generated from src/config/table by scripts/generate/docs.ts. -->
+<!-- Generated from src/common/config/table by scripts/generate/docs.ts. -->
 
 # Configs
 

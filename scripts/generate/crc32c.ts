@@ -1,5 +1,5 @@
 /**
- * Builds the WebAssembly of CRC32C and embeds it as base64 in src/records/checksums/crc32c_wasm.ts.
+ * Builds the WebAssembly of CRC32C and embeds it as base64 in src/common/records/checksums/crc32c_wasm.ts.
  *
  *   deno run -A scripts/generate/crc32c.ts            writes the file
  *   deno run -A scripts/generate/crc32c.ts --check    fails when the file is not what this script would write
@@ -146,7 +146,7 @@ const wat = `(module
 
 await embed({
   script: "scripts/generate/crc32c.ts",
-  target: new URL("../../src/records/checksums/crc32c_wasm.ts", import.meta.url),
+  target: new URL("../../src/common/records/checksums/crc32c_wasm.ts", import.meta.url),
   wat,
   constants: `/** Where in the module's memory the input goes; the look-up tables are at 0. */
 export const BUFFER_AT = ${BUFFER_AT};

@@ -1,7 +1,7 @@
 /** Generates the tagged fields of the manual's page on extensions, and checks that the page names all other kinds. */
 
 import ts from "typescript";
-import { OWN_TAGS } from "../../src/protocol/schema.ts";
+import { OWN_TAGS } from "../../src/common/protocol/schema.ts";
 import { root, sourcePaths } from "../checks/check.ts";
 import { formatted } from "./generated_files.ts";
 

@@ -5,7 +5,7 @@
 
 import { createHash } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
-import { VERSION } from "../../src/core/version.ts";
+import { VERSION } from "../../src/common/core/version.ts";
 import { root, runProgram } from "../checks/check.ts";
 import { formatted } from "./generated_files.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Assembles the inner loops of snappy and LZ4 (src/records/compression/lz/lz77.wat) and embeds them as base64 in
- * src/records/compression/lz/lz77_wasm.ts.
+ * Assembles the inner loops of snappy and LZ4 (src/common/records/compression/lz/lz77.wat) and embeds them as base64 in
+ * src/common/records/compression/lz/lz77_wasm.ts.
  *
  *   deno run -A scripts/generate/lz77.ts            writes the file
  *   deno run -A scripts/generate/lz77.ts --check    fails when the file is not what this script would write
@@ -9,7 +9,7 @@
 import { readFile } from "node:fs/promises";
 import { embed } from "./embed_wasm.ts";
 
-const source = new URL("../../src/records/compression/lz/lz77.wat", import.meta.url);
+const source = new URL("../../src/common/records/compression/lz/lz77.wat", import.meta.url);
 
 const wat = await readFile(source, "utf8");
 
@@ -21,7 +21,7 @@ const halfAt = (offset: number) =>
 
 await embed({
   script: "scripts/generate/lz77.ts",
-  target: new URL("../../src/records/compression/lz/lz77_wasm.ts", import.meta.url),
+  target: new URL("../../src/common/records/compression/lz/lz77_wasm.ts", import.meta.url),
   wat,
   scalarWat: wat.replace(VECTOR_MOVE, `${halfAt(0)} ${halfAt(8)}`),
   constants: `/** How many bytes at the beginning of the module's memory the table of positions takes. */

@@ -5,12 +5,12 @@ import {
   groupTotalMetrics,
   replicationMetrics,
   transactionMetrics,
-} from "../../src/broker/metrics/catalog.ts";
-import { groupMetrics, partitionMetrics } from "../../src/broker/metrics/partition_catalog.ts";
-import { shareMetrics } from "../../src/broker/metrics/share_catalog.ts";
-import * as catalog from "../../src/metrics/catalog.ts";
-import type { Metric } from "../../src/metrics/catalog.ts";
-import { mirrorMetrics } from "../../src/broker/metrics/mirror_catalog.ts";
+} from "../../src/engine/broker/metrics/catalog.ts";
+import { groupMetrics, partitionMetrics } from "../../src/engine/broker/metrics/partition_catalog.ts";
+import { shareMetrics } from "../../src/engine/broker/metrics/share_catalog.ts";
+import * as catalog from "../../src/common/metrics/catalog.ts";
+import type { Metric } from "../../src/common/metrics/catalog.ts";
+import { mirrorMetrics } from "../../src/engine/broker/metrics/mirror_catalog.ts";
 
 const [groupsByState, ...groupCounts] = groupTotalMetrics;
 

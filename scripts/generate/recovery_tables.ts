@@ -7,7 +7,7 @@ import {
   SCAN_CASES,
   SEGMENT_CASES,
   START_CASES,
-} from "../../src/log/recovery/recovery_table.ts";
+} from "../../src/engine/log/recovery/recovery_table.ts";
 import { root } from "../checks/check.ts";
 import { formatted } from "./generated_files.ts";
 

@@ -1,4 +1,4 @@
-import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
+import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
 import { askAll, permissionsConfigs } from "../../tests/harness/permissions_matrix.ts";
 import { WireClient } from "../../tests/harness/wire.ts";
 import type { JavaTools } from "./java.ts";

@@ -2,7 +2,7 @@
 
 import { createInterface } from "node:readline";
 import { spawn } from "node:child_process";
-import { derOf } from "../../src/security/certificates/pem.ts";
+import { derOf } from "../../src/common/security/certificates/pem.ts";
 import { SCRAM_USER } from "../../tests/harness/secured_kafka/deployment.ts";
 import {
   fingerprintOf,

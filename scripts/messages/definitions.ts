@@ -3,7 +3,7 @@
 import { basename } from "node:path";
 import { root, runProgram } from "../checks/check.ts";
 import { cached, mavenClassPath } from "../testing/java.ts";
-import type { Versions } from "../../src/protocol/versions.ts";
+import type { Versions } from "../../src/common/protocol/versions.ts";
 
 /** A field of a message. */
 export interface KafkaField {

@@ -128,72 +128,72 @@ interface RecordFile {
 /** Where all other messages are. */
 export const recordFiles: readonly RecordFile[] = [
   {
-    path: "src/protocol/header.ts",
+    path: "src/common/protocol/header.ts",
     about: "The headers in front of every request and response (KIP-482 for the flexible ones).",
     names: /^Re\w+Header$/,
   },
   {
-    path: "src/protocol/records/groups/consumer_group.ts",
+    path: "src/common/protocol/records/groups/consumer_group.ts",
     about: "Keys and values of `__consumer_offsets` for KIP-848 consumer groups.",
     names: /^ConsumerGroup\w+(Key|Value)$/,
   },
   {
-    path: "src/protocol/records/groups/consumer_protocol.ts",
+    path: "src/common/protocol/records/groups/consumer_protocol.ts",
     about:
       'What group members send each other inside JoinGroup and SyncGroup: the "consumer" protocol type. KIP-429, KIP-792, KIP-881.',
     names: /^ConsumerProtocol/,
   },
   {
-    path: "src/protocol/records/control.ts",
+    path: "src/common/protocol/records/control.ts",
     about:
       "Control records: in transactional logs and in the metadata log. KIP-98, KIP-595, KIP-630, KIP-853.",
     names:
       /^(ControlRecordTypeSchema|EndTxnMarker|LeaderChangeMessage|Snapshot\w+Record|KRaftVersionRecord|VotersRecord)$/,
   },
   {
-    path: "src/protocol/records/groups/offsets.ts",
+    path: "src/common/protocol/records/groups/offsets.ts",
     about: "Keys and values of `__consumer_offsets` for committed offsets and classic groups.",
     names: /^(GroupMetadata|LegacyOffsetCommit|OffsetCommit)(Key|Value)$/,
   },
   {
-    path: "src/protocol/records/principal.ts",
+    path: "src/common/protocol/records/principal.ts",
     about:
       "Encodes the client of a forwarded request: the content of `requestPrincipal` in Envelope. KIP-590.",
     names: /^DefaultPrincipalData$/,
   },
   {
-    path: "src/protocol/records/quorum_state.ts",
+    path: "src/common/protocol/records/quorum_state.ts",
     about: "The `quorum-state` file of a KRaft node (KIP-595, KIP-853).",
     names: /^QuorumStateData$/,
   },
   {
-    path: "src/protocol/records/groups/share_group.ts",
+    path: "src/common/protocol/records/groups/share_group.ts",
     about: "Keys and values of `__consumer_offsets` for share groups (KIP-932).",
     names: /^ShareGroup\w+(Key|Value)$/,
   },
   {
-    path: "src/protocol/records/groups/share_state.ts",
+    path: "src/common/protocol/records/groups/share_state.ts",
     about: "Keys and values of `__share_group_state` (KIP-932).",
     names: /^Share(Snapshot|Update)(Key|Value)$/,
   },
   {
-    path: "src/protocol/records/storage.ts",
+    path: "src/common/protocol/records/storage.ts",
     about:
       "Entries of `.txnindex`, producer snapshots, and the metadata of tiered segments (KIP-98, KIP-405).",
     names: /^(AbortedTxn|ProducerSnapshot|Remote\w+Record)$/,
   },
   {
-    path: "src/protocol/records/groups/streams_group.ts",
+    path: "src/common/protocol/records/groups/streams_group.ts",
     about: "Keys and values of `__consumer_offsets` for streams groups (KIP-1071).",
     names: /^StreamsGroup\w+(Key|Value)$/,
   },
   {
-    path: "src/protocol/records/transaction.ts",
+    path: "src/common/protocol/records/transaction.ts",
     about: "Keys and values of `__transaction_state` (KIP-98, KIP-890).",
     names: /^TransactionLog(Key|Value)$/,
   },
   {
-    path: "src/metadata/records.ts",
+    path: "src/common/metadata/records.ts",
     about: "The records of the metadata log `__cluster_metadata` (KIP-631 and its successors).",
     names: /Record$/,
   },

@@ -1,6 +1,6 @@
-/** Writes Kafka's definitions in the notation of src/protocol/schema.ts. */
+/** Writes Kafka's definitions in the notation of src/common/protocol/schema.ts. */
 
-import { parseVersions, type VersionRange } from "../../src/protocol/versions.ts";
+import { parseVersions, type VersionRange } from "../../src/common/protocol/versions.ts";
 import type { KafkaField, KafkaMessage } from "./definitions.ts";
 import { exactIntegers, ownFields, toleratedNulls } from "./own_fields.ts";
 

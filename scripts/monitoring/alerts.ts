@@ -1,7 +1,7 @@
 /** The alert rules for Prometheus. Each says what is wrong, for how long it may be, and what to do. */
 
-import { SERVER_ERRORS, THRESHOLDS } from "../../src/metrics/thresholds.ts";
-import { EXPIRY_WARNING_MS } from "../../src/security/reloading_tls.ts";
+import { SERVER_ERRORS, THRESHOLDS } from "../../src/common/metrics/thresholds.ts";
+import { EXPIRY_WARNING_MS } from "../../src/common/security/reloading_tls.ts";
 
 interface Alert {
   readonly name: string;

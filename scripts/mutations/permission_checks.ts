@@ -7,9 +7,9 @@
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
-import { messageOf } from "../../src/core/errors.ts";
-import { Authorizer } from "../../src/security/acl/authorizer.ts";
-import { Access } from "../../src/server/access/access.ts";
+import { messageOf } from "../../src/common/core/errors.ts";
+import { Authorizer } from "../../src/common/security/acl/authorizer.ts";
+import { Access } from "../../src/engine/server/access/access.ts";
 import golden from "../../tests/golden/rights.json" with { type: "json" };
 import { startMatrixNode } from "../../tests/harness/permissions/matrix_node.ts";
 import { type Probe, setProbeRunner } from "../../tests/harness/permissions/probe.ts";

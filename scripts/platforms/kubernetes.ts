@@ -1,7 +1,7 @@
 /** The chart and the plain manifest against a real API server. There is no kubelet, so no pod runs. */
 
 import assert from "node:assert/strict";
-import { VERSION } from "../../src/core/version.ts";
+import { VERSION } from "../../src/common/core/version.ts";
 import { eventually } from "../trial/session.ts";
 import { PROGRAMS } from "./downloads.ts";
 import { RELEASE, run, shell, startInBackground } from "./tools.ts";

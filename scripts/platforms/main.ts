@@ -5,7 +5,7 @@
  */
 
 import { rmSync } from "node:fs";
-import { messageOf } from "../../src/core/errors.ts";
+import { messageOf } from "../../src/common/core/errors.ts";
 import { countArgument, FLAG, taskArguments, TEXT } from "../arguments.ts";
 import { buildRelease } from "../release.ts";
 import { summaryLine } from "../testing/deno_test_process.ts";

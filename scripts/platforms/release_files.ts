@@ -1,7 +1,7 @@
 /** The files of a release, as somebody who downloads them uses them. */
 
 import assert from "node:assert/strict";
-import { VERSION } from "../../src/core/version.ts";
+import { VERSION } from "../../src/common/core/version.ts";
 import { NATIVE, RELEASE, run, shell } from "./tools.ts";
 
 export async function installs(folder: string): Promise<void> {

@@ -1,7 +1,7 @@
 /** The Debian package under systemd, in a container. */
 
 import assert from "node:assert/strict";
-import { VERSION } from "../../src/core/version.ts";
+import { VERSION } from "../../src/common/core/version.ts";
 import { eventually } from "../trial/session.ts";
 import { RUN, withPodman } from "./podman.ts";
 import { RELEASE } from "./tools.ts";

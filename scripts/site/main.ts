@@ -29,7 +29,7 @@ const { SITE_BASE: base = "/", SITE_SOURCES: sources = repository && `${reposito
   process.env;
 /** The files of the repository that VitePress needs, by their path among the pages. */
 const SUPPORT_FILES = {
-  "public/icon.svg": "src/http/dashboard/client/icon.svg",
+  "public/icon.svg": "src/tools/http/dashboard/client/icon.svg",
   "diagrams": "scripts/site/diagrams",
   ".vitepress/config.js": "scripts/site/config.js.template",
   ".vitepress/markdown.ts": "src/manual/markdown.ts",

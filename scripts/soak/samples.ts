@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { sum } from "../../src/core/collections/lists.ts";
+import { sum } from "../../src/common/core/collections/lists.ts";
 import type { BrokerProcess } from "../../tests/harness/broker.ts";
 import { until } from "../../tests/harness/eventually.ts";
 import { cpuSeconds } from "../bench/peers/process.ts";

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { join, sep } from "node:path";
 import { pathToFileURL } from "node:url";
-import { httpClient } from "../../src/platform/adapters/http/http_client.ts";
+import { httpClient } from "../../src/common/platform/adapters/http/http_client.ts";
 import { eventually, IS_EMULATED, type Session, TIMEOUT } from "./session.ts";
 
 /** A broker without TLS that most features share. It has a folder as its store, and runs deployed applications. */

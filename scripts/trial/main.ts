@@ -4,7 +4,7 @@
  */
 
 import { resolve } from "node:path";
-import { messageOf } from "../../src/core/errors.ts";
+import { messageOf } from "../../src/common/core/errors.ts";
 import { taskArguments } from "../arguments.ts";
 import { type Bench, benchFlags, FEATURES } from "./features.ts";
 import { type Program, Session, type TrialOptions } from "./session.ts";

@@ -1,7 +1,7 @@
 /** The tree of commands. A command's module is loaded on demand, so that `sluice --version` does not load a broker. */
 
-import type { AnyOperation } from "../admin/operation.ts";
-import type { Schema } from "../admin/schema.ts";
+import type { AnyOperation } from "../tools/admin/operation.ts";
+import type { Schema } from "../tools/admin/schema.ts";
 import { manualPages } from "../manual/pages.ts";
 import type { Command } from "./command.ts";
 import type { Group, Leaf } from "./command_tree.ts";
@@ -56,13 +56,13 @@ export const catalog: Group = {
       operation(
         "producers",
         "List the producers that have written to a topic",
-        async () => (await import("../admin/topics/describe.ts")).listProducers,
+        async () => (await import("../tools/admin/topics/describe.ts")).listProducers,
         [["sluice topic producers orders", "Producer ids with their last write"]],
       ),
       operation(
         "clone",
         "Create an empty topic with the settings of another",
-        async () => (await import("../admin/topics/change.ts")).cloneTopic,
+        async () => (await import("../tools/admin/topics/change.ts")).cloneTopic,
         [["sluice topic clone orders --to orders-test", "The same partitions, replicas and configs"]],
       ),
       command("analyze", "Show write rates and batch sizes", () => import("./topic/analyze.ts")),
@@ -72,7 +72,7 @@ export const catalog: Group = {
       operation(
         "clean",
         "Compact a topic and apply its retention now",
-        async () => (await import("../admin/test_controls/clean_topic.ts")).cleanTopic,
+        async () => (await import("../tools/admin/test_controls/clean_topic.ts")).cleanTopic,
         [["sluice topic clean prices", "Keep only the newest value of each key"]],
       ),
       {
@@ -102,7 +102,7 @@ export const catalog: Group = {
       operation(
         "redrive",
         "Requeue the dead-letter records of a share group",
-        async () => (await import("../admin/groups/redrive.ts")).redriveGroup,
+        async () => (await import("../tools/admin/groups/redrive.ts")).redriveGroup,
         [
           ["sluice group redrive workers --dry-run", "Count the dead letters that were not redriven yet"],
           ["sluice group redrive workers --limit 10", "Send ten of them back"],
@@ -111,7 +111,7 @@ export const catalog: Group = {
       operation(
         "jobs",
         "List the waiting, running and failed jobs of a share group",
-        async () => (await import("../admin/groups/jobs.ts")).listJobs,
+        async () => (await import("../tools/admin/groups/jobs.ts")).listJobs,
         [
           ["sluice group jobs workers", "The first hundred"],
           [
@@ -123,7 +123,7 @@ export const catalog: Group = {
       operation(
         "cancel-job",
         "Cancel a job that is not running",
-        async () => (await import("../admin/groups/jobs.ts")).cancelJob,
+        async () => (await import("../tools/admin/groups/jobs.ts")).cancelJob,
         [[
           "sluice group cancel-job workers --topic jobs --partition 0 --offset 7",
           "The group never runs it",
@@ -132,7 +132,7 @@ export const catalog: Group = {
       operation(
         "run-job",
         "End the delay or backoff of a job",
-        async () => (await import("../admin/groups/jobs.ts")).runJobNow,
+        async () => (await import("../tools/admin/groups/jobs.ts")).runJobNow,
         [[
           "sluice group run-job workers --topic jobs --partition 0 --offset 7",
           "The next free worker runs it",
@@ -150,13 +150,13 @@ export const catalog: Group = {
       operation(
         "pause",
         "Stop copying for now",
-        async () => (await import("../admin/mirrors/change.ts")).pauseMirror,
+        async () => (await import("../tools/admin/mirrors/change.ts")).pauseMirror,
         [["sluice mirror pause production", "The topics stay readable"]],
       ),
       operation(
         "resume",
         "Continue a paused mirror",
-        async () => (await import("../admin/mirrors/change.ts")).resumeMirror,
+        async () => (await import("../tools/admin/mirrors/change.ts")).resumeMirror,
         [["sluice mirror resume production", "From where it was paused"]],
       ),
       command("promote", "Stop mirroring and make the topics writable", () => import("./mirror/promote.ts")),
@@ -201,7 +201,7 @@ export const catalog: Group = {
       operation(
         "list",
         "List the users of a cluster",
-        async () => (await import("../admin/access/users.ts")).listUsers,
+        async () => (await import("../tools/admin/access/users.ts")).listUsers,
         [["sluice user list", "List all users"]],
         {
           rows: ({ users }) => users,
@@ -215,7 +215,7 @@ export const catalog: Group = {
       operation(
         "delete",
         "Delete a user",
-        async () => (await import("../admin/access/users.ts")).deleteUser,
+        async () => (await import("../tools/admin/access/users.ts")).deleteUser,
         [["sluice user delete alice", "Delete a user"]],
       ),
     ]),
@@ -239,7 +239,7 @@ export const catalog: Group = {
       operation(
         "explain",
         "Show what a user may do, or who may use a resource",
-        async () => (await import("../admin/access/explain.ts")).explainAccess,
+        async () => (await import("../tools/admin/access/explain.ts")).explainAccess,
         [
           ["sluice acl explain --for alice", "What alice may do"],
           ["sluice acl explain --resource topic:orders", "Who may use a topic"],
@@ -304,7 +304,7 @@ export const catalog: Group = {
       operation(
         "features",
         "Show the levels of metadata.version and other features",
-        async () => (await import("../admin/cluster/features.ts")).describeFeatures,
+        async () => (await import("../tools/admin/cluster/features.ts")).describeFeatures,
         [["sluice cluster features", "Check whether an upgrade is finished"]],
         {
           rows: (features) => features,
@@ -391,7 +391,7 @@ export const catalog: Group = {
       operation(
         "subscribe",
         "Ask clients to report their metrics",
-        async () => (await import("../admin/cluster/telemetry.ts")).subscribeToClients,
+        async () => (await import("../tools/admin/cluster/telemetry.ts")).subscribeToClients,
         [
           ["sluice telemetry subscribe all", "Latencies, queue times, errors and rebalances of all clients"],
           [
@@ -403,13 +403,13 @@ export const catalog: Group = {
       operation(
         "list",
         "List the subscriptions",
-        async () => (await import("../admin/cluster/telemetry.ts")).listSubscriptions,
+        async () => (await import("../tools/admin/cluster/telemetry.ts")).listSubscriptions,
         [["sluice telemetry list", "Their clients, metrics and intervals"]],
       ),
       operation(
         "unsubscribe",
         "Delete a subscription",
-        async () => (await import("../admin/cluster/telemetry.ts")).unsubscribeFromClients,
+        async () => (await import("../tools/admin/cluster/telemetry.ts")).unsubscribeFromClients,
         [["sluice telemetry unsubscribe all", "Its clients stop reporting"]],
       ),
     ]),
@@ -429,13 +429,13 @@ export const catalog: Group = {
       operation(
         "remove",
         "Remove a rule",
-        async () => (await import("../admin/test_controls/faults.ts")).removeFault,
+        async () => (await import("../tools/admin/test_controls/faults.ts")).removeFault,
         [["sluice fault remove 3f2a9c1e", "Remove the rule with this id"]],
       ),
       operation(
         "clear",
         "Remove all rules",
-        async () => (await import("../admin/test_controls/faults.ts")).clearFaults,
+        async () => (await import("../tools/admin/test_controls/faults.ts")).clearFaults,
         [["sluice fault clear", "Let all requests succeed again"]],
       ),
     ]),

@@ -2,11 +2,11 @@
  * Asks for confirmation of a change that cannot be undone, such as deleting topics by pattern or promoting a mirror.
  */
 
-import { CommandError } from "../core/command_error.ts";
-import { UsageError } from "../core/errors.ts";
+import { CommandError } from "../common/core/command_error.ts";
+import { UsageError } from "../common/core/errors.ts";
 import { type CliContext, say } from "./context.ts";
 import { message, toggle } from "./shared/values/options.ts";
-import { readLine } from "../access/password.ts";
+import { readLine } from "../tools/access/password.ts";
 
 export const yesFlag = toggle(["-y", "--yes"], message`Delete without asking.`);
 

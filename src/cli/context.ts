@@ -4,13 +4,13 @@
  * run commands without starting a process. It is unrelated to the saved connections of `sluice context`.
  */
 
-import { type Caller, printable, sayLine } from "../access/caller.ts";
-import type { ChangeResult } from "../admin/change.ts";
-import { encodeUtf8 } from "../core/bytes/utf8.ts";
-import { ExitCode } from "../core/command_error.ts";
+import { type Caller, printable, sayLine } from "../tools/access/caller.ts";
+import type { ChangeResult } from "../tools/admin/change.ts";
+import { encodeUtf8 } from "../common/core/bytes/utf8.ts";
+import { ExitCode } from "../common/core/command_error.ts";
 
-export { printable, say, sayLine, steer, warn, WIPE_LINE } from "../access/caller.ts";
-export { ExitCode } from "../core/command_error.ts";
+export { printable, say, sayLine, steer, warn, WIPE_LINE } from "../tools/access/caller.ts";
+export { ExitCode } from "../common/core/command_error.ts";
 
 export interface CliContext extends Caller {
   /** The command, such as "sluice topic create". */

@@ -1,12 +1,12 @@
 /** Converts the error that ends a command to a message and an exit code, for main.ts. */
 
-import { CommandError } from "../core/command_error.ts";
-import { DecodeError, messageOf, UsageError } from "../core/errors.ts";
-import { visible } from "../core/text/visible.ts";
-import { DiskError } from "../platform/disk.ts";
-import { NetworkError } from "../platform/network/network.ts";
-import { BrokenPipeError } from "../platform/process.ts";
-import { ErrorCode } from "../protocol/error_codes.ts";
+import { CommandError } from "../common/core/command_error.ts";
+import { DecodeError, messageOf, UsageError } from "../common/core/errors.ts";
+import { visible } from "../common/core/text/visible.ts";
+import { DiskError } from "../common/platform/disk.ts";
+import { NetworkError } from "../common/platform/network/network.ts";
+import { BrokenPipeError } from "../common/platform/process.ts";
+import { ErrorCode } from "../common/protocol/error_codes.ts";
 import { type CliContext, ExitCode, say } from "./context.ts";
 
 /** Prints the error of a command and returns the exit code. */

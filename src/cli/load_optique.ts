@@ -4,7 +4,7 @@
  * data, as on RHEL, crashes when it segments text.
  */
 
-import { lazily } from "../core/work/lazily.ts";
+import { lazily } from "../common/core/work/lazily.ts";
 
 /** Splits a text into characters with their combining marks, which is exact enough to wrap help and error messages. */
 class CharacterSegmenter {

@@ -4,11 +4,11 @@
  * failure, unless the command has printed its own JSON.
  */
 
-import { nearest } from "../core/input/suggest.ts";
-import { UsageError } from "../core/errors.ts";
-import { BUILD, VERSION } from "../core/version.ts";
-import type { Platform } from "../platform/platform.ts";
-import type { Process } from "../platform/process.ts";
+import { nearest } from "../common/core/input/suggest.ts";
+import { UsageError } from "../common/core/errors.ts";
+import { BUILD, VERSION } from "../common/core/version.ts";
+import type { Platform } from "../common/platform/platform.ts";
+import type { Process } from "../common/platform/process.ts";
 import { catalog } from "./catalog.ts";
 import { type Group, type Leaf, type Route, route } from "./command_tree.ts";
 import { type CliContext, ExitCode, type JsonReport, print, say } from "./context.ts";

@@ -6,12 +6,12 @@
 
 import { text } from "@optique/core/message";
 import type { Parser } from "@optique/core/parser";
-import { type AnyOperation, pathFields } from "../admin/operation.ts";
-import { InvalidValue, isOptional, type Schema, type Shape } from "../admin/schema.ts";
-import { UsageError } from "../core/errors.ts";
-import { isFields, printExact } from "../core/text/exact_json.ts";
+import { type AnyOperation, pathFields } from "../tools/admin/operation.ts";
+import { InvalidValue, isOptional, type Schema, type Shape } from "../tools/admin/schema.ts";
+import { UsageError } from "../common/core/errors.ts";
+import { isFields, printExact } from "../common/core/text/exact_json.ts";
 import { type Command, defineCommand } from "./command.ts";
-import { readCluster } from "../access/connect.ts";
+import { readCluster } from "../tools/access/connect.ts";
 import { resultFlags } from "./shared/connection/flags.ts";
 import { type CliContext, sayLine, warn } from "./context.ts";
 import { argument, message, multiple, option, optional, toggle, valueOf } from "./shared/values/options.ts";

@@ -3,7 +3,7 @@
  * has failed to parse. The command names of those tools are only used for "did you mean" suggestions.
  */
 
-import { entryOf } from "../core/collections/tables.ts";
+import { entryOf } from "../common/core/collections/tables.ts";
 import type { Syntax } from "./shared/parser_docs.ts";
 
 /**

@@ -2,7 +2,7 @@
 
 import { formatMessage } from "@optique/core/message";
 import { parseSync } from "@optique/core/parser";
-import { UsageError } from "../core/errors.ts";
+import { UsageError } from "../common/core/errors.ts";
 import type { Command } from "./command.ts";
 import { OTHER_SHORT_OPTIONS, splitOption, translated } from "./other_tools.ts";
 import { type Syntax, syntaxOf } from "./shared/parser_docs.ts";

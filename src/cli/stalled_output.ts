@@ -1,7 +1,7 @@
 /** Keeps a reader that has stopped reading from holding up a command that was asked to stop. */
 
-import type { Timer, Timers } from "../platform/platform.ts";
-import { BrokenPipeError, type OutputStream, type Process } from "../platform/process.ts";
+import type { Timer, Timers } from "../common/platform/platform.ts";
+import { BrokenPipeError, type OutputStream, type Process } from "../common/platform/process.ts";
 
 /** How long a stopping process waits for one write to its output, in milliseconds. */
 export const STALLED_OUTPUT_MS = 2_000;

@@ -8,20 +8,20 @@
  * codes.
  */
 
-import { messageOf } from "../core/errors.ts";
-import type { WorkMeter } from "../core/work/meter.ts";
-import type { Logger } from "../core/logger.ts";
-import { type Address, isTimeout, type Network, NetworkError } from "../platform/network/network.ts";
-import type { Clock, Random, Timers } from "../platform/platform.ts";
-import { ErrorCode } from "../protocol/error_codes.ts";
-import { metadata, type MetadataResponse } from "../protocol/messages/03_metadata.ts";
-import { findCoordinator } from "../protocol/messages/10_find_coordinator.ts";
-import { apiVersions } from "../protocol/messages/18_api_versions.ts";
-import { initProducerId } from "../protocol/messages/22_init_producer_id.ts";
-import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
-import { type ClientLogin, isScram, withScramOnly } from "../security/sasl/client_login.ts";
-import { Retries } from "../platform/time/retries.ts";
-import { within } from "../platform/time/within.ts";
+import { messageOf } from "../common/core/errors.ts";
+import type { WorkMeter } from "../common/core/work/meter.ts";
+import type { Logger } from "../common/core/logger.ts";
+import { type Address, isTimeout, type Network, NetworkError } from "../common/platform/network/network.ts";
+import type { Clock, Random, Timers } from "../common/platform/platform.ts";
+import { ErrorCode } from "../common/protocol/error_codes.ts";
+import { metadata, type MetadataResponse } from "../common/protocol/messages/03_metadata.ts";
+import { findCoordinator } from "../common/protocol/messages/10_find_coordinator.ts";
+import { apiVersions } from "../common/protocol/messages/18_api_versions.ts";
+import { initProducerId } from "../common/protocol/messages/22_init_producer_id.ts";
+import type { Api, Decoded, Encodable } from "../common/protocol/schema.ts";
+import { type ClientLogin, isScram, withScramOnly } from "../common/security/sasl/client_login.ts";
+import { Retries } from "../common/platform/time/retries.ts";
+import { within } from "../common/platform/time/within.ts";
 import { addressKey, BrokerWatch } from "./connection/broker_watch.ts";
 import {
   ClientConnection,

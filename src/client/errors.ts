@@ -1,8 +1,8 @@
 /** The errors that a client throws. */
 
-import { DecodeError } from "../core/errors.ts";
-import { type Address, isTimeout, NetworkError } from "../platform/network/network.ts";
-import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
+import { DecodeError } from "../common/core/errors.ts";
+import { type Address, isTimeout, NetworkError } from "../common/platform/network/network.ts";
+import { ErrorCode, errorInfo } from "../common/protocol/error_codes.ts";
 import { meaningOf } from "./refusals.ts";
 
 const FIRST_OWN_KEY = 1_000;

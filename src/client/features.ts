@@ -1,6 +1,6 @@
 /** Reads the feature levels that decide which protocols a client may use (KIP-584). */
 
-import { apiVersions } from "../protocol/messages/18_api_versions.ts";
+import { apiVersions } from "../common/protocol/messages/18_api_versions.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** The finalized level of one feature, read from any broker; 0 if the feature is disabled or unknown. */

@@ -7,8 +7,8 @@
  * 3. Otherwise keys are placed as the Java client does.
  */
 
-import { DecodeError } from "../core/errors.ts";
-import { latin1Of } from "../core/text/text_file.ts";
+import { DecodeError } from "../common/core/errors.ts";
+import { latin1Of } from "../common/core/text/text_file.ts";
 import type { Cluster } from "./cluster.ts";
 import type { FetchedRecord } from "./consumer/fetched.ts";
 import { BRIEF_RETRY_MS, RangeReader } from "./consumer/range_reader.ts";
@@ -19,7 +19,7 @@ import { EARLIEST, LATEST, reachableOffsets } from "./offsets.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "./partitioner.ts";
 import { topicPermissions } from "./admin/access/permissions.ts";
 import { topicConfigValues } from "./admin/configs.ts";
-import { AclOperation } from "../security/acl/names.ts";
+import { AclOperation } from "../common/security/acl/names.ts";
 
 /** How many partitions are read, and how much of each. With large records, the fetch ends before `MAX_RECORDS`. */
 const MAX_PARTITIONS = 16;

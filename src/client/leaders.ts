@@ -5,10 +5,10 @@
  * The file also has helpers that group partitions for a request and find them in a response.
  */
 
-import { addTo, compareTexts } from "../core/collections/lists.ts";
-import { messageOf } from "../core/errors.ts";
-import { ErrorCode } from "../protocol/error_codes.ts";
-import { Retries } from "../platform/time/retries.ts";
+import { addTo, compareTexts } from "../common/core/collections/lists.ts";
+import { messageOf } from "../common/core/errors.ts";
+import { ErrorCode } from "../common/protocol/error_codes.ts";
+import { Retries } from "../common/platform/time/retries.ts";
 import type { Cluster } from "./cluster.ts";
 import {
   BrokerError,
@@ -17,7 +17,7 @@ import {
   partitionRefusal,
   UnreachableError,
 } from "./errors.ts";
-import { mapConcurrently } from "../core/work/concurrently.ts";
+import { mapConcurrently } from "../common/core/work/concurrently.ts";
 
 export interface TopicPartition {
   readonly topic: string;

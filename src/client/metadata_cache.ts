@@ -3,8 +3,8 @@
  * until the node in which the client runs knows better. Outside a node, a caller may limit the entry's age instead.
  */
 
-import { RecentMap } from "../core/collections/recent_map.ts";
-import type { Clock } from "../platform/platform.ts";
+import { RecentMap } from "../common/core/collections/recent_map.ts";
+import type { Clock } from "../common/platform/platform.ts";
 
 /**
  * The minimum time that the metadata of an unused topic stays cached. It matches `metadata.max.idle.ms` of Kafka's

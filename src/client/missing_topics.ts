@@ -3,8 +3,8 @@
  * new topic late.
  */
 
-import { ErrorCode } from "../protocol/error_codes.ts";
-import type { MetadataResponse } from "../protocol/messages/03_metadata.ts";
+import { ErrorCode } from "../common/protocol/error_codes.ts";
+import type { MetadataResponse } from "../common/protocol/messages/03_metadata.ts";
 
 /** A topic counts as deleted when it is missing from this many consecutive metadata responses. */
 const MISSING_LIMIT = 5;

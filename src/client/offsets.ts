@@ -1,9 +1,9 @@
 /** Looks up partition offsets with ListOffsets: the start, the end, or the first record at or after a time. */
 
-import type { Long } from "../core/bytes/long.ts";
-import { Retries } from "../platform/time/retries.ts";
-import { ErrorCode, errorInfo } from "../protocol/error_codes.ts";
-import { listOffsets } from "../protocol/messages/02_list_offsets.ts";
+import type { Long } from "../common/core/bytes/long.ts";
+import { Retries } from "../common/platform/time/retries.ts";
+import { ErrorCode, errorInfo } from "../common/protocol/error_codes.ts";
+import { listOffsets } from "../common/protocol/messages/02_list_offsets.ts";
 import type { Cluster } from "./cluster.ts";
 import { isConnectionError, type PartitionError, UnreachableError } from "./errors.ts";
 import { keyOf } from "./group/topic_partitions.ts";

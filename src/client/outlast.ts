@@ -1,9 +1,9 @@
 /** Repeats a step of a long-running client while its brokers are down, or their coordinators are loading. */
 
-import { messageOf } from "../core/errors.ts";
-import { WarningLimiter } from "../core/warning_limiter.ts";
-import { Retries } from "../platform/time/retries.ts";
-import { ErrorCode } from "../protocol/error_codes.ts";
+import { messageOf } from "../common/core/errors.ts";
+import { WarningLimiter } from "../common/core/warning_limiter.ts";
+import { Retries } from "../common/platform/time/retries.ts";
+import { ErrorCode } from "../common/protocol/error_codes.ts";
 import type { ClusterOptions } from "./cluster.ts";
 import { BrokerError, isConnectionError, isRetriable } from "./errors.ts";
 import { EVERY_MINUTE, SILENT_MS } from "./warnings.ts";

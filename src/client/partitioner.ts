@@ -4,8 +4,8 @@
  * (KIP-480, KIP-794).
  */
 
-import type { Random } from "../platform/platform.ts";
-import { extendCrc32 } from "../records/checksums/crc32.ts";
+import type { Random } from "../common/platform/platform.ts";
+import { extendCrc32 } from "../common/records/checksums/crc32.ts";
 import { murmur2 } from "./murmur2.ts";
 
 /** Returns the partition for a key, in a topic with `count` partitions. */

@@ -1,6 +1,6 @@
 /** Readable explanations of the most common Kafka error codes, because brokers often send a code without a message. */
 
-import { ErrorCode } from "../protocol/error_codes.ts";
+import { ErrorCode } from "../common/protocol/error_codes.ts";
 
 const NOT_ALLOWED = "this user is not authorized";
 

@@ -6,8 +6,8 @@ import type { Cluster } from "./cluster.ts";
 import { TopicFollower } from "./consumer/topic_follower.ts";
 import { Producer } from "./producer/producer.ts";
 import { storeRecords } from "./producer/store_records.ts";
-import { encodeUtf8, textOf } from "../core/bytes/bytes.ts";
-import { applicationTopic } from "../core/topic_names.ts";
+import { encodeUtf8, textOf } from "../common/core/bytes/bytes.ts";
+import { applicationTopic } from "../common/core/topic_names.ts";
 
 /** The name of the entry that lists the stores and topics of an application. */
 export const APPLICATION_ENTRY = "application";

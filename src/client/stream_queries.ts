@@ -3,8 +3,8 @@
  * instances read. So instances need no open port, and the ACLs of that topic decide who may query.
  */
 
-import { encodeUtf8, textOf } from "../core/bytes/bytes.ts";
-import { uuidFromRandom } from "../core/bytes/uuid.ts";
+import { encodeUtf8, textOf } from "../common/core/bytes/bytes.ts";
+import { uuidFromRandom } from "../common/core/bytes/uuid.ts";
 import type { Cluster } from "./cluster.ts";
 import type { FetchedRecords } from "./consumer/fetched.ts";
 import { RangeReader } from "./consumer/range_reader.ts";

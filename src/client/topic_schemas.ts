@@ -3,8 +3,8 @@
  * every consumer that decodes the topic. A topic has a schema if its subject `TOPIC-key` or `TOPIC-value` exists.
  */
 
-import { ErrorCode } from "../protocol/error_codes.ts";
-import { findSchema } from "../protocol/own/find_schema.ts";
+import { ErrorCode } from "../common/protocol/error_codes.ts";
+import { findSchema } from "../common/protocol/own/find_schema.ts";
 import type { Cluster } from "./cluster.ts";
 import { NotServedError } from "./errors.ts";
 

@@ -1,6 +1,6 @@
 /** When a client warns of errors that it retries. */
 
-import type { WarningLimiter, WarningPolicy } from "../core/warning_limiter.ts";
+import type { WarningLimiter, WarningPolicy } from "../common/core/warning_limiter.ts";
 
 /** How long a client retries in silence, in milliseconds. Elections and restarts usually take less. */
 export const SILENT_MS = 5_000;

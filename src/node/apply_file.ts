@@ -3,22 +3,22 @@
  * loaded only if the node has such a file.
  */
 
-import { type FileAccess, readClusterFile } from "../admin/cluster_file/cluster_file.ts";
-import { storeOf } from "../admin/cluster_file/schema_store.ts";
-import type { Planner, PlanOptions, PostponedMirror } from "../admin/cluster_file/section.ts";
+import { type FileAccess, readClusterFile } from "../tools/admin/cluster_file/cluster_file.ts";
+import { storeOf } from "../tools/admin/cluster_file/schema_store.ts";
+import type { Planner, PlanOptions, PostponedMirror } from "../tools/admin/cluster_file/section.ts";
 import type { Cluster } from "../client/cluster.ts";
 import { BrokerError, isRetriable } from "../client/errors.ts";
 import { EVERY_MINUTE } from "../client/warnings.ts";
-import type { BrokerConfig } from "../config/broker_config.ts";
-import { messageOf } from "../core/errors.ts";
-import type { Logger } from "../core/logger.ts";
-import { WarningLimiter } from "../core/warning_limiter.ts";
-import { Retries } from "../platform/time/retries.ts";
-import { within } from "../platform/time/within.ts";
-import { ErrorCode } from "../protocol/error_codes.ts";
-import { INVALID_SCHEMA, RegistryError } from "../registry/errors.ts";
+import type { BrokerConfig } from "../common/config/broker_config.ts";
+import { messageOf } from "../common/core/errors.ts";
+import type { Logger } from "../common/core/logger.ts";
+import { WarningLimiter } from "../common/core/warning_limiter.ts";
+import { Retries } from "../common/platform/time/retries.ts";
+import { within } from "../common/platform/time/within.ts";
+import { ErrorCode } from "../common/protocol/error_codes.ts";
+import { INVALID_SCHEMA, RegistryError } from "../tools/registry/errors.ts";
 import type { Node } from "./node.ts";
-import { carryOut, mustBeDone, type Step } from "../admin/plan.ts";
+import { carryOut, mustBeDone, type Step } from "../tools/admin/plan.ts";
 
 export type { FileAccess };
 

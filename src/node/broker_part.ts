@@ -3,25 +3,25 @@
  */
 
 import { openFilesFinding } from "./open_files.ts";
-import { Broker } from "../broker/broker.ts";
-import type { BrokerConfig } from "../config/broker_config.ts";
-import { UsageError } from "../core/errors.ts";
-import { VERSION } from "../core/version.ts";
-import { LogManager } from "../log/log_manager.ts";
-import { handlerTable } from "../server/shared_apis/api_versions.ts";
-import type { HandlerTable } from "../server/handlers.ts";
-import type { Server } from "../server/server.ts";
-import { StoreNote } from "../tier/store/store_note.ts";
+import { Broker } from "../engine/broker/broker.ts";
+import type { BrokerConfig } from "../common/config/broker_config.ts";
+import { UsageError } from "../common/core/errors.ts";
+import { VERSION } from "../common/core/version.ts";
+import { LogManager } from "../engine/log/log_manager.ts";
+import { handlerTable } from "../engine/server/shared_apis/api_versions.ts";
+import type { HandlerTable } from "../engine/server/handlers.ts";
+import type { Server } from "../engine/server/server.ts";
+import { StoreNote } from "../engine/tier/store/store_note.ts";
 import type { ClientListeners } from "./listeners/client_listeners.ts";
-import type { NodeDirectories, NodeMetas } from "../data_dir/directories.ts";
-import { logManagerOptions, startCleaning } from "../data_dir/log_options.ts";
-import { LogReports } from "../data_dir/log_reports.ts";
+import type { NodeDirectories, NodeMetas } from "../engine/data_dir/directories.ts";
+import { logManagerOptions, startCleaning } from "../engine/data_dir/log_options.ts";
+import { LogReports } from "../engine/data_dir/log_reports.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
 import { ownUsers } from "./login/own_users.ts";
 import type { QuorumPart } from "./quorum_part.ts";
 import type { RemoteStorage } from "./remote_storage.ts";
-import { storeSettings } from "../tier/cluster/store_settings.ts";
-import type { MirrorBroker, Mirroring } from "../broker/mirror_host.ts";
+import { storeSettings } from "../engine/tier/cluster/store_settings.ts";
+import type { MirrorBroker, Mirroring } from "../engine/broker/mirror_host.ts";
 
 /** What a broker needs in order to start: its configuration, directories and listeners. */
 export interface BrokerPlace {
@@ -53,7 +53,7 @@ async function remoteStorageOf(
   }
   if (options.remoteStorage !== undefined) return options.remoteStorage({ url, note });
   const [{ openStore }, { RemoteStorage }] = await Promise.all([
-    import("../tier/store/open_store.ts"),
+    import("../engine/tier/store/open_store.ts"),
     import("./remote_storage.ts"),
   ]);
   const isReadOnly = config.get("remote.storage.read.only");
@@ -66,11 +66,11 @@ async function loadMirroring(
   { options, clients, schemas }: NodeContext,
   broker: MirrorBroker,
 ): Promise<Mirroring> {
-  const Service = options.mirrorService ?? (await import("../mirror/mirror_service.ts")).MirrorService;
+  const Service = options.mirrorService ?? (await import("./mirror/mirror_service.ts")).MirrorService;
   return new Service(broker, {
     openClient: (clientId) => clients.open(clientId),
     async openRegistry(precondition) {
-      const { localRegistryApi } = await import("../http/registry/local_api.ts");
+      const { localRegistryApi } = await import("../tools/http/registry/local_api.ts");
       return localRegistryApi(await schemas.open(), {
         clusterId: broker.metadata.image.clusterId,
         precondition,

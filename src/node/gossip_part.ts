@@ -10,21 +10,21 @@
  */
 
 import { createHmac, timingSafeEqual } from "node:crypto";
-import type { BrokerConfig } from "../config/broker_config.ts";
-import { peerEndpoint } from "../metadata/machines.ts";
-import { messageOf } from "../core/errors.ts";
-import { DETECTION } from "../core/failure_detection.ts";
-import type { NodeId, Uuid } from "../core/ids.ts";
-import { Gossip } from "../gossip/gossip.ts";
-import type { GossipKeys } from "../gossip/keys.ts";
-import { decodeMessage, encodeMessage, type GossipMessage } from "../gossip/messages.ts";
-import type { GossipEvent, Standing } from "../gossip/types.ts";
-import type { MetadataImage } from "../metadata/image.ts";
-import type { GossipSample } from "../metrics/samples.ts";
-import type { DatagramSocket } from "../platform/network/datagrams.ts";
-import type { Address } from "../platform/network/network.ts";
-import type { Timer } from "../platform/platform.ts";
-import { within } from "../platform/time/within.ts";
+import type { BrokerConfig } from "../common/config/broker_config.ts";
+import { peerEndpoint } from "../common/metadata/machines.ts";
+import { messageOf } from "../common/core/errors.ts";
+import { DETECTION } from "../common/core/failure_detection.ts";
+import type { NodeId, Uuid } from "../common/core/ids.ts";
+import { Gossip } from "../engine/gossip/gossip.ts";
+import type { GossipKeys } from "../engine/gossip/keys.ts";
+import { decodeMessage, encodeMessage, type GossipMessage } from "../engine/gossip/messages.ts";
+import type { GossipEvent, Standing } from "../engine/gossip/types.ts";
+import type { MetadataImage } from "../common/metadata/image.ts";
+import type { GossipSample } from "../common/metrics/samples.ts";
+import type { DatagramSocket } from "../common/platform/network/datagrams.ts";
+import type { Address } from "../common/platform/network/network.ts";
+import type { Timer } from "../common/platform/platform.ts";
+import { within } from "../common/platform/time/within.ts";
 import type { ClientListeners } from "./listeners/client_listeners.ts";
 import type { NodeContext } from "./node_context.ts";
 import { interBrokerListener } from "./login/peer_login.ts";

@@ -1,14 +1,14 @@
 /** Logs configs that are set but have no effect in Sluice, and configs that name an unknown listener or directory. */
 
-import type { BrokerConfig } from "../config/broker_config.ts";
-import type { Definition } from "../config/definition.ts";
-import { isPerListener } from "../config/listeners/listener_settings.ts";
-import { baseName } from "../config/listeners/listener_prefix.ts";
-import { type BrokerConfigName, brokerTable, definitionIn } from "../config/table.ts";
-import { formatValue } from "../config/values.ts";
-import type { Logger } from "../core/logger.ts";
+import type { BrokerConfig } from "../common/config/broker_config.ts";
+import type { Definition } from "../common/config/definition.ts";
+import { isPerListener } from "../common/config/listeners/listener_settings.ts";
+import { baseName } from "../common/config/listeners/listener_prefix.ts";
+import { type BrokerConfigName, brokerTable, definitionIn } from "../common/config/table.ts";
+import { formatValue } from "../common/config/values.ts";
+import type { Logger } from "../common/core/logger.ts";
 import { configuredListeners } from "./listeners/listeners.ts";
-import { absolutePathOn, type Disk } from "../platform/disk.ts";
+import { absolutePathOn, type Disk } from "../common/platform/disk.ts";
 
 /** Returns the names of the configs in `settings` that are set to a non-default value but have no effect. */
 function ineffectiveIn(config: BrokerConfig, settings: ReadonlyMap<string, string>): string[] {

@@ -1,8 +1,8 @@
 /** Creates the topics in the variable KAFKA_CREATE_TOPICS at startup, as the Docker image wurstmeister/kafka does. */
 
 import { createMissingTopics, type NewTopic } from "../client/admin/topics.ts";
-import { messageOf, UsageError } from "../core/errors.ts";
-import type { Logger } from "../core/logger.ts";
+import { messageOf, UsageError } from "../common/core/errors.ts";
+import type { Logger } from "../common/core/logger.ts";
 import type { Node } from "./node.ts";
 
 /**

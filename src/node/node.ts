@@ -4,17 +4,17 @@
  */
 
 import type { Cluster } from "../client/cluster.ts";
-import type { MetaProperties } from "../quorum/files/meta_properties.ts";
-import { firstUserRecords } from "../controller/first_users.ts";
-import { nodeId } from "../core/ids.ts";
-import { VERSION } from "../core/version.ts";
-import type { DirectoryLock } from "../platform/disk.ts";
-import type { Address } from "../platform/network/network.ts";
-import type { Registry } from "../registry/registry.ts";
+import type { MetaProperties } from "../engine/quorum/files/meta_properties.ts";
+import { firstUserRecords } from "../engine/controller/first_users.ts";
+import { nodeId } from "../common/core/ids.ts";
+import { VERSION } from "../common/core/version.ts";
+import type { DirectoryLock } from "../common/platform/disk.ts";
+import type { Address } from "../common/platform/network/network.ts";
+import type { Registry } from "../tools/registry/registry.ts";
 import type { Accounts } from "./login/accounts.ts";
 import { closeRevokedConnections } from "./login/revocation.ts";
-import type { MetadataImage } from "../metadata/image.ts";
-import { METADATA_TOPIC } from "../quorum/files/metadata_log.ts";
+import type { MetadataImage } from "../common/metadata/image.ts";
+import { METADATA_TOPIC } from "../engine/quorum/files/metadata_log.ts";
 import { BrokerPart } from "./broker_part.ts";
 import { ClientListeners } from "./listeners/client_listeners.ts";
 import { checkFormation, derivedClusterId } from "./membership/formation.ts";
@@ -27,8 +27,8 @@ import {
   lockDirectories,
   nodeDirectories,
   openMetas,
-} from "../data_dir/directories.ts";
-import { DiskBallast } from "../data_dir/disk_ballast.ts";
+} from "../engine/data_dir/directories.ts";
+import { DiskBallast } from "../engine/data_dir/disk_ballast.ts";
 import { type GossipPart, startGossip } from "./gossip_part.ts";
 import { NodeHttp } from "./http/node_http.ts";
 import { logIneffectiveConfigs, warnOfUnknownNames } from "./idle_configs.ts";
@@ -36,8 +36,8 @@ import { MembershipMemory } from "./membership/membership_memory.ts";
 import { checkOriginalStopped, checkRoles, unregisterFormerRole } from "./membership/start_checks.ts";
 import { NodeContext, type NodeOptions, type Undo } from "./node_context.ts";
 import { PeerListener, QuorumPart } from "./quorum_part.ts";
-import { writeNotes } from "../data_dir/node_notes.ts";
-import { restoreMetas } from "../data_dir/restore_metas.ts";
+import { writeNotes } from "../engine/data_dir/node_notes.ts";
+import { restoreMetas } from "../engine/data_dir/restore_metas.ts";
 import { keepsControllerLocal } from "./listeners/local_controller.ts";
 import { chooseHosts, warnOfLoopback } from "./listeners/node_hosts.ts";
 import { NodeTls } from "./listeners/node_tls.ts";
@@ -48,7 +48,7 @@ import { CurrentPlans } from "./plans/current_plans.ts";
 import { reportPorts } from "./plans/port_report.ts";
 import type { OwnClients } from "./own_clients.ts";
 import type { NodeSchemaRegistry } from "./schema_registry.ts";
-import type { PausedMs } from "../platform/time/pauses.ts";
+import type { PausedMs } from "../common/platform/time/pauses.ts";
 
 export type { NodeOptions, WatchedParts } from "./node_context.ts";
 
@@ -142,7 +142,7 @@ export class Node {
     const configuredId = options.config.statics.has("node.id") ? options.config.get("node.id") : undefined;
     await restoreMetas(directories, platform, { logger, nodeId: configuredId });
     if (options.config.get("remote.storage.read.only")) {
-      const { beginFollowing } = await import("../tier/cluster/rebuild/first_following.ts");
+      const { beginFollowing } = await import("../engine/tier/cluster/rebuild/first_following.ts");
       await beginFollowing(options.config, directories, platform);
     }
     const http = await NodeHttp.bind(context);

@@ -3,29 +3,29 @@
  * the schema registry and server limits.
  */
 
-import type { Broker, NodeLogins } from "../broker/broker.ts";
-import type { BrokerConfig } from "../config/broker_config.ts";
-import { ownListenerSetting } from "../config/listeners/listener_settings.ts";
-import type { OtherInputs } from "../config/sources/other_inputs.ts";
-import { uuidFromRandom } from "../core/bytes/uuid.ts";
-import type { LogManager } from "../log/log_manager.ts";
-import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
-import type { Logger } from "../core/logger.ts";
-import type { DemoControl } from "../http/demo.ts";
-import { SUPPORTED_FEATURES } from "../metadata/features.ts";
-import { emptyImage, type MetadataImage } from "../metadata/image.ts";
-import { composeNetworks, MEMORY_HOST } from "../platform/network/compose_networks.ts";
-import { MemoryNetwork } from "../platform/network/memory_network.ts";
-import type { Address, Network } from "../platform/network/network.ts";
-import { incarnationIdOf } from "../security/node_secret.ts";
+import type { Broker, NodeLogins } from "../engine/broker/broker.ts";
+import type { BrokerConfig } from "../common/config/broker_config.ts";
+import { ownListenerSetting } from "../common/config/listeners/listener_settings.ts";
+import type { OtherInputs } from "../common/config/sources/other_inputs.ts";
+import { uuidFromRandom } from "../common/core/bytes/uuid.ts";
+import type { LogManager } from "../engine/log/log_manager.ts";
+import type { MetadataQuorum } from "../engine/quorum/metadata_quorum.ts";
+import type { Logger } from "../common/core/logger.ts";
+import type { DemoControl } from "../tools/http/demo.ts";
+import { SUPPORTED_FEATURES } from "../common/metadata/features.ts";
+import { emptyImage, type MetadataImage } from "../common/metadata/image.ts";
+import { composeNetworks, MEMORY_HOST } from "../common/platform/network/compose_networks.ts";
+import { MemoryNetwork } from "../common/platform/network/memory_network.ts";
+import type { Address, Network } from "../common/platform/network/network.ts";
+import { incarnationIdOf } from "../common/security/node_secret.ts";
 import type { NodeTls } from "./listeners/node_tls.ts";
-import type { Platform } from "../platform/platform.ts";
-import type { Process } from "../platform/process.ts";
-import type { HandlerTable } from "../server/handlers.ts";
-import { assert } from "../core/assert.ts";
+import type { Platform } from "../common/platform/platform.ts";
+import type { Process } from "../common/platform/process.ts";
+import type { HandlerTable } from "../engine/server/handlers.ts";
+import { assert } from "../common/core/assert.ts";
 import { bindWithRetries } from "./listeners/rebind.ts";
 import { type ListenerPlan, planKey } from "./plans/plan.ts";
-import { Server, type ServerLimits } from "../server/server.ts";
+import { Server, type ServerLimits } from "../engine/server/server.ts";
 import { acceptRate } from "./listeners/accept_limits.ts";
 import { Accounts } from "./login/accounts.ts";
 import type { GossipPart } from "./gossip_part.ts";
@@ -41,9 +41,9 @@ import type { CurrentPlans } from "./plans/current_plans.ts";
 import { OwnClients } from "./own_clients.ts";
 import { NodeSchemaRegistry } from "./schema_registry.ts";
 import type { RemoteStorage, RemoteStorageParts } from "./remote_storage.ts";
-import type { Controller } from "../controller/controller.ts";
-import type { MirrorService } from "../mirror/mirror_service.ts";
-import type { Uuid } from "../core/ids.ts";
+import type { Controller } from "../engine/controller/controller.ts";
+import type { MirrorService } from "./mirror/mirror_service.ts";
+import type { Uuid } from "../common/core/ids.ts";
 
 /** The options of a node. */
 export interface NodeOptions {

@@ -1,8 +1,8 @@
 /** Divides the system's limit of open files between connections and logs. */
 
-import type { Logger } from "../core/logger.ts";
-import type { NodeFinding } from "../metrics/samples.ts";
-import type { Disk } from "../platform/disk.ts";
+import type { Logger } from "../common/core/logger.ts";
+import type { NodeFinding } from "../common/metrics/samples.ts";
+import type { Disk } from "../common/platform/disk.ts";
 
 /**
  * The recommended minimum of the open-file limit. Below it, a few thousand partitions and clients compete for file

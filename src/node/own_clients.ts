@@ -5,14 +5,14 @@
  */
 
 import { Cluster, type ClusterOptions } from "../client/cluster.ts";
-import { VERSION } from "../core/version.ts";
-import { isAlive, type MetadataImage } from "../metadata/image.ts";
-import { peerEndpoint } from "../metadata/machines.ts";
-import { MEMORY_HOST } from "../platform/network/compose_networks.ts";
-import type { Address } from "../platform/network/network.ts";
-import { NODE } from "../security/principal.ts";
-import type { HandlerTable } from "../server/handlers.ts";
-import type { Server } from "../server/server.ts";
+import { VERSION } from "../common/core/version.ts";
+import { isAlive, type MetadataImage } from "../common/metadata/image.ts";
+import { peerEndpoint } from "../common/metadata/machines.ts";
+import { MEMORY_HOST } from "../common/platform/network/compose_networks.ts";
+import type { Address } from "../common/platform/network/network.ts";
+import { NODE } from "../common/security/principal.ts";
+import type { HandlerTable } from "../engine/server/handlers.ts";
+import type { Server } from "../engine/server/server.ts";
 import { interBrokerListener } from "./login/peer_login.ts";
 import type { NodeContext } from "./node_context.ts";
 

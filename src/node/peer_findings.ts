@@ -1,12 +1,12 @@
 /** The findings of `sluice doctor` that only a broker can make: whether it reaches other nodes over TCP and UDP. */
 
-import { messageOf } from "../core/errors.ts";
-import type { NodeId } from "../core/ids.ts";
-import { peerEndpoint } from "../metadata/machines.ts";
-import type { NodeFinding } from "../metrics/samples.ts";
-import { formatAddress, isSameAddress } from "../platform/network/address.ts";
-import { type Address, NetworkError } from "../platform/network/network.ts";
-import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
+import { messageOf } from "../common/core/errors.ts";
+import type { NodeId } from "../common/core/ids.ts";
+import { peerEndpoint } from "../common/metadata/machines.ts";
+import type { NodeFinding } from "../common/metrics/samples.ts";
+import { formatAddress, isSameAddress } from "../common/platform/network/address.ts";
+import { type Address, NetworkError } from "../common/platform/network/network.ts";
+import type { MetadataQuorum } from "../engine/quorum/metadata_quorum.ts";
 import type { GossipPart } from "./gossip_part.ts";
 import { interBrokerListener } from "./login/peer_login.ts";
 import type { NodeContext } from "./node_context.ts";

@@ -3,10 +3,10 @@
  * is an observer.
  */
 
-import { Controller } from "../controller/controller.ts";
-import { MetadataQuorum } from "../quorum/metadata_quorum.ts";
-import type { QuorumOptions } from "../quorum/options.ts";
-import type { Address } from "../platform/network/network.ts";
+import { Controller } from "../engine/controller/controller.ts";
+import { MetadataQuorum } from "../engine/quorum/metadata_quorum.ts";
+import type { QuorumOptions } from "../engine/quorum/options.ts";
+import type { Address } from "../common/platform/network/network.ts";
 
 export class QuorumMember {
   /** Null on a node without the controller role. */

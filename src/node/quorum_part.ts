@@ -2,19 +2,19 @@
  * A node's membership in the metadata quorum: the listener for its peers, the transport to them, and the metadata log.
  */
 
-import type { BrokerConfig } from "../config/broker_config.ts";
-import { GossipKeys } from "../gossip/keys.ts";
-import type { Api, Decoded, Encodable } from "../protocol/schema.ts";
-import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
-import type { QuorumOptions } from "../quorum/options.ts";
-import { PeerTransport } from "../quorum/peers/peer_transport.ts";
-import { KRAFT_VERSION } from "../metadata/features.ts";
-import { MEMORY_HOST } from "../platform/network/compose_networks.ts";
-import type { Address } from "../platform/network/network.ts";
-import { NODE } from "../security/principal.ts";
-import type { HandlerTable } from "../server/handlers.ts";
-import { type Features, handlerTable } from "../server/shared_apis/api_versions.ts";
-import type { Server } from "../server/server.ts";
+import type { BrokerConfig } from "../common/config/broker_config.ts";
+import { GossipKeys } from "../engine/gossip/keys.ts";
+import type { Api, Decoded, Encodable } from "../common/protocol/schema.ts";
+import type { MetadataQuorum } from "../engine/quorum/metadata_quorum.ts";
+import type { QuorumOptions } from "../engine/quorum/options.ts";
+import { PeerTransport } from "../engine/quorum/peers/peer_transport.ts";
+import { KRAFT_VERSION } from "../common/metadata/features.ts";
+import { MEMORY_HOST } from "../common/platform/network/compose_networks.ts";
+import type { Address } from "../common/platform/network/network.ts";
+import { NODE } from "../common/security/principal.ts";
+import type { HandlerTable } from "../engine/server/handlers.ts";
+import { type Features, handlerTable } from "../engine/server/shared_apis/api_versions.ts";
+import type { Server } from "../engine/server/server.ts";
 import { recallCluster } from "./membership/cluster_recall.ts";
 import type { ClusterSearchOptions } from "./membership/cluster_search.ts";
 import { checkProvisionalId } from "./membership/formation.ts";

@@ -1,8 +1,8 @@
 /** The single line on standard output that reports that a node is ready. */
 
-import { VERSION } from "../core/version.ts";
-import type { Address } from "../platform/network/network.ts";
-import { formatAddress } from "../platform/network/address.ts";
+import { VERSION } from "../common/core/version.ts";
+import type { Address } from "../common/platform/network/network.ts";
+import { formatAddress } from "../common/platform/network/address.ts";
 
 /** The content of the line that a node prints when it is ready. */
 export interface Ready {

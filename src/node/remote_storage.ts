@@ -1,13 +1,13 @@
 /** The parts of a node that use remote storage. Only a node with remote storage loads this file. */
 
-import { ClusterStore } from "../broker/tiering/cluster_store.ts";
-import { StoreFollower } from "../broker/tiering/follow_store.ts";
-import { Tiering, type TieringServices } from "../broker/tiering/tiering.ts";
-import type { ObjectStore } from "../tier/store/object_store.ts";
-import { ReadOnlyStore } from "../tier/store/store_layer.ts";
-import type { StoreNote } from "../tier/store/store_note.ts";
-import type { TierTimes } from "../tier/tier_times.ts";
-import { StoreBackup, type StoreBackupParts } from "../tier/cluster/backup/store_backup.ts";
+import { ClusterStore } from "../engine/broker/tiering/cluster_store.ts";
+import { StoreFollower } from "../engine/broker/tiering/follow_store.ts";
+import { Tiering, type TieringServices } from "../engine/broker/tiering/tiering.ts";
+import type { ObjectStore } from "../engine/tier/store/object_store.ts";
+import { ReadOnlyStore } from "../engine/tier/store/store_layer.ts";
+import type { StoreNote } from "../engine/tier/store/store_note.ts";
+import type { TierTimes } from "../engine/tier/tier_times.ts";
+import { StoreBackup, type StoreBackupParts } from "../engine/tier/cluster/backup/store_backup.ts";
 
 export interface RemoteStorageParts {
   readonly store: ObjectStore;

@@ -3,14 +3,14 @@
  * code and topic are loaded on first use.
  */
 
-import { lazily } from "../core/work/lazily.ts";
+import { lazily } from "../common/core/work/lazily.ts";
 import type { Cluster } from "../client/cluster.ts";
-import { replicaPlaces } from "../metadata/machines.ts";
-import type { SchemaHelperSample } from "../metrics/samples.ts";
-import type { Registry } from "../registry/registry.ts";
-import type { RegisteredSchemas } from "../schemas/registered.ts";
+import { replicaPlaces } from "../common/metadata/machines.ts";
+import type { SchemaHelperSample } from "../common/metrics/samples.ts";
+import type { Registry } from "../tools/registry/registry.ts";
+import type { RegisteredSchemas } from "../common/schemas/registered.ts";
 import type { NodeContext } from "./node_context.ts";
-import { schemaMirrorOf } from "../metadata/mirrors.ts";
+import { schemaMirrorOf } from "../common/metadata/mirrors.ts";
 
 const CLIENT_ID = "sluice-schema-registry";
 
@@ -27,7 +27,7 @@ export class NodeSchemaRegistry {
   readonly open: () => Promise<Registry> = lazily(() => this.#open());
 
   async #open(): Promise<Registry> {
-    const { openRegistry } = await import("../registry/open.ts");
+    const { openRegistry } = await import("../tools/registry/open.ts");
     const { platform, logger, config, clients } = this.#context;
     const newClient = () => {
       const client = clients.open(CLIENT_ID);
@@ -48,7 +48,7 @@ export class NodeSchemaRegistry {
   async #openForRecords(): Promise<RegisteredSchemas> {
     const [registry, { registeredSchemas }] = await Promise.all([
       this.open(),
-      import("../registry/registered.ts"),
+      import("../tools/registry/registered.ts"),
     ]);
     return registeredSchemas(registry);
   }

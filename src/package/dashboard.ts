@@ -1,12 +1,12 @@
 /**
- * Builds the dashboard's files from src/http/dashboard/client. This is the module `#dashboard` of a node that runs from
+ * Builds the dashboard's files from src/tools/http/dashboard/client. This is the module `#dashboard` of a node that runs from
  * the sources, which imports it for its first visitor. An executable or a built package has the result instead: see
  * scripts/build/dashboard.ts.
  */
 
-import { bundleScript, bundleStyle, readText } from "../platform/adapters/browser_bundle.ts";
+import { bundleScript, bundleStyle, readText } from "../common/platform/adapters/browser_bundle.ts";
 
-const source = (name: string) => new URL(`../http/dashboard/client/${name}`, import.meta.url);
+const source = (name: string) => new URL(`../tools/http/dashboard/client/${name}`, import.meta.url);
 
 /**
  * Replaces `light-dark()`, which a canvas and older browsers do not know. Of the two variables one is empty, and the

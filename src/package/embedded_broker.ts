@@ -1,20 +1,20 @@
 /** Runs the broker of `startBroker()` in the process of its caller. */
 
 import type { BrokerOptions, RunningBroker } from "./index.d.cts";
-import type { BrokerConfig } from "../config/broker_config.ts";
-import { loadConfig } from "../config/sources/load.ts";
-import { decodeUtf8 } from "../core/bytes/bytes.ts";
-import { UsageError } from "../core/errors.ts";
-import { type Logger, silentLogger } from "../core/logger.ts";
+import type { BrokerConfig } from "../common/config/broker_config.ts";
+import { loadConfig } from "../common/config/sources/load.ts";
+import { decodeUtf8 } from "../common/core/bytes/bytes.ts";
+import { UsageError } from "../common/core/errors.ts";
+import { type Logger, silentLogger } from "../common/core/logger.ts";
 import type { FileAccess } from "../node/apply_file.ts";
 import { Node } from "../node/node.ts";
-import { formatAddress } from "../platform/network/address.ts";
-import type { Address } from "../platform/network/network.ts";
-import { currentPlatform, currentProcess } from "../platform/adapters/current.ts";
-import { makeEphemeralDirectory } from "../platform/adapters/disk/ephemeral_directory.ts";
-import { LogOutput } from "../platform/log_output.ts";
-import type { Clock } from "../platform/platform.ts";
-import type { OutputStream } from "../platform/process.ts";
+import { formatAddress } from "../common/platform/network/address.ts";
+import type { Address } from "../common/platform/network/network.ts";
+import { currentPlatform, currentProcess } from "../common/platform/adapters/current.ts";
+import { makeEphemeralDirectory } from "../common/platform/adapters/disk/ephemeral_directory.ts";
+import { LogOutput } from "../common/platform/log_output.ts";
+import type { Clock } from "../common/platform/platform.ts";
+import type { OutputStream } from "../common/platform/process.ts";
 import { brokerAdmin } from "./broker_admin.ts";
 
 /** Starts a broker in this process; resolves when clients can produce and consume. */

@@ -64,7 +64,7 @@ function run(name, { bytes, capacity, level }) {
   return output;
 }
 
-/** The fallback implementation of Zstandard. See `SpareZstd` in src/records/compression/zstd.ts. */
+/** The fallback implementation of Zstandard. See `SpareZstd` in src/common/records/compression/zstd.ts. */
 export const spareZstd = {
   compress: (bytes, level) => run("compress", { bytes, level }),
   decompress: (bytes, capacity) => run("decompress", { bytes, capacity }),

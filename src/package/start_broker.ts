@@ -1,9 +1,9 @@
 /** Runs a broker or a cluster for another program, mainly for tests: `import { startBroker } from "sluice"`. */
 
 import type { BrokerOptions, ClusterOptions, RunningBroker, RunningCluster } from "./index.d.cts";
-import { UsageError } from "../core/errors.ts";
-import { checkOptions } from "../core/input/options.ts";
-import { ANY, integer, type Rule } from "../core/input/rules.ts";
+import { UsageError } from "../common/core/errors.ts";
+import { checkOptions } from "../common/core/input/options.ts";
+import { ANY, integer, type Rule } from "../common/core/input/rules.ts";
 
 /** The values of most options are checked as broker configs. */
 const OPTIONS: Readonly<Record<keyof BrokerOptions | keyof ClusterOptions, Rule>> = {

@@ -1,13 +1,13 @@
 /** Runs the cluster of `startBroker({ brokers })`. It is the cluster of `sluice demo --fixture`. */
 
 import type { ClusterOptions, RunningCluster, RunningNode } from "./index.d.cts";
-import { DemoCluster } from "../local_cluster/demo_cluster.ts";
-import { encodeUtf8 } from "../core/bytes/bytes.ts";
-import { UsageError } from "../core/errors.ts";
-import { checkOptions, checkValue } from "../core/input/options.ts";
-import { integer, TEXT } from "../core/input/rules.ts";
-import { currentPlatform, currentProcess } from "../platform/adapters/current.ts";
-import { formatAddress } from "../platform/network/address.ts";
+import { DemoCluster } from "../node/local_cluster/demo_cluster.ts";
+import { encodeUtf8 } from "../common/core/bytes/bytes.ts";
+import { UsageError } from "../common/core/errors.ts";
+import { checkOptions, checkValue } from "../common/core/input/options.ts";
+import { integer, TEXT } from "../common/core/input/rules.ts";
+import { currentPlatform, currentProcess } from "../common/platform/adapters/current.ts";
+import { formatAddress } from "../common/platform/network/address.ts";
 import { brokerAdmin } from "./broker_admin.ts";
 import { PARTITION, throwPublic } from "./client/calls.ts";
 

@@ -15,7 +15,7 @@ export { type ProcessorContext, store, windowStore } from "./dsl/processor.ts";
 export { untilTimeLimit, untilWindowCloses } from "./dsl/suppressed.ts";
 export { sessionWindowed, timeWindowed } from "./dsl/groups/windowed_serde.ts";
 export { hopping, session, sliding, tumbling, unlimited, type Windowed } from "./dsl/groups/windows.ts";
-export { Decimal } from "../schemas/decimal.ts";
+export { Decimal } from "../common/schemas/decimal.ts";
 export { schema, type Serde } from "./serdes/serde.ts";
 export {
   type QueriedStore,

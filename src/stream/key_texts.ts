@@ -4,13 +4,13 @@
  */
 
 import { Buffer } from "node:buffer";
-import { isFields, parseExact, WrittenNumber } from "../core/text/exact_json.ts";
-import { parseMoment } from "../core/text/moment.ts";
-import { Decimal, isDecimal } from "../schemas/decimal.ts";
-import { isRecord, typeOf } from "../schemas/typed.ts";
+import { isFields, parseExact, WrittenNumber } from "../common/core/text/exact_json.ts";
+import { parseMoment } from "../common/core/text/moment.ts";
+import { Decimal, isDecimal } from "../common/schemas/decimal.ts";
+import { isRecord, typeOf } from "../common/schemas/typed.ts";
 import { isJson, jsonOf, TYPED } from "./serdes/values.ts";
 import type { KeyCodec } from "./stores/rows/key_codec.ts";
-import { exactValueOf } from "../schemas/json/values.ts";
+import { exactValueOf } from "../common/schemas/json/values.ts";
 
 /** How many readings of a text are looked up. A key with more of them is found by {@link searchedKeys}. */
 const MAX_READINGS = 256;

@@ -1,6 +1,6 @@
 /** Runs a topology without a broker. Each topic has one partition, and the caller sets the clock. */
 
-import { Deque } from "../core/collections/deque.ts";
+import { Deque } from "../common/core/collections/deque.ts";
 import { GlobalTables } from "./task/global_tables.ts";
 import { copyOfRecord, type SinkRecord, type SourceRecord } from "./records.ts";
 import type { Failure } from "./task/attempts.ts";

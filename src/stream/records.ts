@@ -1,6 +1,6 @@
 /** The records that a stream task reads and writes, and functions that copy them to keep them beyond a call. */
 
-import type { Long } from "../core/bytes/long.ts";
+import type { Long } from "../common/core/bytes/long.ts";
 import type { Serdes } from "./serdes/serde.ts";
 import { smallCopyOf } from "./serdes/small_bytes.ts";
 

@@ -1,7 +1,7 @@
 /** Finds the rows of a store that a query asks for. */
 
-import { UsageError } from "../core/errors.ts";
-import { typeOf } from "../schemas/typed.ts";
+import { UsageError } from "../common/core/errors.ts";
+import { typeOf } from "../common/schemas/typed.ts";
 import { compactJson, keysOfText, searchedKeys, shownJson, typedKeys } from "./key_texts.ts";
 import type { ReadKeys } from "./serdes/read_keys.ts";
 import { isBytes } from "./serdes/serde.ts";

@@ -1,7 +1,7 @@
 /** Runs an application in a test: without a broker, and with a clock that the test sets. */
 
-import { UsageError } from "../core/errors.ts";
-import { addTo } from "../core/collections/lists.ts";
+import { UsageError } from "../common/core/errors.ts";
+import { addTo } from "../common/core/collections/lists.ts";
 import { checked } from "./dsl/options.ts";
 import { type Duration, msOf } from "./dsl/groups/windows.ts";
 import { LocalRun } from "./local_run.ts";

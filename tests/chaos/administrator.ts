@@ -8,7 +8,7 @@
 import assert from "node:assert/strict";
 import type { Outcome } from "../../src/client/admin/call.ts";
 import { createTopics, deleteTopics, listTopics } from "../../src/client/admin/topics.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { eventually } from "../harness/eventually.ts";
 import type { TestCluster } from "../harness/cluster.ts";
 

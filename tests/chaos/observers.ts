@@ -2,9 +2,9 @@
 
 import type { TestCluster } from "../harness/cluster.ts";
 import { WireClient } from "../harness/wire.ts";
-import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { describeQuorum } from "../../src/protocol/messages/55_describe_quorum.ts";
+import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
+import { describeQuorum } from "../../src/common/protocol/messages/55_describe_quorum.ts";
 import type { History } from "./history.ts";
 
 const LATEST = -1;

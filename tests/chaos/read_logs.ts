@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { listTopics } from "../../src/client/admin/topics.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { batches } from "../../src/records/batch.ts";
-import { recordsOf } from "../../src/records/record.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { batches } from "../../src/common/records/batch.ts";
+import { recordsOf } from "../../src/common/records/record.ts";
 import type { TestCluster } from "../harness/cluster.ts";
 import { becomes } from "../harness/eventually.ts";
 import { tryFetch } from "../harness/requests.ts";

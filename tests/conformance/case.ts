@@ -4,11 +4,11 @@
  */
 
 import assert from "node:assert/strict";
-import type { Disk, DiskErrorCode } from "../../src/platform/disk.ts";
-import { DiskError } from "../../src/platform/disk.ts";
-import type { Address, NetworkErrorCode } from "../../src/platform/network/network.ts";
-import { NetworkError } from "../../src/platform/network/network.ts";
-import type { Platform } from "../../src/platform/platform.ts";
+import type { Disk, DiskErrorCode } from "../../src/common/platform/disk.ts";
+import { DiskError } from "../../src/common/platform/disk.ts";
+import type { Address, NetworkErrorCode } from "../../src/common/platform/network/network.ts";
+import { NetworkError } from "../../src/common/platform/network/network.ts";
+import type { Platform } from "../../src/common/platform/platform.ts";
 
 /** What a case gets: an implementation, and places to try it in. */
 export interface Subject {

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { closeSync, openSync } from "node:fs";
-import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
-import { currentPlatform, currentProcess } from "../../src/platform/adapters/current.ts";
-import { DiskError } from "../../src/platform/disk.ts";
-import { BrokenPipeError, type Process } from "../../src/platform/process.ts";
+import { encodeUtf8 } from "../../src/common/core/bytes/bytes.ts";
+import { currentPlatform, currentProcess } from "../../src/common/platform/adapters/current.ts";
+import { DiskError } from "../../src/common/platform/disk.ts";
+import { BrokenPipeError, type Process } from "../../src/common/platform/process.ts";
 
 /** What the program does, by its first argument. The result is its exit code. */
 const modes: Readonly<Record<string, (process: Process) => Promise<number>>> = {

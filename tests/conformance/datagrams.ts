@@ -1,9 +1,9 @@
 /** What every implementation of datagrams must do. Any of them may be lost, so they are sent until they come. */
 
 import assert from "node:assert/strict";
-import type { DatagramSocket } from "../../src/platform/network/datagrams.ts";
-import type { Address } from "../../src/platform/network/network.ts";
-import type { Platform } from "../../src/platform/platform.ts";
+import type { DatagramSocket } from "../../src/common/platform/network/datagrams.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
+import type { Platform } from "../../src/common/platform/platform.ts";
 import { eventually } from "../harness/eventually.ts";
 import { bytesOf, type Case, failsOnNetwork, textOf } from "./case.ts";
 

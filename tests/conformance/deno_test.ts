@@ -1,9 +1,9 @@
 /** The conformance suite against the Deno adapter and the in-process network. */
 
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import { composeNetworks } from "../../src/platform/network/compose_networks.ts";
-import { MemoryNetwork } from "../../src/platform/network/memory_network.ts";
-import type { Platform } from "../../src/platform/platform.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import { composeNetworks } from "../../src/common/platform/network/compose_networks.ts";
+import { MemoryNetwork } from "../../src/common/platform/network/memory_network.ts";
+import type { Platform } from "../../src/common/platform/platform.ts";
 import { Prng } from "../simulator/prng.ts";
 import { canRun, type Subject } from "./case.ts";
 import { suite } from "./cases.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../simulator/prng.ts";
-import type { DiskFile } from "../../src/platform/disk.ts";
+import type { DiskFile } from "../../src/common/platform/disk.ts";
 import { bytesOf, type Case, failsOnDisk, type Subject, textOf } from "./case.ts";
 
 function newFile({ platform, directory }: Subject): DiskFile {

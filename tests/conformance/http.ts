@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../simulator/prng.ts";
-import type { HttpHandler, HttpServer, ReceivedResponse } from "../../src/platform/http.ts";
-import type { Address } from "../../src/platform/network/network.ts";
+import type { HttpHandler, HttpServer, ReceivedResponse } from "../../src/common/platform/http.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import { bytesOf, type Case, failsOnNetwork, type Subject } from "./case.ts";
 
 function serve({ platform, host }: Subject, handler: HttpHandler): Promise<HttpServer> {

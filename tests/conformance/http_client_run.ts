@@ -1,11 +1,11 @@
 /** Sends the requests in its argument one after the other, and prints their results. See http_client_test.ts. */
 
 import process from "node:process";
-import { messageOf } from "../../src/core/errors.ts";
-import { httpClient } from "../../src/platform/adapters/http/http_client.ts";
-import { systemTimers } from "../../src/platform/adapters/system_time.ts";
-import { type FetchOptions, NotSentError } from "../../src/platform/http.ts";
-import { SilenceTimer } from "../../src/platform/time/silence_timer.ts";
+import { messageOf } from "../../src/common/core/errors.ts";
+import { httpClient } from "../../src/common/platform/adapters/http/http_client.ts";
+import { systemTimers } from "../../src/common/platform/adapters/system_time.ts";
+import { type FetchOptions, NotSentError } from "../../src/common/platform/http.ts";
+import { SilenceTimer } from "../../src/common/platform/time/silence_timer.ts";
 
 export interface Call extends Pick<FetchOptions, "credentials"> {
   readonly url: string;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Prng } from "../simulator/prng.ts";
-import type { Connection, Listener } from "../../src/platform/network/network.ts";
+import type { Connection, Listener } from "../../src/common/platform/network/network.ts";
 import { bytesOf, type Case, failsOnNetwork, type Subject, textOf } from "./case.ts";
 
 /** A listener and the two ends of a connection to it. */

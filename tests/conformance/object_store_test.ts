@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import type { FetchOptions } from "../../src/platform/http.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import { FolderStore } from "../../src/tier/store/folder_store.ts";
-import { contentOf, type ObjectStore, StoreError } from "../../src/tier/store/object_store.ts";
+import type { FetchOptions } from "../../src/common/platform/http.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import { FolderStore } from "../../src/engine/tier/store/folder_store.ts";
+import { contentOf, type ObjectStore, StoreError } from "../../src/engine/tier/store/object_store.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
 import { damaged, type Difference, element, mockBucket, refusal } from "../harness/bucket_mock.ts";
 import { bucketServices } from "../harness/bucket_services.ts";

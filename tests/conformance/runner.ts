@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { currentPlatform } from "../../src/platform/adapters/current.ts";
+import { currentPlatform } from "../../src/common/platform/adapters/current.ts";
 import { canRun, type Case, type Subject } from "./case.ts";
 import { suite } from "./cases.ts";
 

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Prng } from "../simulator/prng.ts";
-import type { DiskFile } from "../../src/platform/disk.ts";
-import type { Connection, FileRange } from "../../src/platform/network/network.ts";
+import type { DiskFile } from "../../src/common/platform/disk.ts";
+import type { Connection, FileRange } from "../../src/common/platform/network/network.ts";
 import { bytesOf, type Case, failsOnNetwork, type Subject, textOf } from "./case.ts";
 
 interface Sending {

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import process from "node:process";
-import { currentPlatform } from "../../src/platform/adapters/current.ts";
-import { DETECTION } from "../../src/core/failure_detection.ts";
+import { currentPlatform } from "../../src/common/platform/adapters/current.ts";
+import { DETECTION } from "../../src/common/core/failure_detection.ts";
 
 const { datagrams, timers } = await currentPlatform();
 const heard: number[] = [];

@@ -1,7 +1,7 @@
 /** What the suite needs of the machine and no interface gives: a peer that never answers, a disk that is full. */
 
 import { bunPath } from "../../scripts/runtimes.ts";
-import type { Address } from "../../src/platform/network/network.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 
 /**
  * An address where connection attempts wait for ever: a listener with the shortest queue, filled by connections that

@@ -1,7 +1,7 @@
 /** What a platform must do with functions for other threads. Without threads, the checksums must be the same. */
 
 import assert from "node:assert/strict";
-import { hexChecksum } from "../../src/tier/store/transfers.ts";
+import { hexChecksum } from "../../src/engine/tier/store/transfers.ts";
 import type { Case } from "./case.ts";
 
 export const threadCases: readonly Case[] = [

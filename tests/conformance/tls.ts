@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import type { Address, Connection, Listener } from "../../src/platform/network/network.ts";
-import type { ClientAuth, TlsContext, TlsMaterial } from "../../src/platform/network/tls.ts";
+import type { Address, Connection, Listener } from "../../src/common/platform/network/network.ts";
+import type { ClientAuth, TlsContext, TlsMaterial } from "../../src/common/platform/network/tls.ts";
 import { TestAuthority } from "../harness/certificates.ts";
 import { bytesOf, type Case, failsOnNetwork, type Subject, textOf } from "./case.ts";
 import { connectionCases, type Pair, pairsOf, readExactly } from "./network.ts";

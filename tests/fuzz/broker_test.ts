@@ -5,14 +5,14 @@
 
 import assert from "node:assert/strict";
 import { gzipSync, zstdCompressSync } from "node:zlib";
-import { ByteReader } from "../../src/core/bytes/bytes.ts";
+import { ByteReader } from "../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../simulator/prng.ts";
-import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { requestHeader } from "../../src/protocol/header.ts";
-import { fetch } from "../../src/protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
-import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
+import { codecOf, isFlexible } from "../../src/common/protocol/codec.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { requestHeader } from "../../src/common/protocol/header.ts";
+import { fetch } from "../../src/common/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
+import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
 import { apiByKey } from "../harness/all_apis.ts";
 import {
   ATTRIBUTES_AT,
@@ -20,7 +20,7 @@ import {
   BATCH_LENGTH_AT,
   LOG_OVERHEAD_BYTES,
   writeCrc,
-} from "../../src/records/batch.ts";
+} from "../../src/common/records/batch.ts";
 import { type BrokerProcess, startBroker } from "../harness/broker.ts";
 import { batch } from "../harness/batches.ts";
 import { goldenExchanges } from "../harness/golden_frames.ts";

@@ -4,11 +4,11 @@
  */
 
 import assert from "node:assert/strict";
-import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../src/log/read/list_offsets.ts";
+import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../src/engine/log/read/list_offsets.ts";
 import { Prng } from "../simulator/prng.ts";
-import { openLog } from "../../src/log/recovery/log_loader.ts";
-import type { PartitionLog } from "../../src/log/partition_log.ts";
-import { BatchView, checkFrame, verifyBatch } from "../../src/records/batch.ts";
+import { openLog } from "../../src/engine/log/recovery/log_loader.ts";
+import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
+import { BatchView, checkFrame, verifyBatch } from "../../src/common/records/batch.ts";
 import { CrashDisk } from "../harness/crash_disk.ts";
 import { appended, batchOf, logContext, tinyConfig } from "../harness/log_world.ts";
 import { seeds } from "../harness/sample.ts";

@@ -5,11 +5,11 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../simulator/prng.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import { heartbeat } from "../../src/protocol/messages/12_heartbeat.ts";
-import { saslHandshake } from "../../src/protocol/messages/17_sasl_handshake.ts";
-import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
-import { saslAuthenticate } from "../../src/protocol/messages/36_sasl_authenticate.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import { heartbeat } from "../../src/common/protocol/messages/12_heartbeat.ts";
+import { saslHandshake } from "../../src/common/protocol/messages/17_sasl_handshake.ts";
+import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
+import { saslAuthenticate } from "../../src/common/protocol/messages/36_sasl_authenticate.ts";
 import { startLoginServer } from "../harness/login_server.ts";
 import { corruptBytes } from "../harness/mutate.ts";
 import { encodeRequest, framed } from "../harness/wire.ts";

@@ -5,15 +5,15 @@
  */
 
 import assert from "node:assert/strict";
-import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
-import { DecodeError } from "../../src/core/errors.ts";
+import { ByteReader, ByteWriter } from "../../src/common/core/bytes/bytes.ts";
+import { DecodeError } from "../../src/common/core/errors.ts";
 import { Prng } from "../simulator/prng.ts";
-import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
-import { requestHeader, responseHeader } from "../../src/protocol/header.ts";
+import { codecOf, isFlexible } from "../../src/common/protocol/codec.ts";
+import { requestHeader, responseHeader } from "../../src/common/protocol/header.ts";
 import { apiByKey, apis } from "../harness/all_apis.ts";
-import type { Message } from "../../src/protocol/schema.ts";
-import { dispatch } from "../../src/server/dispatcher.ts";
-import { type ConnectionInfo, type Handler, HandlerTable, NO_RESPONSE } from "../../src/server/handlers.ts";
+import type { Message } from "../../src/common/protocol/schema.ts";
+import { dispatch } from "../../src/engine/server/dispatcher.ts";
+import { type ConnectionInfo, type Handler, HandlerTable, NO_RESPONSE } from "../../src/engine/server/handlers.ts";
 import { goldenExchanges } from "../harness/golden_frames.ts";
 import { corruptBytes } from "../harness/mutate.ts";
 import { sized, TEST_SEED } from "../harness/sample.ts";

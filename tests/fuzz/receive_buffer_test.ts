@@ -5,10 +5,10 @@
  */
 
 import assert from "node:assert/strict";
-import { DecodeError } from "../../src/core/errors.ts";
+import { DecodeError } from "../../src/common/core/errors.ts";
 import { Prng } from "../simulator/prng.ts";
-import { BufferPool } from "../../src/server/connection/buffer_pool.ts";
-import { ReceiveBuffer } from "../../src/server/connection/receive_buffer.ts";
+import { BufferPool } from "../../src/engine/server/connection/buffer_pool.ts";
+import { ReceiveBuffer } from "../../src/engine/server/connection/receive_buffer.ts";
 import { TEST_SEED } from "../harness/sample.ts";
 
 const seed = Number(Deno.env.get("SLUICE_FUZZ_SEED") ?? TEST_SEED);

@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { DecodeError } from "../../src/core/errors.ts";
-import { toLong } from "../../src/core/bytes/long.ts";
+import { DecodeError } from "../../src/common/core/errors.ts";
+import { toLong } from "../../src/common/core/bytes/long.ts";
 import {
   ATTRIBUTES_AT,
   BATCH_HEADER_BYTES,
@@ -15,8 +15,8 @@ import {
   checkFrame,
   verifyBatch,
   writeCrc,
-} from "../../src/records/batch.ts";
-import { RecordCursor } from "../../src/records/record.ts";
+} from "../../src/common/records/batch.ts";
+import { RecordCursor } from "../../src/common/records/record.ts";
 import { goldens } from "../unit/records/golden.ts";
 import { oldRecords } from "../unit/records/old_records.ts";
 

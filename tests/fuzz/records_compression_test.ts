@@ -10,7 +10,7 @@ import {
   compressionNames,
   decompress,
   DecompressError,
-} from "../../src/records/compression/codec.ts";
+} from "../../src/common/records/compression/codec.ts";
 import { noise, text } from "../unit/records/compression/samples.ts";
 import { sized } from "../harness/sample.ts";
 

@@ -7,11 +7,11 @@
  */
 
 import assert from "node:assert/strict";
-import { MAX_STRING_BYTES } from "../../src/core/bytes/bytes.ts";
+import { MAX_STRING_BYTES } from "../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../simulator/prng.ts";
-import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
+import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
 import { apiByKey } from "../harness/all_apis.ts";
-import type { Api, Field } from "../../src/protocol/schema.ts";
+import type { Api, Field } from "../../src/common/protocol/schema.ts";
 import { type BrokerProcess, startBroker } from "../harness/broker.ts";
 import { eventually } from "../harness/eventually.ts";
 import { whileOthersWork } from "../harness/others.ts";

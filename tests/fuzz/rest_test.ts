@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import fc from "fast-check";
-import { openApiOf } from "../../src/http/rest/openapi.ts";
-import { routes } from "../../src/http/rest/routes.ts";
+import { openApiOf } from "../../src/tools/http/rest/openapi.ts";
+import { routes } from "../../src/tools/http/rest/routes.ts";
 import { type AnySchema, arbitraryOf } from "../harness/json_schema_arbitrary.ts";
 import { startRestNode } from "../harness/rest.ts";
 

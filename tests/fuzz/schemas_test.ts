@@ -6,14 +6,14 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../simulator/prng.ts";
-import { encodeUtf8, textOf } from "../../src/core/bytes/utf8.ts";
-import { visible } from "../../src/core/text/visible.ts";
-import { currentPlatform } from "../../src/platform/adapters/current.ts";
-import { Sandbox } from "../../src/registry/sandbox/sandbox.ts";
-import { SandboxedSchema } from "../../src/registry/sandbox/sandboxed_schema.ts";
-import type { Outcome } from "../../src/registry/sandbox/cheap_work.ts";
-import { type ItemTask, outcomesOf } from "../../src/registry/sandbox/record_jobs.ts";
-import { SchemaError, type SchemaType } from "../../src/schemas/schema.ts";
+import { encodeUtf8, textOf } from "../../src/common/core/bytes/utf8.ts";
+import { visible } from "../../src/common/core/text/visible.ts";
+import { currentPlatform } from "../../src/common/platform/adapters/current.ts";
+import { Sandbox } from "../../src/tools/registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../src/tools/registry/sandbox/sandboxed_schema.ts";
+import type { Outcome } from "../../src/tools/registry/sandbox/cheap_work.ts";
+import { type ItemTask, outcomesOf } from "../../src/tools/registry/sandbox/record_jobs.ts";
+import { SchemaError, type SchemaType } from "../../src/common/schemas/schema.ts";
 import { corruptBytes } from "../harness/mutate.ts";
 import { sized, TEST_SEED } from "../harness/sample.ts";
 

@@ -1,6 +1,6 @@
 // Finds every message that is declared anywhere, by Kafka's name.
 
-import type { Message } from "../../src/protocol/schema.ts";
+import type { Message } from "../../src/common/protocol/schema.ts";
 
 const folders = ["protocol/messages", "protocol/records", "protocol/records/groups", "protocol", "metadata"];
 

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
-import { codecOf } from "../../src/protocol/codec.ts";
-import type { Message } from "../../src/protocol/schema.ts";
+import { ByteReader, ByteWriter } from "../../src/common/core/bytes/bytes.ts";
+import { codecOf } from "../../src/common/protocol/codec.ts";
+import type { Message } from "../../src/common/protocol/schema.ts";
 import { declaredMessages } from "./declared_messages.ts";
 import { assertMatchesKafkaJson, type Json } from "./kafka_json.ts";
 

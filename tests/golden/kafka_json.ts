@@ -3,8 +3,8 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { nearestLong } from "../../src/core/bytes/long.ts";
-import type { Field, Fields } from "../../src/protocol/schema.ts";
+import { nearestLong } from "../../src/common/core/bytes/long.ts";
+import type { Field, Fields } from "../../src/common/protocol/schema.ts";
 
 /** JSON as Kafka writes it. */
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };

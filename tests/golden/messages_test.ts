@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
-import { codecOf } from "../../src/protocol/codec.ts";
+import { ByteReader, ByteWriter } from "../../src/common/core/bytes/bytes.ts";
+import { codecOf } from "../../src/common/protocol/codec.ts";
 import { apis } from "../harness/all_apis.ts";
-import type { Message } from "../../src/protocol/schema.ts";
+import type { Message } from "../../src/common/protocol/schema.ts";
 import { declaredMessages } from "./declared_messages.ts";
 import { assertMatchesKafkaJson, fromKafkaJson, type Json } from "./kafka_json.ts";
 

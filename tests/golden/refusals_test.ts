@@ -2,15 +2,15 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import { codecOf } from "../../src/protocol/codec.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import { ByteReader, ByteWriter } from "../../src/common/core/bytes/bytes.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import { codecOf } from "../../src/common/protocol/codec.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { apis } from "../harness/all_apis.ts";
-import { errorVisitorOf } from "../../src/protocol/response_errors.ts";
-import type { Api } from "../../src/protocol/schema.ts";
-import { dispatch } from "../../src/server/dispatcher.ts";
-import { type ConnectionInfo, handler, HandlerTable } from "../../src/server/handlers.ts";
+import { errorVisitorOf } from "../../src/common/protocol/response_errors.ts";
+import type { Api } from "../../src/common/protocol/schema.ts";
+import { dispatch } from "../../src/engine/server/dispatcher.ts";
+import { type ConnectionInfo, handler, HandlerTable } from "../../src/engine/server/handlers.ts";
 import { encodeRequest } from "../harness/wire.ts";
 
 interface Refusal {

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
-import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
-import { requestHeader, responseHeader } from "../../src/protocol/header.ts";
+import { ByteReader, ByteWriter } from "../../src/common/core/bytes/bytes.ts";
+import { codecOf, isFlexible } from "../../src/common/protocol/codec.ts";
+import { requestHeader, responseHeader } from "../../src/common/protocol/header.ts";
 import { apiByKey, apis } from "../harness/all_apis.ts";
-import type { Decoded, Message } from "../../src/protocol/schema.ts";
+import type { Decoded, Message } from "../../src/common/protocol/schema.ts";
 
 /** Frames without their length; no response where none came. */
 interface Exchange {

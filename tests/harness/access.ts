@@ -1,9 +1,9 @@
 /** What a broker without an authorizer or quotas answers to those who ask what a client may do. */
 
-import { BrokerConfig } from "../../src/config/broker_config.ts";
-import { silentLogger } from "../../src/core/logger.ts";
-import { Access } from "../../src/server/access/access.ts";
-import { ClientQuotas } from "../../src/server/limits/client_quotas.ts";
+import { BrokerConfig } from "../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
+import { Access } from "../../src/engine/server/access/access.ts";
+import { ClientQuotas } from "../../src/engine/server/limits/client_quotas.ts";
 
 const config = BrokerConfig.of({});
 const clock = { monotonicMs: () => 0 };

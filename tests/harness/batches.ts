@@ -1,8 +1,8 @@
 /** Record batches for tests: made from little text and read back into plain values. */
 
-import { BatchBuilder, type BatchOptions } from "../../src/records/batch_builder.ts";
-import { batches } from "../../src/records/batch.ts";
-import { type KafkaRecord, recordsOf } from "../../src/records/record.ts";
+import { BatchBuilder, type BatchOptions } from "../../src/common/records/batch_builder.ts";
+import { batches } from "../../src/common/records/batch.ts";
+import { type KafkaRecord, recordsOf } from "../../src/common/records/record.ts";
 
 /** A record to send; text stands for its UTF-8 bytes. */
 export interface TestRecord {

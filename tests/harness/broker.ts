@@ -6,10 +6,10 @@
  */
 
 import { freePort } from "../../scripts/testing/free_ports.ts";
-import { formatDirectory } from "../../src/data_dir/format_mark.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import { parseAddress } from "../../src/platform/network/address.ts";
-import type { Address } from "../../src/platform/network/network.ts";
+import { formatDirectory } from "../../src/engine/data_dir/format_mark.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import { parseAddress } from "../../src/common/platform/network/address.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import { sluiceProgram } from "./sluice_command.ts";
 
 /** How a broker is started. */

@@ -2,9 +2,9 @@
 
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { concatenate } from "../../src/core/bytes/bytes.ts";
-import { crc32c } from "../../src/records/checksums/crc32c.ts";
-import { elementsIn } from "../../src/tier/s3/xml.ts";
+import { concatenate } from "../../src/common/core/bytes/bytes.ts";
+import { crc32c } from "../../src/common/records/checksums/crc32c.ts";
+import { elementsIn } from "../../src/engine/tier/s3/xml.ts";
 
 export interface BucketRequest {
   readonly method: string;

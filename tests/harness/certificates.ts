@@ -3,8 +3,8 @@
 import { webcrypto } from "node:crypto";
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
-import { type Identity, issue, makeAuthority } from "../../src/security/certificates/issue.ts";
-import type { TlsMaterial } from "../../src/platform/network/tls.ts";
+import { type Identity, issue, makeAuthority } from "../../src/common/security/certificates/issue.ts";
+import type { TlsMaterial } from "../../src/common/platform/network/tls.ts";
 
 const HOSTS = ["localhost", "127.0.0.1"];
 const ECDSA = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };

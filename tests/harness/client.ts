@@ -1,11 +1,11 @@
 /** A client of our own for brokers that a test has started. */
 
 import { Cluster, type ClusterOptions } from "../../src/client/cluster.ts";
-import { silentLogger } from "../../src/core/logger.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import type { Address } from "../../src/platform/network/network.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import type { Impersonation } from "../../src/client/connection/connection.ts";
-import { type ClientLogin, scramLogin } from "../../src/security/sasl/client_login.ts";
+import { type ClientLogin, scramLogin } from "../../src/common/security/sasl/client_login.ts";
 
 /** Closed with `using`. */
 export function clientOf(

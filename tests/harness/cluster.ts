@@ -6,10 +6,10 @@
 import { freePorts } from "../../scripts/testing/free_ports.ts";
 import { describeQuorum } from "../../src/client/admin/quorum.ts";
 import { Cluster } from "../../src/client/cluster.ts";
-import { VERSION } from "../../src/core/version.ts";
-import { silentLogger } from "../../src/core/logger.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import type { Address } from "../../src/platform/network/network.ts";
+import { VERSION } from "../../src/common/core/version.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import { bootstrapOf, type BrokerOptions, BrokerProcess } from "./broker.ts";
 import { becomes } from "./eventually.ts";
 import type { Secured } from "./secured.ts";

@@ -1,20 +1,20 @@
 /**
  * A plain model of what cluster files describe. It reads and writes a cluster with single requests, without the plans
- * of src/admin, so that it can judge them.
+ * of src/tools/admin, so that it can judge them.
  */
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ANY_ACL } from "../../src/admin/access/resource.ts";
-import type { Change } from "../../src/admin/change.ts";
+import { ANY_ACL } from "../../src/tools/admin/access/resource.ts";
+import type { Change } from "../../src/tools/admin/change.ts";
 import { addAcls, listAcls, removeAcls } from "../../src/client/admin/access/acls.ts";
 import { alterQuota, listQuotas } from "../../src/client/admin/access/quotas.ts";
 import { deleteCredential, listUsers, setCredential } from "../../src/client/admin/access/users.ts";
 import { alterConfigs, describeConfigs, ResourceType } from "../../src/client/admin/configs.ts";
 import { createTopics, deleteTopics, growTopic, listTopics } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
-import * as names from "../../src/security/acl/names.ts";
-import { SCRAM_MECHANISMS } from "../../src/security/sasl/scram/scram_keys.ts";
+import * as names from "../../src/common/security/acl/names.ts";
+import { SCRAM_MECHANISMS } from "../../src/common/security/sasl/scram/scram_keys.ts";
 import { becomes } from "./eventually.ts";
 
 type Fields = Readonly<Record<string, string>>;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { main } from "../../src/cli/main.ts";
-import type { Address } from "../../src/platform/network/network.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import { FakeProcess, type Ran } from "../unit/cli/fake_process.ts";
 import { bootstrapOf } from "./broker.ts";
 import { testPlatform } from "./platform.ts";

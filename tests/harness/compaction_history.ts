@@ -5,20 +5,20 @@
  */
 
 import assert from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../src/core/bytes/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../simulator/prng.ts";
-import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
+import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
 import { FetchedRecords } from "../../src/client/consumer/fetched.ts";
-import type { LogConfig } from "../../src/log/log_config.ts";
-import { abortedTransactions } from "../../src/log/producers/aborted_transactions.ts";
-import { LogManager } from "../../src/log/log_manager.ts";
-import type { PartitionLog } from "../../src/log/partition_log.ts";
-import { enforceRetention } from "../../src/log/retention/retention.ts";
-import { DiskError } from "../../src/platform/disk.ts";
-import { batches, type BatchView, verifyBatch } from "../../src/records/batch.ts";
-import { BatchBuilder, type BatchOptions } from "../../src/records/batch_builder.ts";
-import { controlKey, endTxnMarkerValue } from "../../src/records/control_record.ts";
-import { recordsOf } from "../../src/records/record.ts";
+import type { LogConfig } from "../../src/engine/log/log_config.ts";
+import { abortedTransactions } from "../../src/engine/log/producers/aborted_transactions.ts";
+import { LogManager } from "../../src/engine/log/log_manager.ts";
+import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
+import { enforceRetention } from "../../src/engine/log/retention/retention.ts";
+import { DiskError } from "../../src/common/platform/disk.ts";
+import { batches, type BatchView, verifyBatch } from "../../src/common/records/batch.ts";
+import { BatchBuilder, type BatchOptions } from "../../src/common/records/batch_builder.ts";
+import { controlKey, endTxnMarkerValue } from "../../src/common/records/control_record.ts";
+import { recordsOf } from "../../src/common/records/record.ts";
 import { CrashDisk } from "./crash_disk.ts";
 import { manualPlatform, readAll, readBytes, RestlessTime, retentionAt, tinyConfig } from "./log_world.ts";
 

@@ -6,7 +6,7 @@ import { mustSucceed } from "../../src/client/errors.ts";
 import { GroupAdmin } from "../../src/client/group/group_admin.ts";
 import type { TopicPartition } from "../../src/client/leaders.ts";
 import { findOffsets, LATEST } from "../../src/client/offsets.ts";
-import { LimitedRuns } from "../../src/core/work/limited_runs.ts";
+import { LimitedRuns } from "../../src/common/core/work/limited_runs.ts";
 import { eventually } from "./eventually.ts";
 
 const PARTITIONS_PER_TOPIC = 5;

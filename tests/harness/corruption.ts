@@ -1,6 +1,6 @@
 /** Corrupts the files of a log, and reads what a consumer gets of it afterwards. */
 
-import { batches } from "../../src/records/batch.ts";
+import { batches } from "../../src/common/records/batch.ts";
 import { batch } from "./batches.ts";
 import { commands } from "./command.ts";
 

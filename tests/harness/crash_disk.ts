@@ -5,7 +5,7 @@
  */
 
 import { Prng } from "../simulator/prng.ts";
-import { DiskError, type DiskFile, type DiskSpace } from "../../src/platform/disk.ts";
+import { DiskError, type DiskFile, type DiskSpace } from "../../src/common/platform/disk.ts";
 import { copyOf } from "../simulator/disk/copies.ts";
 import { type DiskAction, DiskFaults } from "../simulator/disk/disk_faults.ts";
 import { Medium } from "../simulator/disk/medium.ts";

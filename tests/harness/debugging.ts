@@ -1,7 +1,7 @@
 /** Loaded before every test file. */
 
 import fc from "fast-check";
-import { debugging } from "../../src/core/debugging.ts";
+import { debugging } from "../../src/common/core/debugging.ts";
 import { TEST_SEED } from "./sample.ts";
 
 fc.configureGlobal({ seed: TEST_SEED });

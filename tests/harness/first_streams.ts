@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { listTopics } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
-import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../src/common/core/bytes/bytes.ts";
 import { committedRecords } from "./stream_world.ts";
 
 export const APPLICATION = "first";

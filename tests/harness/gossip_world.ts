@@ -1,12 +1,12 @@
 /** Nodes that gossip over a network that loses, delays and cuts, under virtual time: only the pure part runs. */
 
-import { Heap } from "../../src/core/collections/heap.ts";
-import { DETECTION } from "../../src/core/failure_detection.ts";
-import { type NodeId, nodeId } from "../../src/core/ids.ts";
+import { Heap } from "../../src/common/core/collections/heap.ts";
+import { DETECTION } from "../../src/common/core/failure_detection.ts";
+import { type NodeId, nodeId } from "../../src/common/core/ids.ts";
 import { Prng } from "../simulator/prng.ts";
-import { Gossip } from "../../src/gossip/gossip.ts";
-import { decodeMessage, encodeMessage } from "../../src/gossip/messages.ts";
-import type { GossipEvent, Standing } from "../../src/gossip/types.ts";
+import { Gossip } from "../../src/engine/gossip/gossip.ts";
+import { decodeMessage, encodeMessage } from "../../src/engine/gossip/messages.ts";
+import type { GossipEvent, Standing } from "../../src/engine/gossip/types.ts";
 
 const FETCH_INTERVAL_MS = 350;
 

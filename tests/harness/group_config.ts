@@ -1,6 +1,6 @@
 /** A configuration of the group coordinator for tests. */
 
-import type { GroupConfig } from "../../src/coordinator/group/types.ts";
+import type { GroupConfig } from "../../src/engine/coordinator/group/types.ts";
 
 /** Kafka's defaults, except that a single node has no reason to delay a first rebalance. */
 export const defaultGroupConfig: GroupConfig = {

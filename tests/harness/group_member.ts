@@ -1,17 +1,17 @@
 /** A member of a group by hand: every step of the protocol is one call, and any code may come back. */
 
 import { encodeAssignment, encodeSubscription } from "../../src/client/group/consumer_protocol.ts";
-import type { Long } from "../../src/core/bytes/long.ts";
-import { errorInfo } from "../../src/protocol/error_codes.ts";
-import { offsetCommit } from "../../src/protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../src/protocol/messages/09_offset_fetch.ts";
-import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
-import { joinGroup } from "../../src/protocol/messages/11_join_group.ts";
-import { heartbeat } from "../../src/protocol/messages/12_heartbeat.ts";
-import { leaveGroup } from "../../src/protocol/messages/13_leave_group.ts";
-import { syncGroup } from "../../src/protocol/messages/14_sync_group.ts";
-import type { Decoded, Encodable } from "../../src/protocol/schema.ts";
-import type { Address } from "../../src/platform/network/network.ts";
+import type { Long } from "../../src/common/core/bytes/long.ts";
+import { errorInfo } from "../../src/common/protocol/error_codes.ts";
+import { offsetCommit } from "../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../src/common/protocol/messages/09_offset_fetch.ts";
+import { findCoordinator } from "../../src/common/protocol/messages/10_find_coordinator.ts";
+import { joinGroup } from "../../src/common/protocol/messages/11_join_group.ts";
+import { heartbeat } from "../../src/common/protocol/messages/12_heartbeat.ts";
+import { leaveGroup } from "../../src/common/protocol/messages/13_leave_group.ts";
+import { syncGroup } from "../../src/common/protocol/messages/14_sync_group.ts";
+import type { Decoded, Encodable } from "../../src/common/protocol/schema.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import { WireClient } from "./wire.ts";
 import { until } from "./eventually.ts";
 

@@ -1,8 +1,8 @@
 /** Calls handlers without a server. */
 
-import { type Loop, runSteps } from "../../src/core/work/runner.ts";
-import { outcomeOf } from "../../src/core/work/steps.ts";
-import type { Handler } from "../../src/server/handlers.ts";
+import { type Loop, runSteps } from "../../src/common/core/work/runner.ts";
+import { outcomeOf } from "../../src/common/core/work/steps.ts";
+import type { Handler } from "../../src/engine/server/handlers.ts";
 
 /** Time stands still, so that steps take one turn however slow the machine is. */
 const still: Loop = { clock: { monotonicMs: () => 0 }, timers: { yield: () => Promise.resolve() } };

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { listTopics } from "../../src/client/admin/topics.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { batch } from "./batches.ts";
 import type { TestCluster } from "./cluster.ts";
 import { eventually, until } from "./eventually.ts";

@@ -3,16 +3,16 @@
  * be durable is there, what is there is a prefix of what was written, and opening again changes nothing.
  */
 
-import type { Long } from "../../src/core/bytes/long.ts";
+import type { Long } from "../../src/common/core/bytes/long.ts";
 import assert from "node:assert/strict";
 import { Prng } from "../simulator/prng.ts";
-import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
-import type { LogConfig } from "../../src/log/log_config.ts";
-import { LogManager } from "../../src/log/log_manager.ts";
-import type { PartitionLog } from "../../src/log/partition_log.ts";
-import { type KnownProducers, ProducerState } from "../../src/log/producers/producer_state.ts";
-import { DiskError } from "../../src/platform/disk.ts";
-import { BatchView } from "../../src/records/batch.ts";
+import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
+import type { LogConfig } from "../../src/engine/log/log_config.ts";
+import { LogManager } from "../../src/engine/log/log_manager.ts";
+import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
+import { type KnownProducers, ProducerState } from "../../src/engine/log/producers/producer_state.ts";
+import { DiskError } from "../../src/common/platform/disk.ts";
+import { BatchView } from "../../src/common/records/batch.ts";
 import { CrashDisk } from "./crash_disk.ts";
 import { batchOf, manualPlatform, ManualTime, readAll, tinyConfig } from "./log_world.ts";
 

@@ -1,18 +1,18 @@
 /** What tests of the log layer share: a platform whose time is set by hand, batches, and reading a log to its end. */
 
 import assert from "node:assert/strict";
-import type { BytesSource } from "../../src/core/bytes/bytes.ts";
-import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
+import type { BytesSource } from "../../src/common/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../simulator/prng.ts";
-import type { Appended, AppendResult } from "../../src/log/append/append_result.ts";
-import { defaultLogConfig, type LogConfig } from "../../src/log/log_config.ts";
-import { createLogContext, type LogContextOptions, type LogEvent } from "../../src/log/log_context.ts";
-import type { PartitionLog } from "../../src/log/partition_log.ts";
-import { openLog, type OpenLogOptions } from "../../src/log/recovery/log_loader.ts";
-import type { Disk } from "../../src/platform/disk.ts";
-import type { Platform, Timer, Timers } from "../../src/platform/platform.ts";
-import { batches, type BatchView, setBaseOffset, setPartitionLeaderEpoch } from "../../src/records/batch.ts";
-import { BatchBuilder, type BatchOptions } from "../../src/records/batch_builder.ts";
+import type { Appended, AppendResult } from "../../src/engine/log/append/append_result.ts";
+import { defaultLogConfig, type LogConfig } from "../../src/engine/log/log_config.ts";
+import { createLogContext, type LogContextOptions, type LogEvent } from "../../src/engine/log/log_context.ts";
+import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
+import { openLog, type OpenLogOptions } from "../../src/engine/log/recovery/log_loader.ts";
+import type { Disk } from "../../src/common/platform/disk.ts";
+import type { Platform, Timer, Timers } from "../../src/common/platform/platform.ts";
+import { batches, type BatchView, setBaseOffset, setPartitionLeaderEpoch } from "../../src/common/records/batch.ts";
+import { BatchBuilder, type BatchOptions } from "../../src/common/records/batch_builder.ts";
 
 /** Time that stands still until it is advanced. */
 export class ManualTime implements Timers {

@@ -1,14 +1,14 @@
 /** A server in memory whose only listener asks for a login: alice's, whose password is "secret". */
 
-import { silentLogger } from "../../src/core/logger.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import { MemoryNetwork } from "../../src/platform/network/memory_network.ts";
-import type { Connection } from "../../src/platform/network/network.ts";
-import { heartbeat } from "../../src/protocol/messages/12_heartbeat.ts";
-import { plainExchange } from "../../src/security/sasl/plain.ts";
-import { handlerTable } from "../../src/server/shared_apis/api_versions.ts";
-import { handler } from "../../src/server/handlers.ts";
-import { Server } from "../../src/server/server.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../src/common/platform/network/memory_network.ts";
+import type { Connection } from "../../src/common/platform/network/network.ts";
+import { heartbeat } from "../../src/common/protocol/messages/12_heartbeat.ts";
+import { plainExchange } from "../../src/common/security/sasl/plain.ts";
+import { handlerTable } from "../../src/engine/server/shared_apis/api_versions.ts";
+import { handler } from "../../src/engine/server/handlers.ts";
+import { Server } from "../../src/engine/server/server.ts";
 
 export interface LoginServer {
   readonly server: Server;

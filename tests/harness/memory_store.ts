@@ -6,7 +6,7 @@ import {
   type ObjectStore,
   type StoredObject,
   StoreError,
-} from "../../src/tier/store/object_store.ts";
+} from "../../src/engine/tier/store/object_store.ts";
 
 export class MemoryStore implements ObjectStore {
   readonly objects = new Map<string, Uint8Array>();

@@ -1,17 +1,17 @@
 /** A whole node in the process of the test, for tests that need many of them or odd configs. */
 
-import { BrokerConfig } from "../../src/config/broker_config.ts";
-import type { Logger } from "../../src/core/logger.ts";
-import { emptyImage, type MetadataImage } from "../../src/metadata/image.ts";
-import type { GossipSample } from "../../src/metrics/samples.ts";
+import { BrokerConfig } from "../../src/common/config/broker_config.ts";
+import type { Logger } from "../../src/common/core/logger.ts";
+import { emptyImage, type MetadataImage } from "../../src/common/metadata/image.ts";
+import type { GossipSample } from "../../src/common/metrics/samples.ts";
 import { Node, type WatchedParts } from "../../src/node/node.ts";
-import type { Address, Network } from "../../src/platform/network/network.ts";
-import type { Platform } from "../../src/platform/platform.ts";
-import type { Voter } from "../../src/raft/types.ts";
+import type { Address, Network } from "../../src/common/platform/network/network.ts";
+import type { Platform } from "../../src/common/platform/platform.ts";
+import type { Voter } from "../../src/engine/raft/types.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { testPlatform } from "./platform.ts";
 import { runningTime } from "./running_time.ts";
-import type { Partition } from "../../src/broker/replica/partition.ts";
+import type { Partition } from "../../src/engine/broker/replica/partition.ts";
 
 type Settings = Parameters<typeof BrokerConfig.of>[0];
 

@@ -1,6 +1,6 @@
 /** Several nodes in the process of the test that form a cluster: faster than processes, but they cannot be killed. */
 
-import { BrokerConfig } from "../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../src/common/config/broker_config.ts";
 import { bootstrapOf } from "./broker.ts";
 import { until } from "./eventually.ts";
 import { startNode, type TestNode } from "./node.ts";

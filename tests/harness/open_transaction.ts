@@ -1,10 +1,10 @@
 /** Begins transactions on the wire, as a producer of the first protocol does, leaves them open, and ends them. */
 
-import { produce } from "../../src/protocol/messages/00_produce.ts";
-import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
-import { initProducerId } from "../../src/protocol/messages/22_init_producer_id.ts";
-import { endTxn } from "../../src/protocol/messages/26_end_txn.ts";
-import { addPartitionsToTxn } from "../../src/protocol/messages/24_add_partitions_to_txn.ts";
+import { produce } from "../../src/common/protocol/messages/00_produce.ts";
+import { findCoordinator } from "../../src/common/protocol/messages/10_find_coordinator.ts";
+import { initProducerId } from "../../src/common/protocol/messages/22_init_producer_id.ts";
+import { endTxn } from "../../src/common/protocol/messages/26_end_txn.ts";
+import { addPartitionsToTxn } from "../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
 import { batch } from "./batches.ts";
 import { eventually } from "./eventually.ts";
 import { check } from "./requests.ts";

@@ -1,11 +1,11 @@
 /**
- * One use of every operation of src/admin over REST, with the results that both Sluice and Apache Kafka must give. The
+ * One use of every operation of src/tools/admin over REST, with the results that both Sluice and Apache Kafka must give. The
  * cluster has one broker with the id 1 and an authorizer, and the client is a super user.
  */
 
 import assert from "node:assert/strict";
-import { operations } from "../../src/admin/operations.ts";
-import { matchRoute } from "../../src/http/rest/routes.ts";
+import { operations } from "../../src/tools/admin/operations.ts";
+import { matchRoute } from "../../src/tools/http/rest/routes.ts";
 import { eventually } from "./eventually.ts";
 import type { Rest } from "./rest.ts";
 

@@ -1,7 +1,7 @@
 /** The other clients of a broker, whom nothing that one client sends may disturb. */
 
 import assert from "node:assert/strict";
-import type { Address } from "../../src/platform/network/network.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import { batch } from "./batches.ts";
 import { createTopic, freshTopic, offsetOf, produceTo } from "./requests.ts";
 import { WireClient } from "./wire.ts";

@@ -3,7 +3,7 @@
 import { electLeaders } from "../../src/client/admin/moves/elections.ts";
 import { createTopics, listTopics } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
 import { batch } from "./batches.ts";
 import { overviewOf } from "./cluster_state.ts";
 import type { TestCluster } from "./cluster.ts";

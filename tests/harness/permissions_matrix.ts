@@ -3,21 +3,21 @@
  * permissions decide about: error codes, the names that are told, and authorized operations.
  */
 
-import type { Address } from "../../src/platform/network/network.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { offsetCommit } from "../../src/protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../src/protocol/messages/09_offset_fetch.ts";
-import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
-import { saslHandshake } from "../../src/protocol/messages/17_sasl_handshake.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
-import { initProducerId } from "../../src/protocol/messages/22_init_producer_id.ts";
-import { createAcls } from "../../src/protocol/messages/30_create_acls.ts";
-import { saslAuthenticate } from "../../src/protocol/messages/36_sasl_authenticate.ts";
-import { createDelegationToken } from "../../src/protocol/messages/38_create_delegation_token.ts";
-import { listTransactions } from "../../src/protocol/messages/66_list_transactions.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
+import { offsetCommit } from "../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../src/common/protocol/messages/09_offset_fetch.ts";
+import { findCoordinator } from "../../src/common/protocol/messages/10_find_coordinator.ts";
+import { saslHandshake } from "../../src/common/protocol/messages/17_sasl_handshake.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../src/common/protocol/messages/20_delete_topics.ts";
+import { initProducerId } from "../../src/common/protocol/messages/22_init_producer_id.ts";
+import { createAcls } from "../../src/common/protocol/messages/30_create_acls.ts";
+import { saslAuthenticate } from "../../src/common/protocol/messages/36_sasl_authenticate.ts";
+import { createDelegationToken } from "../../src/common/protocol/messages/38_create_delegation_token.ts";
+import { listTransactions } from "../../src/common/protocol/messages/66_list_transactions.ts";
 import { apiByKey } from "./all_apis.ts";
-import type { Api } from "../../src/protocol/schema.ts";
+import type { Api } from "../../src/common/protocol/schema.ts";
 import {
   AclOperation,
   CLUSTER_NAME,
@@ -25,14 +25,14 @@ import {
   PatternType,
   PermissionType,
   ResourceType,
-} from "../../src/security/acl/names.ts";
-import { operationsOf } from "../../src/security/acl/permissions.ts";
+} from "../../src/common/security/acl/names.ts";
+import { operationsOf } from "../../src/common/security/acl/permissions.ts";
 import { becomes } from "./eventually.ts";
 import { check, createTopic } from "./requests.ts";
 import { ID_OF, permissionsCases, victim } from "./permissions_cases.ts";
 import { WireClient } from "./wire.ts";
 import { probe } from "./permissions/probe.ts";
-import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
+import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
 
 /** A request, at every version unless said. */
 export interface PermissionsCase {

@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { ChangeResult } from "../../src/admin/change.ts";
-import { readClusterFile } from "../../src/admin/cluster_file/cluster_file.ts";
-import { carryOut, type Result } from "../../src/admin/plan.ts";
+import type { ChangeResult } from "../../src/tools/admin/change.ts";
+import { readClusterFile } from "../../src/tools/admin/cluster_file/cluster_file.ts";
+import { carryOut, type Result } from "../../src/tools/admin/plan.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
-import { encodeUtf8 } from "../../src/core/bytes/utf8.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import { type Address, type Network, NetworkError } from "../../src/platform/network/network.ts";
+import { encodeUtf8 } from "../../src/common/core/bytes/utf8.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import { type Address, type Network, NetworkError } from "../../src/common/platform/network/network.ts";
 import { bootstrapOf } from "./broker.ts";
 import { clientOf } from "./client.ts";
 import { differences, grownTo, type Model, ModelledCluster, models } from "./cluster_model.ts";

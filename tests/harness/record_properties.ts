@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeUtf8 } from "../../src/core/bytes/utf8.ts";
-import { parseExact, printExact } from "../../src/core/text/exact_json.ts";
-import { exportFormats } from "../../src/http/dashboard/client/records/export_text.ts";
-import type { RecordJson } from "../../src/http/rest/records/record_json.ts";
-import { valueFormats } from "../../src/http/rest/records/write/json_values.ts";
-import type { Address } from "../../src/platform/network/network.ts";
+import { encodeUtf8 } from "../../src/common/core/bytes/utf8.ts";
+import { parseExact, printExact } from "../../src/common/core/text/exact_json.ts";
+import { exportFormats } from "../../src/tools/http/dashboard/client/records/export_text.ts";
+import type { RecordJson } from "../../src/tools/http/rest/records/record_json.ts";
+import { valueFormats } from "../../src/tools/http/rest/records/write/json_values.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import { batch, recordsIn, type TestRecord } from "./batches.ts";
 import { commands } from "./command.ts";
 import { holds } from "./plan_properties.ts";

@@ -1,6 +1,6 @@
 /** A read-only schema registry with the quirks of other vendors' registries. */
 
-import type { SchemaVersion } from "../../src/admin/schemas/registry_api.ts";
+import type { SchemaVersion } from "../../src/tools/admin/schemas/registry_api.ts";
 
 export const QUIRKS = ["short pages", "no listing", "no contexts", "rate limit", "nulls"] as const;
 

@@ -1,14 +1,14 @@
 /** Partitions as the replication tests use them: real logs on a disk in memory, and time that stands still. */
 
-import { admissionOf } from "../../src/broker/produce/admission.ts";
-import { BrokerConfig } from "../../src/config/broker_config.ts";
-import { Partition } from "../../src/broker/replica/partition.ts";
-import type { PartitionContext } from "../../src/broker/replica/partition_context.ts";
-import { BrokerCounters } from "../../src/metrics/traffic.ts";
-import { type LeaderEpoch, type NodeId, nodeId, type Uuid } from "../../src/core/ids.ts";
-import type { LogConfig } from "../../src/log/log_config.ts";
-import type { PartitionLog } from "../../src/log/partition_log.ts";
-import type { PartitionImage } from "../../src/metadata/image.ts";
+import { admissionOf } from "../../src/engine/broker/produce/admission.ts";
+import { BrokerConfig } from "../../src/common/config/broker_config.ts";
+import { Partition } from "../../src/engine/broker/replica/partition.ts";
+import type { PartitionContext } from "../../src/engine/broker/replica/partition_context.ts";
+import { BrokerCounters } from "../../src/common/metrics/traffic.ts";
+import { type LeaderEpoch, type NodeId, nodeId, type Uuid } from "../../src/common/core/ids.ts";
+import type { LogConfig } from "../../src/engine/log/log_config.ts";
+import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
+import type { PartitionImage } from "../../src/common/metadata/image.ts";
 import { CrashDisk } from "./crash_disk.ts";
 import { batchOf, ManualTime, openTinyLog } from "./log_world.ts";
 

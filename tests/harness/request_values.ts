@@ -1,11 +1,11 @@
 /** Requests made from their declarations: with values that make sense, and with each value at and past its limits. */
 
-import { InvariantError } from "../../src/core/assert.ts";
-import { MAX_STRING_BYTES } from "../../src/core/bytes/bytes.ts";
-import { MAX_LONG, MIN_LONG } from "../../src/core/bytes/long.ts";
-import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
-import type { Api, Field, Fields, Message } from "../../src/protocol/schema.ts";
-import { inRange } from "../../src/protocol/versions.ts";
+import { InvariantError } from "../../src/common/core/assert.ts";
+import { MAX_STRING_BYTES } from "../../src/common/core/bytes/bytes.ts";
+import { MAX_LONG, MIN_LONG } from "../../src/common/core/bytes/long.ts";
+import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
+import type { Api, Field, Fields, Message } from "../../src/common/protocol/schema.ts";
+import { inRange } from "../../src/common/protocol/versions.ts";
 import { encodeRequest, framed } from "./wire.ts";
 
 /** Stands for a byte that is no UTF-8, in the strings that {@link frameOf} encodes. */

@@ -1,15 +1,15 @@
 /** The requests that most tests need, over a {@link WireClient}; they throw when the broker refuses. */
 
-import { ErrorCode, errorInfo } from "../../src/protocol/error_codes.ts";
-import { fetch } from "../../src/protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { produce } from "../../src/protocol/messages/00_produce.ts";
-import { AlterOperation } from "../../src/config/changes/alter.ts";
-import { ConfigResourceType } from "../../src/metadata/image.ts";
-import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import type { Decoded } from "../../src/protocol/schema.ts";
+import { ErrorCode, errorInfo } from "../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../src/common/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
+import { produce } from "../../src/common/protocol/messages/00_produce.ts";
+import { AlterOperation } from "../../src/common/config/changes/alter.ts";
+import { ConfigResourceType } from "../../src/common/metadata/image.ts";
+import { incrementalAlterConfigs } from "../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
+import type { Decoded } from "../../src/common/protocol/schema.ts";
 import { offsetsIn, recordsIn } from "./batches.ts";
 import type { WireClient } from "./wire.ts";
 import { until } from "./eventually.ts";

@@ -1,7 +1,7 @@
 /** The REST interface of a node in the process of the test, asked over HTTP. */
 
 import assert from "node:assert/strict";
-import type { Address } from "../../src/platform/network/network.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import { LATE_RETENTION } from "./broker.ts";
 import { startNode, type TestNode } from "./node.ts";
 

@@ -3,8 +3,8 @@
  * meantime: what tests do comes before what they wait for.
  */
 
-import { systemTimers } from "../../src/platform/adapters/system_time.ts";
-import type { Clock, Timer, Timers } from "../../src/platform/platform.ts";
+import { systemTimers } from "../../src/common/platform/adapters/system_time.ts";
+import type { Clock, Timer, Timers } from "../../src/common/platform/platform.ts";
 
 /** The most that passes between two turns of the loop in which timers are looked at. */
 const STEP_MS = 20;

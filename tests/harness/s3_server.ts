@@ -1,11 +1,11 @@
 /** A real S3 server for tests (versitygw, which serves a folder), where SLUICE_S3_SERVER names the program. */
 
 import { freePort } from "../../scripts/testing/free_ports.ts";
-import { openStore } from "../../src/tier/store/open_store.ts";
-import type { ObjectStore } from "../../src/tier/store/object_store.ts";
-import type { CredentialSources } from "../../src/tier/s3/credentials.ts";
-import { signedHeaders } from "../../src/tier/s3/signature.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
+import { openStore } from "../../src/engine/tier/store/open_store.ts";
+import type { ObjectStore } from "../../src/engine/tier/store/object_store.ts";
+import type { CredentialSources } from "../../src/engine/tier/s3/credentials.ts";
+import { signedHeaders } from "../../src/engine/tier/s3/signature.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { until } from "./eventually.ts";
 

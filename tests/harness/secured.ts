@@ -1,11 +1,11 @@
 /** A cluster behind TLS and logins: what its nodes are configured with, and how tests and clients come in. */
 
 import { logIn } from "../../src/client/connection/log_in.ts";
-import { type ClientLogin, scramLogin } from "../../src/security/sasl/client_login.ts";
-import { denoPlatform } from "../../src/platform/adapters/deno/deno.ts";
-import type { Address, Network } from "../../src/platform/network/network.ts";
-import { secureNetwork } from "../../src/platform/network/secure_network.ts";
-import { saslHandshake } from "../../src/protocol/messages/17_sasl_handshake.ts";
+import { type ClientLogin, scramLogin } from "../../src/common/security/sasl/client_login.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import type { Address, Network } from "../../src/common/platform/network/network.ts";
+import { secureNetwork } from "../../src/common/platform/network/secure_network.ts";
+import { saslHandshake } from "../../src/common/protocol/messages/17_sasl_handshake.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { TestAuthority } from "./certificates.ts";
 import { WireClient } from "./wire.ts";

@@ -1,13 +1,13 @@
 /** A member of a share group that speaks the protocol by hand, and the queue that it works on. */
 
 import assert from "node:assert/strict";
-import { ErrorCode, errorInfo } from "../../src/protocol/error_codes.ts";
-import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
-import { shareGroupHeartbeat } from "../../src/protocol/messages/76_share_group_heartbeat.ts";
-import { shareFetch } from "../../src/protocol/messages/78_share_fetch.ts";
-import { shareAcknowledge } from "../../src/protocol/messages/79_share_acknowledge.ts";
-import { describeShareGroupOffsets } from "../../src/protocol/messages/90_describe_share_group_offsets.ts";
-import type { Encodable } from "../../src/protocol/schema.ts";
+import { ErrorCode, errorInfo } from "../../src/common/protocol/error_codes.ts";
+import { findCoordinator } from "../../src/common/protocol/messages/10_find_coordinator.ts";
+import { shareGroupHeartbeat } from "../../src/common/protocol/messages/76_share_group_heartbeat.ts";
+import { shareFetch } from "../../src/common/protocol/messages/78_share_fetch.ts";
+import { shareAcknowledge } from "../../src/common/protocol/messages/79_share_acknowledge.ts";
+import { describeShareGroupOffsets } from "../../src/common/protocol/messages/90_describe_share_group_offsets.ts";
+import type { Encodable } from "../../src/common/protocol/schema.ts";
 import { batch, type TestRecord } from "./batches.ts";
 import { eventually, until } from "./eventually.ts";
 import { createTopic, freshTopic, produceTo, setConfigs } from "./requests.ts";

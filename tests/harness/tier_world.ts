@@ -1,22 +1,22 @@
 /** One partition's tier without a broker: a log in memory, and a folder on a disk that can fail and crash. */
 
-import { BrokerConfig } from "../../src/config/broker_config.ts";
-import type { NodeId, Uuid } from "../../src/core/ids.ts";
-import { silentLogger } from "../../src/core/logger.ts";
+import { BrokerConfig } from "../../src/common/config/broker_config.ts";
+import type { NodeId, Uuid } from "../../src/common/core/ids.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
 import { Prng } from "../simulator/prng.ts";
-import type { LogConfig } from "../../src/log/log_config.ts";
-import { RetentionClock } from "../../src/log/retention/retention_clock.ts";
-import type { PartitionLog } from "../../src/log/partition_log.ts";
-import type { Disk } from "../../src/platform/disk.ts";
-import { EncodedStore } from "../../src/tier/encoding/encoded_store.ts";
-import { FolderStore } from "../../src/tier/store/folder_store.ts";
-import { partitionPrefix, SUMMARY, type TieredPartition } from "../../src/tier/catalogue/object_keys.ts";
-import type { ObjectStore } from "../../src/tier/store/object_store.ts";
-import { PartitionTier, type TierContext } from "../../src/tier/partition_tier.ts";
-import { ReadMemory } from "../../src/tier/read/read_memory.ts";
-import { StoreScheduler } from "../../src/tier/store_scheduler.ts";
-import { TIER_TIMES } from "../../src/tier/tier_times.ts";
-import { batches } from "../../src/records/batch.ts";
+import type { LogConfig } from "../../src/engine/log/log_config.ts";
+import { RetentionClock } from "../../src/engine/log/retention/retention_clock.ts";
+import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
+import type { Disk } from "../../src/common/platform/disk.ts";
+import { EncodedStore } from "../../src/engine/tier/encoding/encoded_store.ts";
+import { FolderStore } from "../../src/engine/tier/store/folder_store.ts";
+import { partitionPrefix, SUMMARY, type TieredPartition } from "../../src/engine/tier/catalogue/object_keys.ts";
+import type { ObjectStore } from "../../src/engine/tier/store/object_store.ts";
+import { PartitionTier, type TierContext } from "../../src/engine/tier/partition_tier.ts";
+import { ReadMemory } from "../../src/engine/tier/read/read_memory.ts";
+import { StoreScheduler } from "../../src/engine/tier/store_scheduler.ts";
+import { TIER_TIMES } from "../../src/engine/tier/tier_times.ts";
+import { batches } from "../../src/common/records/batch.ts";
 import { appended, batchOf, manualPlatform, openTinyLog, RestlessTime } from "./log_world.ts";
 import { CrashDisk } from "./crash_disk.ts";
 import { soleWriter } from "./store_permissions.ts";

@@ -1,6 +1,6 @@
 /** A node whose topics move to a folder soon, for tests of remote storage. */
 
-import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
+import { deleteRecords } from "../../src/common/protocol/messages/21_delete_records.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { batch, recordsIn } from "./batches.ts";
 import { startNode, type TestNode } from "./node.ts";

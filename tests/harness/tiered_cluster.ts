@@ -1,13 +1,13 @@
 /** Topics with remote storage in a cluster of one process: what is where, whoever leads. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { createPartitions } from "../../src/protocol/messages/37_create_partitions.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
-import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
-import { electLeaders } from "../../src/protocol/messages/43_elect_leaders.ts";
-import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { createPartitions } from "../../src/common/protocol/messages/37_create_partitions.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
+import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
+import { deleteRecords } from "../../src/common/protocol/messages/21_delete_records.ts";
+import { electLeaders } from "../../src/common/protocol/messages/43_elect_leaders.ts";
+import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { eventually, until } from "./eventually.ts";
 import { type NodeCluster, startNodes } from "./node_cluster.ts";

@@ -3,7 +3,7 @@
 import type { Cluster } from "../../src/client/cluster.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
-import { encodeUtf8 } from "../../src/core/bytes/utf8.ts";
+import { encodeUtf8 } from "../../src/common/core/bytes/utf8.ts";
 
 /**
  * Writes the keys "committed", "aborted", "open" and "plain" to partition 0. The third transaction stays open, and the

@@ -1,11 +1,11 @@
 /** The wire protocol by hand: any request at any version, frames of any bytes, and what comes back. */
 
-import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
-import type { Address } from "../../src/platform/network/network.ts";
-import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
-import { requestHeader } from "../../src/protocol/header.ts";
-import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
-import type { Api, Decoded, Encodable } from "../../src/protocol/schema.ts";
+import { ByteReader, ByteWriter } from "../../src/common/core/bytes/bytes.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
+import { codecOf, isFlexible } from "../../src/common/protocol/codec.ts";
+import { requestHeader } from "../../src/common/protocol/header.ts";
+import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
+import type { Api, Decoded, Encodable } from "../../src/common/protocol/schema.ts";
 
 /** How long to wait for any answer, in milliseconds: far more than one takes. */
 const TIMEOUT_MS = 30_000;

@@ -1,6 +1,6 @@
 /** A test with a connection to a shared broker. */
 
-import type { Address } from "../../src/platform/network/network.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
 import { WireClient } from "./wire.ts";
 
 /** Declares tests that each get a fresh connection, and may open more with `connect`. */

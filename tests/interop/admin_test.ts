@@ -4,8 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { describeConfigs } from "../../src/protocol/messages/32_describe_configs.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
+import { describeConfigs } from "../../src/common/protocol/messages/32_describe_configs.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
 import { batch } from "../harness/batches.ts";
 import { becomes } from "../harness/eventually.ts";
 import { createTopic, freshTopic, offsetOf, produceTo } from "../harness/requests.ts";

@@ -4,15 +4,15 @@
  */
 
 import assert from "node:assert/strict";
-import { batches, verifyBatch } from "../../src/records/batch.ts";
+import { batches, verifyBatch } from "../../src/common/records/batch.ts";
 import {
   compress,
   compressionNames,
   decompress,
   DecompressError,
-} from "../../src/records/compression/codec.ts";
-import { crc32c, loadWasm } from "../../src/records/checksums/crc32c.ts";
-import { recordsOf } from "../../src/records/record.ts";
+} from "../../src/common/records/compression/codec.ts";
+import { crc32c, loadWasm } from "../../src/common/records/checksums/crc32c.ts";
+import { recordsOf } from "../../src/common/records/record.ts";
 import { samples } from "../unit/records/compression/samples.ts";
 import { goldens } from "../unit/records/golden.ts";
 

@@ -7,7 +7,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { compress, type CompressionName, decompress } from "../../src/records/compression/codec.ts";
+import { compress, type CompressionName, decompress } from "../../src/common/records/compression/codec.ts";
 import { debianPackage, pythonModule } from "../harness/requirements.ts";
 import { requires } from "../harness/requires.ts";
 import { samples } from "../unit/records/compression/samples.ts";

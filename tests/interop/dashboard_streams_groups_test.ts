@@ -1,7 +1,7 @@
 /** What the dashboard shows of a streams group (KIP-1071), in a real browser. */
 
 import assert from "node:assert/strict";
-import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
+import { findCoordinator } from "../../src/common/protocol/messages/10_find_coordinator.ts";
 import { startBroker } from "../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { becomes } from "../harness/eventually.ts";

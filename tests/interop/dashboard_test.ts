@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import type { Past } from "../../src/http/dashboard/snapshot.ts";
+import type { Past } from "../../src/tools/http/dashboard/snapshot.ts";
 import { BROWSER, findBrowser, TestBrowser, type WatchedPage, type Window } from "../harness/browser.ts";
 import { DemoProcess } from "../harness/demo.ts";
 import { becomes } from "../harness/eventually.ts";

@@ -1,18 +1,18 @@
 /** Makes a broker write a bit of everything that it can write today. */
 
 import { Buffer } from "node:buffer";
-import { offsetCommit } from "../../src/protocol/messages/08_offset_commit.ts";
-import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
-import { joinGroup } from "../../src/protocol/messages/11_join_group.ts";
-import { leaveGroup } from "../../src/protocol/messages/13_leave_group.ts";
-import { syncGroup } from "../../src/protocol/messages/14_sync_group.ts";
-import { createPartitions } from "../../src/protocol/messages/37_create_partitions.ts";
-import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
-import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
-import { initProducerId } from "../../src/protocol/messages/22_init_producer_id.ts";
-import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { compressionNames } from "../../src/records/compression/codec.ts";
-import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
+import { offsetCommit } from "../../src/common/protocol/messages/08_offset_commit.ts";
+import { findCoordinator } from "../../src/common/protocol/messages/10_find_coordinator.ts";
+import { joinGroup } from "../../src/common/protocol/messages/11_join_group.ts";
+import { leaveGroup } from "../../src/common/protocol/messages/13_leave_group.ts";
+import { syncGroup } from "../../src/common/protocol/messages/14_sync_group.ts";
+import { createPartitions } from "../../src/common/protocol/messages/37_create_partitions.ts";
+import { deleteTopics } from "../../src/common/protocol/messages/20_delete_topics.ts";
+import { deleteRecords } from "../../src/common/protocol/messages/21_delete_records.ts";
+import { initProducerId } from "../../src/common/protocol/messages/22_init_producer_id.ts";
+import { incrementalAlterConfigs } from "../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { compressionNames } from "../../src/common/records/compression/codec.ts";
+import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
 import { batch, type TestRecord } from "../harness/batches.ts";
 import { until } from "../harness/eventually.ts";
 import { createTopic, type Place, produceTo } from "../harness/requests.ts";

@@ -4,9 +4,9 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { startRealKafka } from "../../scripts/golden/real_kafka.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { offsetFetch } from "../../src/protocol/messages/09_offset_fetch.ts";
-import { describeConfigs } from "../../src/protocol/messages/32_describe_configs.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
+import { offsetFetch } from "../../src/common/protocol/messages/09_offset_fetch.ts";
+import { describeConfigs } from "../../src/common/protocol/messages/32_describe_configs.ts";
 import { batch } from "../harness/batches.ts";
 import { BrokerProcess, temporaryDirectory } from "../harness/broker.ts";
 import { startCluster } from "../harness/cluster.ts";

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { compressionNames } from "../../src/records/compression/codec.ts";
+import { compressionNames } from "../../src/common/records/compression/codec.ts";
 import { batch } from "../harness/batches.ts";
 import { BrokerProcess } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";

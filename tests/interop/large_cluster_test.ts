@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { mustSucceed } from "../../src/client/errors.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
 import { bootstrapOf, startBroker } from "../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { clientOf } from "../harness/client.ts";

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { compressionNames } from "../../src/records/compression/codec.ts";
+import { compressionNames } from "../../src/common/records/compression/codec.ts";
 import { createTopic, freshTopic, readAll } from "../harness/requests.ts";
 import { requires } from "../harness/requires.ts";
 import { isSampled } from "../harness/sample.ts";

@@ -2,15 +2,15 @@
 
 import assert from "node:assert/strict";
 import { smallBroker, startRealKafka } from "../../scripts/golden/real_kafka.ts";
-import type { Address } from "../../src/platform/network/network.ts";
-import { produce } from "../../src/protocol/messages/00_produce.ts";
-import { fetch } from "../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { apiVersions } from "../../src/protocol/messages/18_api_versions.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import { describeClientQuotas } from "../../src/protocol/messages/48_describe_client_quotas.ts";
-import { alterClientQuotas } from "../../src/protocol/messages/49_alter_client_quotas.ts";
-import type { Api, Encodable } from "../../src/protocol/schema.ts";
+import type { Address } from "../../src/common/platform/network/network.ts";
+import { produce } from "../../src/common/protocol/messages/00_produce.ts";
+import { fetch } from "../../src/common/protocol/messages/01_fetch.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
+import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
+import { describeClientQuotas } from "../../src/common/protocol/messages/48_describe_client_quotas.ts";
+import { alterClientQuotas } from "../../src/common/protocol/messages/49_alter_client_quotas.ts";
+import type { Api, Encodable } from "../../src/common/protocol/schema.ts";
 import { batch } from "../harness/batches.ts";
 import { startBroker } from "../harness/broker.ts";
 import { until } from "../harness/eventually.ts";

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { root, runProgram } from "../../scripts/checks/check.ts";
 import { BUNDLE_ENTRY, bundleForDeno } from "../../scripts/build/deno_bundle.ts";
 import { RELEASE_FILES, tagProblem } from "../../scripts/release.ts";
-import { VERSION } from "../../src/core/version.ts";
+import { VERSION } from "../../src/common/core/version.ts";
 import { denoPath } from "../../scripts/runtimes.ts";
 import { tryFeatures } from "../../scripts/trial/main.ts";
 import { temporaryDirectory } from "../harness/broker.ts";

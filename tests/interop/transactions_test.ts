@@ -1,7 +1,7 @@
 /** The transactional producers of real clients: records and offsets count together, or not at all. */
 
 import assert from "node:assert/strict";
-import { offsetFetch } from "../../src/protocol/messages/09_offset_fetch.ts";
+import { offsetFetch } from "../../src/common/protocol/messages/09_offset_fetch.ts";
 import { bootstrapOf } from "../harness/broker.ts";
 import { becomes } from "../harness/eventually.ts";
 import { createTopic, freshTopic } from "../harness/requests.ts";

@@ -1,12 +1,12 @@
 /** Real clients read a log with every unusual batch that compaction, repairs and elections write. */
 
 import assert from "node:assert/strict";
-import { uncleanMark } from "../../src/broker/replica/unclean_election.ts";
-import { concatenate } from "../../src/core/bytes/byte_writer.ts";
-import { placeholderFor } from "../../src/log/corruption/placeholder.ts";
-import { BatchView, setBaseOffset, setPartitionLeaderEpoch } from "../../src/records/batch.ts";
-import { emptyBatchOf } from "../../src/records/batch_builder.ts";
-import { txnMarkerBatch } from "../../src/records/txn_marker.ts";
+import { uncleanMark } from "../../src/engine/broker/replica/unclean_election.ts";
+import { concatenate } from "../../src/common/core/bytes/byte_writer.ts";
+import { placeholderFor } from "../../src/engine/log/corruption/placeholder.ts";
+import { BatchView, setBaseOffset, setPartitionLeaderEpoch } from "../../src/common/records/batch.ts";
+import { emptyBatchOf } from "../../src/common/records/batch_builder.ts";
+import { txnMarkerBatch } from "../../src/common/records/txn_marker.ts";
 import { batch } from "../harness/batches.ts";
 import { bootstrapOf, startBroker } from "../harness/broker.ts";
 import { createTopic } from "../harness/requests.ts";

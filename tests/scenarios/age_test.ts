@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { deleteTopic } from "../../src/admin/topics/delete.ts";
+import { deleteTopic } from "../../src/tools/admin/topics/delete.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { GroupAdmin } from "../../src/client/group/group_admin.ts";
 import { RENEWAL_INTERVAL_MS } from "../../src/client/group/member/commits.ts";
 import { GroupConsumer } from "../../src/client/group/member/group_consumer.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
-import { OFFSETS_TOPIC } from "../../src/core/topic_names.ts";
+import { OFFSETS_TOPIC } from "../../src/common/core/topic_names.ts";
 import { MirrorLab, recordOf, type Side } from "../simulator/mirror/mirror_lab.ts";
 
 /** Runs a test against one simulated node. `skip` advances the monotonic clock of `client`. */

@@ -1,6 +1,6 @@
 /** An application with `sluice/client` beside a simulated cluster. */
 
-import { silentLogger } from "../../src/core/logger.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
 import type { ClientAccess } from "../../src/package/client/access.ts";
 import { connectWith } from "../../src/package/client/client.ts";
 import type { ClientEvent } from "../../src/package/client/index.d.cts";

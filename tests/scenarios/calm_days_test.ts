@@ -1,8 +1,8 @@
 /** A cluster in which nothing fails is left in peace. `deno task long` runs more seeds. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
 import { SteadyWriter } from "../simulator/calm/steady_writer.ts";
 import { seeds } from "../harness/sample.ts";
 import { passes } from "./passes.ts";

@@ -1,14 +1,14 @@
 /** A client that pushes its metrics to several brokers (KIP-714), as a busy Java producer does. */
 
 import assert from "node:assert/strict";
-import { listConnections } from "../../src/admin/access/connections.ts";
-import { subscribeToClients } from "../../src/admin/cluster/telemetry.ts";
+import { listConnections } from "../../src/tools/admin/access/connections.ts";
+import { subscribeToClients } from "../../src/tools/admin/cluster/telemetry.ts";
 // A broker loads this module at its first use, which would take real time.
-import "../../src/broker/telemetry/receiver.ts";
+import "../../src/engine/broker/telemetry/receiver.ts";
 import { Cluster } from "../../src/client/cluster.ts";
-import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
-import { getTelemetrySubscriptions } from "../../src/protocol/messages/71_get_telemetry_subscriptions.ts";
-import { pushTelemetry } from "../../src/protocol/messages/72_push_telemetry.ts";
+import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
+import { getTelemetrySubscriptions } from "../../src/common/protocol/messages/71_get_telemetry_subscriptions.ts";
+import { pushTelemetry } from "../../src/common/protocol/messages/72_push_telemetry.ts";
 import { otlp } from "../harness/telemetry.ts";
 import { startApplication } from "./application.ts";
 import { SmallCluster } from "./small_cluster.ts";

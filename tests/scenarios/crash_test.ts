@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { DiskError } from "../../src/platform/disk.ts";
-import { NetworkError } from "../../src/platform/network/network.ts";
+import { DiskError } from "../../src/common/platform/disk.ts";
+import { NetworkError } from "../../src/common/platform/network/network.ts";
 import type { Death } from "../simulator/life.ts";
 import { Transcript } from "../simulator/transcript.ts";
 import { World } from "../simulator/world.ts";

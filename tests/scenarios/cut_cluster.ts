@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { Cluster } from "../../src/client/cluster.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
-import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
-import { silentLogger } from "../../src/core/logger.ts";
+import { encodeUtf8 } from "../../src/common/core/bytes/bytes.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
 import { BROKER_PORT, CONTROLLER_PORT, type NodeRole } from "../simulator/cluster/cluster_plan.ts";
 import { DEFAULT_TIMES } from "./large_cluster.ts";
 import { StagedCluster } from "./staged_cluster.ts";

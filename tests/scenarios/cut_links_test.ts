@@ -6,9 +6,9 @@
 import assert from "node:assert/strict";
 import { abortTransaction } from "../../src/client/admin/transactions.ts";
 import { Prng } from "../simulator/prng.ts";
-import { TRANSACTIONS_TOPIC } from "../../src/core/topic_names.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { addPartitionsToTxn } from "../../src/protocol/messages/24_add_partitions_to_txn.ts";
+import { TRANSACTIONS_TOPIC } from "../../src/common/core/topic_names.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { addPartitionsToTxn } from "../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
 import { isSampled, seeds, TEST_SEED } from "../harness/sample.ts";
 import { BROKER_PORT, CONTROLLER_PORT, type NodeRole } from "../simulator/cluster/cluster_plan.ts";
 import { CUT_KINDS, CutCluster, type CutKind, type DirectedLink } from "./cut_cluster.ts";

@@ -1,10 +1,10 @@
 /** What clients and operators see of a node that is cut off from its cluster, or that is its last survivor. */
 
 import assert from "node:assert/strict";
-import { clusterStatus } from "../../src/admin/cluster/status.ts";
-import { checkCluster } from "../../src/admin/health/operations.ts";
+import { clusterStatus } from "../../src/tools/admin/cluster/status.ts";
+import { checkCluster } from "../../src/tools/admin/health/operations.ts";
 import { ClientConnection } from "../../src/client/connection/connection.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
 import { CutCluster } from "./cut_cluster.ts";
 import { BOTH, type StagedCluster } from "./staged_cluster.ts";
 

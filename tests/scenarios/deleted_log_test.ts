@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import type { Uuid } from "../../src/core/ids.ts";
-import { LogManager } from "../../src/log/log_manager.ts";
-import type { PartitionLog } from "../../src/log/partition_log.ts";
+import type { Uuid } from "../../src/common/core/ids.ts";
+import { LogManager } from "../../src/engine/log/log_manager.ts";
+import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
 import type { Machine } from "../simulator/machine.ts";
 import { Transcript } from "../simulator/transcript.ts";
 import { World } from "../simulator/world.ts";

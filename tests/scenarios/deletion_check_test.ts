@@ -1,8 +1,8 @@
 /** What the simulator demands of DeleteRecords, step by step in a small cluster. */
 
 import assert from "node:assert/strict";
-import { produce } from "../../src/protocol/messages/00_produce.ts";
-import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
+import { produce } from "../../src/common/protocol/messages/00_produce.ts";
+import { deleteRecords } from "../../src/common/protocol/messages/21_delete_records.ts";
 import { DeletionCheck } from "../simulator/checks/deletion/deletion_check.ts";
 import { batch } from "../harness/batches.ts";
 import { SmallCluster } from "./small_cluster.ts";

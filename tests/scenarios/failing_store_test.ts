@@ -5,11 +5,11 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import type { NodeId, Uuid } from "../../src/core/ids.ts";
-import { silentLogger } from "../../src/core/logger.ts";
+import type { NodeId, Uuid } from "../../src/common/core/ids.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
 import { Prng } from "../simulator/prng.ts";
-import type { PartitionLog } from "../../src/log/partition_log.ts";
-import { RetentionClock } from "../../src/log/retention/retention_clock.ts";
+import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
+import { RetentionClock } from "../../src/engine/log/retention/retention_clock.ts";
 import { StoredRanges } from "../simulator/checks/deletion/stored_ranges.ts";
 import { storeKinds } from "../simulator/faults/fault_kinds.ts";
 import { troubleStore } from "../simulator/faults/store_faults.ts";
@@ -18,11 +18,11 @@ import { MachineClock, MachineTimers } from "../simulator/machine_time.ts";
 import { Scheduler } from "../simulator/scheduler.ts";
 import { Bucket } from "../simulator/store/bucket.ts";
 import { Transcript } from "../simulator/transcript.ts";
-import { StoreError } from "../../src/tier/store/object_store.ts";
-import { PartitionTier } from "../../src/tier/partition_tier.ts";
-import { BrokerConfig } from "../../src/config/broker_config.ts";
-import { StoreScheduler } from "../../src/tier/store_scheduler.ts";
-import { ReadMemory } from "../../src/tier/read/read_memory.ts";
+import { StoreError } from "../../src/engine/tier/store/object_store.ts";
+import { PartitionTier } from "../../src/engine/tier/partition_tier.ts";
+import { BrokerConfig } from "../../src/common/config/broker_config.ts";
+import { StoreScheduler } from "../../src/engine/tier/store_scheduler.ts";
+import { ReadMemory } from "../../src/engine/tier/read/read_memory.ts";
 import { soleWriter } from "../harness/store_permissions.ts";
 import { fillLog, logOf, readStored } from "../harness/tier_world.ts";
 

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
 import { readmitNode, removeNode } from "../../src/client/admin/brokers.ts";
-import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
+import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../src/common/protocol/messages/20_delete_topics.ts";
 import { soundStore } from "../simulator/store/store_conduct.ts";
 import { BOTH, SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
 import { fill, twoReplicas } from "./two_replicas.ts";

@@ -1,10 +1,10 @@
 /** The first transaction with offsets creates `__consumer_offsets`. kafkajs does not retry the request that does so. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
-import { initProducerId } from "../../src/protocol/messages/22_init_producer_id.ts";
-import { addOffsetsToTxn } from "../../src/protocol/messages/25_add_offsets_to_txn.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { findCoordinator } from "../../src/common/protocol/messages/10_find_coordinator.ts";
+import { initProducerId } from "../../src/common/protocol/messages/22_init_producer_id.ts";
+import { addOffsetsToTxn } from "../../src/common/protocol/messages/25_add_offsets_to_txn.ts";
 import { StagedCluster } from "./staged_cluster.ts";
 
 Deno.test("AddOffsetsToTxn waits for a slow controller to create the offsets topic", async () => {

@@ -1,7 +1,7 @@
 /** Forwarding at moments that random seeds rarely meet. */
 
 import assert from "node:assert/strict";
-import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { batch } from "../harness/batches.ts";
 import { StagedCluster } from "./staged_cluster.ts";
 

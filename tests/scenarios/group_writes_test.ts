@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../simulator/prng.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { produce } from "../../src/protocol/messages/00_produce.ts";
-import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
-import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
-import { initProducerId } from "../../src/protocol/messages/22_init_producer_id.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { produce } from "../../src/common/protocol/messages/00_produce.ts";
+import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
+import { findCoordinator } from "../../src/common/protocol/messages/10_find_coordinator.ts";
+import { initProducerId } from "../../src/common/protocol/messages/22_init_producer_id.ts";
 import { batch } from "../harness/batches.ts";
 import { BOTH, SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
 

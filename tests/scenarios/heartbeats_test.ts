@@ -1,7 +1,7 @@
 /** Brokers and their controller after a network that was cut: who is well again is soon heard. */
 
 import assert from "node:assert/strict";
-import type { NodeId } from "../../src/core/ids.ts";
+import type { NodeId } from "../../src/common/core/ids.ts";
 import { SmallCluster } from "./small_cluster.ts";
 
 /** Half of a session in the small cluster. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { BrokerConfig } from "../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../src/common/config/broker_config.ts";
 import { SimNode } from "../simulator/cluster/sim_node.ts";
 import { Transcript } from "../simulator/transcript.ts";
 import { World } from "../simulator/world.ts";

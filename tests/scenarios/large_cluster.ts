@@ -1,10 +1,10 @@
 /** Takes a simulated cluster of many brokers through ordinary events, and counts the traffic of each event. */
 
 import assert from "node:assert/strict";
-import { sum } from "../../src/core/collections/lists.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import { unregisterBroker } from "../../src/protocol/messages/64_unregister_broker.ts";
+import { sum } from "../../src/common/core/collections/lists.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
+import { unregisterBroker } from "../../src/common/protocol/messages/64_unregister_broker.ts";
 import { chargeForTraffic } from "../simulator/calm/starvation.ts";
 import { type NodeRole, rackOf } from "../simulator/cluster/cluster_plan.ts";
 import type { SimNode } from "../simulator/cluster/sim_node.ts";

@@ -6,14 +6,14 @@
 import assert from "node:assert/strict";
 import { ResourceType } from "../../src/client/admin/configs.ts";
 import { ClientConnection } from "../../src/client/connection/connection.ts";
-import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
+import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
 import { Prng } from "../simulator/prng.ts";
-import { type MetadataImage, topicConfigs } from "../../src/metadata/image.ts";
-import { NetworkError } from "../../src/platform/network/network.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
-import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { type MetadataImage, topicConfigs } from "../../src/common/metadata/image.ts";
+import { NetworkError } from "../../src/common/platform/network/network.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../src/common/protocol/messages/20_delete_topics.ts";
+import { incrementalAlterConfigs } from "../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { seeds, TEST_SEED } from "../harness/sample.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 

@@ -1,11 +1,11 @@
 /** What tools and the dashboard learn of a group while its coordinator moves and loads. */
 
 import assert from "node:assert/strict";
-import { findGroup } from "../../src/admin/groups/describe.ts";
+import { findGroup } from "../../src/tools/admin/groups/describe.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { isOutage } from "../../src/client/outlast.ts";
 import { GroupAdmin } from "../../src/client/group/group_admin.ts";
-import { groupsOf } from "../../src/http/dashboard/sampling/snapshots.ts";
+import { groupsOf } from "../../src/tools/http/dashboard/sampling/snapshots.ts";
 import { SMALL_INTERNAL_TOPICS, startApplication } from "./application.ts";
 import { SINGLE_NODE, SmallCluster } from "./small_cluster.ts";
 

@@ -1,7 +1,7 @@
 /** What the simulator takes for lost: no second node may lose anything meanwhile. */
 
 import assert from "node:assert/strict";
-import { findCoordinator } from "../../src/protocol/messages/10_find_coordinator.ts";
+import { findCoordinator } from "../../src/common/protocol/messages/10_find_coordinator.ts";
 import { soundDisk } from "../simulator/disk/disk_faults.ts";
 import { SmallCluster } from "./small_cluster.ts";
 import { batch } from "../harness/batches.ts";

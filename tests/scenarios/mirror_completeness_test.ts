@@ -1,9 +1,9 @@
 /** A mirror passes `verify` and `promote` only if nothing is missing, and a fault of the source affects only its part. */
 
 import assert from "node:assert/strict";
-import { alterMirror, pauseMirror, resumeMirror } from "../../src/admin/mirrors/change.ts";
-import { promoteMirror } from "../../src/admin/mirrors/promote.ts";
-import { compareMirror, verifyMirror } from "../../src/admin/mirrors/verify.ts";
+import { alterMirror, pauseMirror, resumeMirror } from "../../src/tools/admin/mirrors/change.ts";
+import { promoteMirror } from "../../src/tools/admin/mirrors/promote.ts";
+import { compareMirror, verifyMirror } from "../../src/tools/admin/mirrors/verify.ts";
 import { topicConfigValue } from "../../src/client/admin/configs.ts";
 import { deleteTopics, trimPartitions } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
@@ -11,13 +11,13 @@ import { GroupAdmin } from "../../src/client/group/group_admin.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
-import { ConfigResourceType } from "../../src/metadata/image.ts";
-import { createPartitions } from "../../src/protocol/messages/37_create_partitions.ts";
-import { uncleanMark } from "../../src/broker/replica/unclean_election.ts";
-import { mirrorClientId } from "../../src/metadata/mirrors.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { NO_TIMESTAMP } from "../../src/records/batch.ts";
+import { ConfigResourceType } from "../../src/common/metadata/image.ts";
+import { createPartitions } from "../../src/common/protocol/messages/37_create_partitions.ts";
+import { uncleanMark } from "../../src/engine/broker/replica/unclean_election.ts";
+import { mirrorClientId } from "../../src/common/metadata/mirrors.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { incrementalAlterConfigs } from "../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { NO_TIMESTAMP } from "../../src/common/records/batch.ts";
 import {
   MIRROR as mirror,
   type MirrorLab,

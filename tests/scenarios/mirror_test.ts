@@ -2,16 +2,16 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { checkCluster } from "../../src/admin/health/operations.ts";
-import { pauseMirror, resumeMirror } from "../../src/admin/mirrors/change.ts";
-import { deleteMirror, promoteMirror } from "../../src/admin/mirrors/promote.ts";
-import { verifyMirror } from "../../src/admin/mirrors/verify.ts";
-import { changesIn } from "../../src/admin/plan.ts";
+import { checkCluster } from "../../src/tools/admin/health/operations.ts";
+import { pauseMirror, resumeMirror } from "../../src/tools/admin/mirrors/change.ts";
+import { deleteMirror, promoteMirror } from "../../src/tools/admin/mirrors/promote.ts";
+import { verifyMirror } from "../../src/tools/admin/mirrors/verify.ts";
+import { changesIn } from "../../src/tools/admin/plan.ts";
 import { alterConfigs, ResourceType, topicConfigValue } from "../../src/client/admin/configs.ts";
 import { deleteTopics, growTopic, trimPartitions } from "../../src/client/admin/topics.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
-import { OFFSETS_TOPIC } from "../../src/core/topic_names.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import { OFFSETS_TOPIC } from "../../src/common/core/topic_names.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import {
   MIRROR as mirror,
   MirrorLab,

@@ -1,10 +1,10 @@
 /** A replica has moved to another disk of its broker, and the broker starts without that disk. */
 
 import assert from "node:assert/strict";
-import { reportedMissing } from "../../src/broker/repair/corrupt_replicas.ts";
-import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
-import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
-import { alterReplicaLogDirs } from "../../src/protocol/messages/34_alter_replica_log_dirs.ts";
+import { reportedMissing } from "../../src/engine/broker/repair/corrupt_replicas.ts";
+import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
+import { deleteTopics } from "../../src/common/protocol/messages/20_delete_topics.ts";
+import { alterReplicaLogDirs } from "../../src/common/protocol/messages/34_alter_replica_log_dirs.ts";
 import { place } from "../simulator/disk/copies.ts";
 import { Directory } from "../simulator/disk/directory.ts";
 import { StagedCluster } from "./staged_cluster.ts";

@@ -1,9 +1,9 @@
 /** The folder of another topic with the same name neither hides the loss of a log nor makes one up. */
 
 import assert from "node:assert/strict";
-import { reportedMissing } from "../../src/broker/repair/corrupt_replicas.ts";
-import { ZERO_UUID } from "../../src/core/bytes/uuid.ts";
-import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
+import { reportedMissing } from "../../src/engine/broker/repair/corrupt_replicas.ts";
+import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
+import { deleteTopics } from "../../src/common/protocol/messages/20_delete_topics.ts";
 import { copyOf, place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";

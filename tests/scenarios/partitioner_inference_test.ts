@@ -1,16 +1,16 @@
 /** However a topic has grown, Sluice places a key as the topic's producers would, or as Java does, with a warning if a sampled key disagrees. */
 
 import assert from "node:assert/strict";
-import { Target } from "../../src/admin/records/input/target.ts";
-import type { InputRecord } from "../../src/admin/records/input_record.ts";
+import { Target } from "../../src/tools/admin/records/input/target.ts";
+import type { InputRecord } from "../../src/tools/admin/records/input_record.ts";
 import { createMissingTopics, growTopic } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
 import { partitioningOf } from "../../src/client/key_placement.ts";
 import { PARTITIONER_NAMES, PARTITIONERS } from "../../src/client/partitioner.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
-import { encodeUtf8 } from "../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../simulator/prng.ts";
-import { OPTION_NAMES } from "../../src/http/rest/records/record_json.ts";
+import { OPTION_NAMES } from "../../src/tools/http/rest/records/record_json.ts";
 import { sized, TEST_SEED } from "../harness/sample.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 

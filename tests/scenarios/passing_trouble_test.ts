@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { Cluster } from "../../src/client/cluster.ts";
 import { GroupConsumer } from "../../src/client/group/member/group_consumer.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
-import { silentLogger } from "../../src/core/logger.ts";
-import { every } from "../../src/platform/time/repeater.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
+import { every } from "../../src/common/platform/time/repeater.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 
 /** Starts three nodes, some seconds apart, with a producer and a group's consumer. */

@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { freshTopic } from "../../src/admin/topics/partitions.ts";
+import { freshTopic } from "../../src/tools/admin/topics/partitions.ts";
 import { deleteTopics, trimPartitions } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { type RangeOptions, RangeReader } from "../../src/client/consumer/range_reader.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
 import { Prng } from "../simulator/prng.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { MirrorLab, recordOf, TRANSACTIONS } from "../simulator/mirror/mirror_lab.ts";
 
 const topic = "orders";

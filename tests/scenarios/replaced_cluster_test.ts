@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Prng } from "../simulator/prng.ts";
 import type { Client, ConsumeOptions, Subscribed } from "../../src/package/client/index.d.cts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
 import { seeds } from "../harness/sample.ts";
 import { startApplication } from "./application.ts";
 

@@ -1,8 +1,8 @@
 /** A single controller that is restored from a backup, and makes changes before its broker returns. */
 
 import assert from "node:assert/strict";
-import type { Partition } from "../../src/broker/replica/partition.ts";
-import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import type { Partition } from "../../src/engine/broker/replica/partition.ts";
+import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { batch } from "../harness/batches.ts";
 import { place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";

@@ -1,7 +1,7 @@
 /** Producers that outlive the restore of their cluster. */
 
 import assert from "node:assert/strict";
-import { initProducerId } from "../../src/protocol/messages/22_init_producer_id.ts";
+import { initProducerId } from "../../src/common/protocol/messages/22_init_producer_id.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 
 Deno.test("a node restored from a backup reuses no producer id that it issued after the backup", async () => {

@@ -1,7 +1,7 @@
 /** A run counts as healed only when the network has caught up. */
 
 import assert from "node:assert/strict";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
 import { SmallCluster } from "./small_cluster.ts";
 
 Deno.test("the simulated network reports isRetransmitting while a request awaits retransmission over a restored link", async () => {

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { operations } from "../../src/admin/operations.ts";
+import { operations } from "../../src/tools/admin/operations.ts";
 import { catalog } from "../../src/cli/catalog.ts";
 import { type Group, type Leaf, route } from "../../src/cli/command_tree.ts";
 import { runScript } from "./round_trips/script.ts";

@@ -1,8 +1,8 @@
 /** A disk that gets more than it can write slows its producers, and costs the cluster nothing else. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { produce } from "../../src/protocol/messages/00_produce.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { produce } from "../../src/common/protocol/messages/00_produce.ts";
 import { batch } from "../harness/batches.ts";
 import { StagedCluster } from "./staged_cluster.ts";
 

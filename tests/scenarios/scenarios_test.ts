@@ -1,7 +1,7 @@
 /** What the simulator found, told again step by step, so that it stays found whatever the seeds do. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { Scenario } from "./scenario.ts";
 
 for (const how of ["process", "power"] as const) {

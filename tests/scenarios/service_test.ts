@@ -1,12 +1,12 @@
 /** A service written with `sluice/client`, through the restarts, freezes, bursts and quiet hours of an ordinary day. */
 
 import assert from "node:assert/strict";
-import { silentLogger } from "../../src/core/logger.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
 import type { ClientAccess } from "../../src/package/client/access.ts";
 import { connectWith } from "../../src/package/client/client.ts";
 import type { ClientEvent, Job, WorkOptions } from "../../src/package/client/index.d.cts";
-import type { Connection, Network } from "../../src/platform/network/network.ts";
-import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import type { Connection, Network } from "../../src/common/platform/network/network.ts";
+import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { SmallCluster } from "./small_cluster.ts";
 
 const numbers = (length: number) => Array.from({ length }, (_, index) => index);

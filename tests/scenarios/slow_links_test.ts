@@ -5,7 +5,7 @@ import { Cluster } from "../../src/client/cluster.ts";
 import { Fetcher } from "../../src/client/consumer/fetcher.ts";
 import type { DeliveryReport, ProducerOptions } from "../../src/client/producer/options.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
-import { silentLogger } from "../../src/core/logger.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
 import { soundLink } from "../simulator/network/link.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 import { ShareWorker } from "../../src/client/share/worker.ts";

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { ClientConnection } from "../../src/client/connection/connection.ts";
-import { BrokerConfig } from "../../src/config/broker_config.ts";
-import type { Platform } from "../../src/platform/platform.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
+import { BrokerConfig } from "../../src/common/config/broker_config.ts";
+import type { Platform } from "../../src/common/platform/platform.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
 import { type ClusterPlan, clusterSettings, type NodeRole } from "../simulator/cluster/cluster_plan.ts";
 import { SimCluster } from "../simulator/cluster/sim_cluster.ts";
 import { SimNode } from "../simulator/cluster/sim_node.ts";

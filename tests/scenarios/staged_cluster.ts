@@ -2,18 +2,18 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import type { Partition } from "../../src/broker/replica/partition.ts";
+import type { Partition } from "../../src/engine/broker/replica/partition.ts";
 import { ClientConnection } from "../../src/client/connection/connection.ts";
 import { FetchedRecords } from "../../src/client/consumer/fetched.ts";
-import { BrokerConfig } from "../../src/config/broker_config.ts";
-import { decodeUtf8 } from "../../src/core/bytes/bytes.ts";
-import type { Platform } from "../../src/platform/platform.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { fetch } from "../../src/protocol/messages/01_fetch.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import { electLeaders } from "../../src/protocol/messages/43_elect_leaders.ts";
-import type { Api, Decoded, Encodable } from "../../src/protocol/schema.ts";
-import { txnMarkerBatch } from "../../src/records/txn_marker.ts";
+import { BrokerConfig } from "../../src/common/config/broker_config.ts";
+import { decodeUtf8 } from "../../src/common/core/bytes/bytes.ts";
+import type { Platform } from "../../src/common/platform/platform.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../src/common/protocol/messages/01_fetch.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
+import { electLeaders } from "../../src/common/protocol/messages/43_elect_leaders.ts";
+import type { Api, Decoded, Encodable } from "../../src/common/protocol/schema.ts";
+import { txnMarkerBatch } from "../../src/common/records/txn_marker.ts";
 import { batch, type TestRecord } from "../harness/batches.ts";
 import { type ClusterPlan, clusterSettings, type NodeRole } from "../simulator/cluster/cluster_plan.ts";
 import { SimCluster } from "../simulator/cluster/sim_cluster.ts";
@@ -24,7 +24,7 @@ import { Transcript } from "../simulator/transcript.ts";
 import { World } from "../simulator/world.ts";
 import { Bucket } from "../simulator/store/bucket.ts";
 import { Cluster } from "../../src/client/cluster.ts";
-import { silentLogger } from "../../src/core/logger.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
 
 const TIMEOUT_US = 60e6;
 const AGAIN_MS = 200;

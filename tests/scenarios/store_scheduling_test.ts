@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { listOffsets } from "../../src/protocol/messages/02_list_offsets.ts";
-import { deleteRecords } from "../../src/protocol/messages/21_delete_records.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
+import { deleteRecords } from "../../src/common/protocol/messages/21_delete_records.ts";
 import { soundStore } from "../simulator/store/store_conduct.ts";
 import { BOTH, SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { crcPartitionOfKey, partitionOfKey } from "../../src/client/partitioner.ts";
-import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
+import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/application.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import { type KStream, stream, table } from "../../src/stream/index.ts";

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { crcPartitionOfKey, PARTITIONERS, partitionOfKey } from "../../src/client/partitioner.ts";
-import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
-import { encoderOf, withId } from "../../src/schemas/wire_format.ts";
+import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
+import { encoderOf, withId } from "../../src/common/schemas/wire_format.ts";
 import { declared } from "../../src/stream/graph/application.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import { type KStream, type KTable, schema, stream, table } from "../../src/stream/index.ts";

@@ -5,7 +5,7 @@ import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { alterConfigs, ResourceType, topicConfigValues } from "../../src/client/admin/configs.ts";
 import { deleteTopics, growTopic } from "../../src/client/admin/topics.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
-import { encodeUtf8, textOf } from "../../src/core/bytes/bytes.ts";
+import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/application.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import { type KStream, session, store, stream, table, untilWindowCloses } from "../../src/stream/index.ts";

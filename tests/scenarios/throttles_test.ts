@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
-import { produce } from "../../src/protocol/messages/00_produce.ts";
-import { alterReplicaLogDirs } from "../../src/protocol/messages/34_alter_replica_log_dirs.ts";
-import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
-import { alterClientQuotas } from "../../src/protocol/messages/49_alter_client_quotas.ts";
-import { fetch } from "../../src/protocol/messages/01_fetch.ts";
+import { produce } from "../../src/common/protocol/messages/00_produce.ts";
+import { alterReplicaLogDirs } from "../../src/common/protocol/messages/34_alter_replica_log_dirs.ts";
+import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
+import { alterClientQuotas } from "../../src/common/protocol/messages/49_alter_client_quotas.ts";
+import { fetch } from "../../src/common/protocol/messages/01_fetch.ts";
 import { batch } from "../harness/batches.ts";
 import { BOTH, SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
 

@@ -5,10 +5,10 @@
 
 import assert from "node:assert/strict";
 import type { ClientConnection } from "../../src/client/connection/connection.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { metadata } from "../../src/protocol/messages/03_metadata.ts";
-import { createTopics } from "../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../src/protocol/messages/20_delete_topics.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
+import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../src/common/protocol/messages/20_delete_topics.ts";
 import { SINGLE_NODE, SmallCluster } from "./small_cluster.ts";
 
 const ROUNDS = 25;

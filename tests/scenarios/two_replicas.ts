@@ -1,7 +1,7 @@
 /** A staged cluster with one replicated topic "t", and the steps that its tests share. */
 
 import assert from "node:assert/strict";
-import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
 
 export const COMPACTED = {

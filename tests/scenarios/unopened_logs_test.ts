@@ -1,10 +1,10 @@
 /** A broker that cannot open a log leaves the partition to the other replicas, and returns when the log opens. */
 
 import assert from "node:assert/strict";
-import { DiskError, type DiskErrorCode } from "../../src/platform/disk.ts";
+import { DiskError, type DiskErrorCode } from "../../src/common/platform/disk.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 import { failedChecks } from "../simulator/checks/health_check.ts";
-import { checkCluster } from "../../src/admin/health/operations.ts";
+import { checkCluster } from "../../src/tools/admin/health/operations.ts";
 
 const RECORD = [{ key: "k", value: "v" }];
 

@@ -1,23 +1,23 @@
 /** Workers in situations that need exact timing: locks and groups that go unannounced, power cuts, slow closes. */
 
 import assert from "node:assert/strict";
-import { listJobs } from "../../src/admin/groups/jobs.ts";
+import { listJobs } from "../../src/tools/admin/groups/jobs.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { fetchOnce } from "../../src/client/consumer/fetch_once.ts";
 import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
 import { ShareWorker, type WorkerOptions } from "../../src/client/share/worker.ts";
-import { nameOf } from "../../src/coordinator/share/state_requests.ts";
-import { partitionForName } from "../../src/core/bytes/java_hash.ts";
-import { sum } from "../../src/core/collections/lists.ts";
-import { silentLogger } from "../../src/core/logger.ts";
-import { SHARE_STATE_TOPIC } from "../../src/core/topic_names.ts";
+import { nameOf } from "../../src/engine/coordinator/share/state_requests.ts";
+import { partitionForName } from "../../src/common/core/bytes/java_hash.ts";
+import { sum } from "../../src/common/core/collections/lists.ts";
+import { silentLogger } from "../../src/common/core/logger.ts";
+import { SHARE_STATE_TOPIC } from "../../src/common/core/topic_names.ts";
 import type { ClientAccess } from "../../src/package/client/access.ts";
 import { connectWith } from "../../src/package/client/client.ts";
-import { ErrorCode } from "../../src/protocol/error_codes.ts";
-import { deleteGroups } from "../../src/protocol/messages/42_delete_groups.ts";
-import { deleteShareGroupState } from "../../src/protocol/messages/86_delete_share_group_state.ts";
+import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
+import { deleteGroups } from "../../src/common/protocol/messages/42_delete_groups.ts";
+import { deleteShareGroupState } from "../../src/common/protocol/messages/86_delete_share_group_state.ts";
 import { SmallCluster } from "./small_cluster.ts";
 
 const LOCK_MS = 30_000;

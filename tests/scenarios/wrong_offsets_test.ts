@@ -1,10 +1,10 @@
 /** Batches with wrong offsets stay in their file. Their loss is reported and ended like one that has a placeholder. */
 
 import assert from "node:assert/strict";
-import { reportedMissing } from "../../src/broker/repair/corrupt_replicas.ts";
-import { ConfigResourceType } from "../../src/metadata/image.ts";
-import { incrementalAlterConfigs } from "../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { alterPartitionReassignments } from "../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { reportedMissing } from "../../src/engine/broker/repair/corrupt_replicas.ts";
+import { ConfigResourceType } from "../../src/common/metadata/image.ts";
+import { incrementalAlterConfigs } from "../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { place } from "../simulator/disk/copies.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
 import { type SegmentFile, segmentFiles } from "../simulator/disk/segment_files.ts";

@@ -3,7 +3,7 @@
 import { createHook } from "node:async_hooks";
 import { nextIteration } from "../../scripts/simulation/simulation_host.ts";
 import { main } from "../../src/cli/main.ts";
-import type { Platform } from "../../src/platform/platform.ts";
+import type { Platform } from "../../src/common/platform/platform.ts";
 import { FakeProcess } from "../unit/cli/fake_process.ts";
 import type { World } from "./world.ts";
 

@@ -1,8 +1,8 @@
 /** A simulated machine: a disk, clocks and a place in the network, and the process that runs on it. */
 
-import { assert } from "../../src/core/assert.ts";
+import { assert } from "../../src/common/core/assert.ts";
 import type { Prng } from "./prng.ts";
-import type { Platform } from "../../src/platform/platform.ts";
+import type { Platform } from "../../src/common/platform/platform.ts";
 import { DiskFaults } from "./disk/disk_faults.ts";
 import { Medium } from "./disk/medium.ts";
 import { SimDisk } from "./disk/sim_disk.ts";

@@ -1,6 +1,6 @@
 /** The clocks and timers of one machine: they drift against the world's time, and the wall clock may jump. */
 
-import type { Clock, Timer, Timers } from "../../src/platform/platform.ts";
+import type { Clock, Timer, Timers } from "../../src/common/platform/platform.ts";
 import type { Life } from "./life.ts";
 import type { Scheduler } from "./scheduler.ts";
 

@@ -5,7 +5,7 @@
  * additions, shifts and XORs.
  */
 
-import { assert } from "../../src/core/assert.ts";
+import { assert } from "../../src/common/core/assert.ts";
 
 const TWO_POW_32 = 4294967296;
 

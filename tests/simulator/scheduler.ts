@@ -4,8 +4,8 @@
  * event loop, before which every engine runs its microtasks.
  */
 
-import { assert } from "../../src/core/assert.ts";
-import { Heap } from "../../src/core/collections/heap.ts";
+import { assert } from "../../src/common/core/assert.ts";
+import { Heap } from "../../src/common/core/collections/heap.ts";
 import type { Life } from "./life.ts";
 import type { Transcript } from "./transcript.ts";
 

@@ -1,6 +1,6 @@
 /** Adds the log of a node to the transcript. An error that no fault explains is a finding. */
 
-import type { LogFields, Logger } from "../../src/core/logger.ts";
+import type { LogFields, Logger } from "../../src/common/core/logger.ts";
 import type { Life } from "./life.ts";
 import type { World } from "./world.ts";
 

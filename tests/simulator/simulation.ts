@@ -3,8 +3,8 @@
  * make progress. At the end the remaining data is checked against all guarantees.
  */
 
-import { invariants } from "../../src/core/assert.ts";
-import { debugging } from "../../src/core/debugging.ts";
+import { invariants } from "../../src/common/core/assert.ts";
+import { debugging } from "../../src/common/core/debugging.ts";
 import { operate } from "./operator/operator_run.ts";
 import type { Prng } from "./prng.ts";
 import { CalmRun } from "./calm/calm_run.ts";
@@ -37,7 +37,7 @@ import type { Host } from "./scheduler.ts";
 import { Transcript } from "./transcript.ts";
 import { type ClientChoice, Workload } from "./workload.ts";
 import { World } from "./world.ts";
-import { topicConfigs } from "../../src/metadata/image.ts";
+import { topicConfigs } from "../../src/common/metadata/image.ts";
 
 /** What is run. */
 export interface RunOptions {

@@ -1,7 +1,7 @@
 /** A simulated world: its time, network, machines, and findings. */
 
-import type { InvariantError } from "../../src/core/assert.ts";
-import { messageOf } from "../../src/core/errors.ts";
+import type { InvariantError } from "../../src/common/core/assert.ts";
+import { messageOf } from "../../src/common/core/errors.ts";
 import { Prng } from "./prng.ts";
 import { CONTROLLER_PORT } from "./cluster/cluster_plan.ts";
 import { Findings } from "./findings.ts";

@@ -1,9 +1,9 @@
 /** Sends single requests to a real broker, for transcripts that are compared with it. */
 
-import { ByteReader, ByteWriter } from "../../src/core/bytes/bytes.ts";
-import { codecOf, isFlexible } from "../../src/protocol/codec.ts";
-import { requestHeader, responseHeader } from "../../src/protocol/header.ts";
-import type { Api } from "../../src/protocol/schema.ts";
+import { ByteReader, ByteWriter } from "../../src/common/core/bytes/bytes.ts";
+import { codecOf, isFlexible } from "../../src/common/protocol/codec.ts";
+import { requestHeader, responseHeader } from "../../src/common/protocol/header.ts";
+import type { Api } from "../../src/common/protocol/schema.ts";
 
 // deno-lint-ignore no-explicit-any -- any message goes through here
 export type Body = any;

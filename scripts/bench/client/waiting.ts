@@ -3,10 +3,10 @@
  * due: `deno run -A scripts/bench/client/waiting.ts [--records N]`.
  */
 
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { connect } from "../../../src/package/client/client.ts";
-import { DELIVER_AT_HEADER } from "../../../src/protocol/records/queue_headers.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
+import { DELIVER_AT_HEADER } from "../../../src/common/protocol/records/queue_headers.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
 import { produceTo } from "../../../tests/harness/requests.ts";
 import { WireClient } from "../../../tests/harness/wire.ts";
 import { startBroker } from "../../testing/start_broker.ts";

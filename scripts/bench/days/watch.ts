@@ -1,7 +1,7 @@
 /** What a small client notices of a cluster: how long its records and its requests wait, and which leaders move. */
 
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import { decodeAnswer, exchange } from "../peers/probe.ts";
 import { sleep } from "../peers/process.ts";

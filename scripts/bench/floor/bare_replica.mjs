@@ -10,9 +10,9 @@
 import { Buffer } from "node:buffer";
 import { openSync, writeSync } from "node:fs";
 import process from "node:process";
-import { SENT_FROM_BYTES } from "../../../src/log/read/file_records.ts";
-import { sendFile } from "../../../src/platform/adapters/linux_calls.ts";
-import { extendCrc32c } from "../../../src/records/checksums/crc32c.ts";
+import { SENT_FROM_BYTES } from "../../../src/engine/log/read/file_records.ts";
+import { sendFile } from "../../../src/common/platform/adapters/linux_calls.ts";
+import { extendCrc32c } from "../../../src/common/records/checksums/crc32c.ts";
 
 const { Bun } = globalThis;
 const [role, path, ...ports] = process.argv.slice(2);

@@ -1,12 +1,12 @@
 /** Groups that ask for more than others; see {@link file://./offenders.ts}. */
 
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
-import { syncGroup } from "../../../src/protocol/messages/14_sync_group.ts";
-import { deleteGroups } from "../../../src/protocol/messages/42_delete_groups.ts";
-import { consumerGroupHeartbeat } from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
-import { streamsGroupHeartbeat } from "../../../src/protocol/messages/88_streams_group_heartbeat.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
+import { syncGroup } from "../../../src/common/protocol/messages/14_sync_group.ts";
+import { deleteGroups } from "../../../src/common/protocol/messages/42_delete_groups.ts";
+import { consumerGroupHeartbeat } from "../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
+import { streamsGroupHeartbeat } from "../../../src/common/protocol/messages/88_streams_group_heartbeat.ts";
 import { StreamThread, topologyOf } from "../../../tests/harness/streams_groups/thread.ts";
 import {
   createThem,

@@ -1,12 +1,12 @@
 /** Producers that make logs with very many of something; see {@link file://./offenders.ts}. */
 
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
-import { writeTxnMarkers } from "../../../src/protocol/messages/27_write_txn_markers.ts";
-import { fetch as fetchApi } from "../../../src/protocol/messages/01_fetch.ts";
-import { BatchCursor } from "../../../src/records/batch.ts";
-import { BatchBuilder, type BatchOptions } from "../../../src/records/batch_builder.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
+import { writeTxnMarkers } from "../../../src/common/protocol/messages/27_write_txn_markers.ts";
+import { fetch as fetchApi } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { BatchCursor } from "../../../src/common/records/batch.ts";
+import { BatchBuilder, type BatchOptions } from "../../../src/common/records/batch_builder.ts";
 import type { ClientConnection } from "../../../src/client/connection/connection.ts";
 import { createThem, openClient, tally, type Target } from "./offending_client.ts";
 import { sleep } from "../peers/process.ts";

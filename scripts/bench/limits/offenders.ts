@@ -4,16 +4,16 @@
  * measuring one nothing.
  */
 
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { alterUserScramCredentials } from "../../../src/protocol/messages/51_alter_user_scram_credentials.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { fetch as fetchApi } from "../../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { alterUserScramCredentials } from "../../../src/common/protocol/messages/51_alter_user_scram_credentials.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { fetch as fetchApi } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
 import { groupsOfLargeTopic, groupsThatGo, largeGroup, manyConsumers, manyTasks } from "./group_offenders.ts";
 import { fetchFrame, produceFrame, requestFrame } from "../shared/load.ts";
 import {

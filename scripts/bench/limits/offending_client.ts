@@ -1,12 +1,12 @@
 /** How the clients that ask for much speak to the broker that {@link file://./main.ts} has started for them. */
 
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
-import { VERSION } from "../../../src/core/version.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { deleteGroups } from "../../../src/protocol/messages/42_delete_groups.ts";
+import { VERSION } from "../../../src/common/core/version.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteGroups } from "../../../src/common/protocol/messages/42_delete_groups.ts";
 import { sleep } from "../peers/process.ts";
 
 /** The broker that is asked, and how many topics there are for the requests that name all. */

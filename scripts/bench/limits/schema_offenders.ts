@@ -1,11 +1,11 @@
 /** Schemas and records that are small and cost much; see {@link file://./offenders.ts}. Tests use them, too. */
 
-import { concatenate } from "../../../src/core/bytes/byte_writer.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
-import type { SchemaType } from "../../../src/schemas/schema.ts";
-import { withId } from "../../../src/schemas/wire_format.ts";
+import { concatenate } from "../../../src/common/core/bytes/byte_writer.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
+import type { SchemaType } from "../../../src/common/schemas/schema.ts";
+import { withId } from "../../../src/common/schemas/wire_format.ts";
 import { createThem, openClient, tally, type Target } from "./offending_client.ts";
 
 export interface CostlyRecord {

@@ -8,8 +8,8 @@
  */
 
 import assert from "node:assert/strict";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
 import { root } from "../../checks/check.ts";
 import { decodeAnswer, exchange } from "../peers/probe.ts";
 import { cpuSeconds, peakBytes, sleep } from "../peers/process.ts";

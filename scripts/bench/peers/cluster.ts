@@ -1,6 +1,6 @@
 /** A cluster of one peer that stays up for all workloads of its size. */
 
-import { issue, makeAuthority } from "../../../src/security/certificates/issue.ts";
+import { issue, makeAuthority } from "../../../src/common/security/certificates/issue.ts";
 import { freePort } from "../../testing/free_ports.ts";
 import type { Configs } from "./load_client.ts";
 import { DELETE_DELAY_MS, RETENTION_CHECK_MS } from "./measurement.ts";

@@ -16,7 +16,7 @@
  */
 
 import { existsSync } from "node:fs";
-import { messageOf } from "../../../src/core/errors.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
 import { kafkaTools } from "../../../tests/harness/kafka_tools.ts";
 import { countArgument, FLAG, numberArgument, refuse, taskArguments, TEXT } from "../../arguments.ts";
 import { root, runProgram } from "../../checks/check.ts";

@@ -1,10 +1,10 @@
 /** Asks a broker that is coming up until it takes a record: what a client can do at the earliest moment. */
 
-import { ByteReader } from "../../../src/core/bytes/bytes.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import type { Api, Decoded, Message } from "../../../src/protocol/schema.ts";
+import { ByteReader } from "../../../src/common/core/bytes/bytes.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import type { Api, Decoded, Message } from "../../../src/common/protocol/schema.ts";
 import { produceFrame, requestFrame } from "../shared/load.ts";
 import { sleep } from "./process.ts";
 

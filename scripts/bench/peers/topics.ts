@@ -1,10 +1,10 @@
 /** Creates, inspects and deletes the topics of a benchmark, for every peer alike. */
 
 import { type Admin, Kafka, logLevel } from "kafkajs";
-import { messageOf } from "../../../src/core/errors.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { check } from "../../../tests/harness/requests.ts";
 import { WireClient } from "../../../tests/harness/wire.ts";
 import { sleep } from "./process.ts";

@@ -11,7 +11,7 @@
 
 import { fetchFrame, type Load, produceFrame, requestFrame, run } from "../shared/load.ts";
 import { type Flame, flameGraph, heaviest, merged, totalOf } from "./flame_graph.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
 import { freePort } from "../../testing/free_ports.ts";
 import { spawnPeer } from "../peers/peer.ts";
 import { untilProduced } from "../peers/probe.ts";

@@ -10,10 +10,10 @@
  * processes by session, so `setsid -w bash -c 'echo -15 > /proc/self/autogroup; exec deno ...'`.
  */
 
-import { ByteReader } from "../../../src/core/bytes/bytes.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
+import { ByteReader } from "../../../src/common/core/bytes/bytes.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
 import { startBroker } from "../../testing/start_broker.ts";
 import { fetchFrame, produceFrame, requestFrame } from "../shared/load.ts";
 import { cpuSeconds, peakBytes, resetPeak, sleep, stolenSeconds } from "../peers/process.ts";

@@ -3,9 +3,9 @@
 import { addAcls } from "../../../src/client/admin/access/acls.ts";
 import { mustSucceed } from "../../../src/client/errors.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { TopicPermission } from "../../../src/security/acl/permissions.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { TopicPermission } from "../../../src/common/security/acl/permissions.ts";
 import { createApplicationTopics } from "../../../src/stream/deploy/topic.ts";
 import { bootstrapOf, startBroker } from "../../../tests/harness/broker.ts";
 import { asUser, clientOf } from "../../../tests/harness/client.ts";

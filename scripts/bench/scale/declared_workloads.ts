@@ -1,10 +1,10 @@
 /** A workload for each Kafka API, HTTP endpoint and admin operation, with the sample requests of the permission tests. */
 
-import { operations } from "../../../src/admin/operations.ts";
-import { nodeEndpoints } from "../../../src/http/login/needs.ts";
-import { registryRoutes } from "../../../src/http/registry/routes/routes.ts";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import type { Api } from "../../../src/protocol/schema.ts";
+import { operations } from "../../../src/tools/admin/operations.ts";
+import { nodeEndpoints } from "../../../src/tools/http/login/needs.ts";
+import { registryRoutes } from "../../../src/tools/http/registry/routes/routes.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import type { Api } from "../../../src/common/protocol/schema.ts";
 import { allApis } from "../../../tests/harness/permissions/apis.ts";
 import { sampleInputOf } from "../../../tests/harness/permissions/sample_inputs.ts";
 import { SAMPLES } from "../../../tests/harness/permissions/samples.ts";

@@ -3,8 +3,8 @@
 import type { Cluster } from "../../../src/client/cluster.ts";
 import { mustSucceed } from "../../../src/client/errors.ts";
 import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
-import { consumerGroupHeartbeat } from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
-import { shareGroupHeartbeat } from "../../../src/protocol/messages/76_share_group_heartbeat.ts";
+import { consumerGroupHeartbeat } from "../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
+import { shareGroupHeartbeat } from "../../../src/common/protocol/messages/76_share_group_heartbeat.ts";
 import { partitionsOf } from "../../../tests/harness/company.ts";
 import { sleep } from "../peers/process.ts";
 

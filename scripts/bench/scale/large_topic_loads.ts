@@ -1,13 +1,13 @@
 /** The workloads of `deno task scale --large-topics`: compaction, codecs, and a long run at the highest rate. */
 
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { sum } from "../../../src/core/collections/lists.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { sum } from "../../../src/common/core/collections/lists.ts";
 import { Prng } from "../../../tests/simulator/prng.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { BatchView, writeCrc } from "../../../src/records/batch.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
-import type { CompressionName } from "../../../src/records/compression/codec.ts";
-import { RecordCursor } from "../../../src/records/record.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { BatchView, writeCrc } from "../../../src/common/records/batch.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
+import type { CompressionName } from "../../../src/common/records/compression/codec.ts";
+import { RecordCursor } from "../../../src/common/records/record.ts";
 import { produceTo } from "../../../tests/harness/requests.ts";
 import type { WireClient } from "../../../tests/harness/wire.ts";
 import { anonymousBytes, cpuSeconds, sleep } from "../peers/process.ts";

@@ -6,7 +6,7 @@
  * ms, also while the topic is filled.
  */
 
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { createTopic, freshTopic } from "../../../tests/harness/requests.ts";
 import { WireClient } from "../../../tests/harness/wire.ts";
 import { prepareJava } from "../../golden/java.ts";

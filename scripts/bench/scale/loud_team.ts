@@ -2,11 +2,11 @@
 
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
 import { mustSucceed } from "../../../src/client/errors.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { batch } from "../../../tests/harness/batches.ts";
 import { clientOf, loginOf } from "../../../tests/harness/client.ts";
 import { Rest } from "../../../tests/harness/rest.ts";

@@ -4,8 +4,8 @@
  */
 
 import { parseArgs } from "node:util";
-import { addTo } from "../../../src/core/collections/lists.ts";
-import { messageOf } from "../../../src/core/errors.ts";
+import { addTo } from "../../../src/common/core/collections/lists.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
 import { root } from "../../checks/check.ts";
 import { type CompanyCluster, startCompanyCluster } from "./company_cluster.ts";
 import { declaredWorkloads } from "./declared_workloads.ts";

@@ -1,7 +1,7 @@
 /** Measures the CPU time and the longest stall of the nodes' serving threads. It needs Linux. */
 
-import { sum } from "../../../src/core/collections/lists.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
+import { sum } from "../../../src/common/core/collections/lists.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
 import type { BrokerProcess } from "../../../tests/harness/broker.ts";
 import { WireClient } from "../../../tests/harness/wire.ts";
 import { sleep } from "../peers/process.ts";

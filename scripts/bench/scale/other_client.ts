@@ -1,6 +1,6 @@
 /** A worker that sends a small request every 10 ms to the port that it is given, and posts each new longest wait. */
 
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
 import { WireClient } from "../../../tests/harness/wire.ts";
 import { sleep } from "../peers/process.ts";
 

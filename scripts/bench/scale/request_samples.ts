@@ -3,8 +3,8 @@
  * Each one first creates the member, transaction or session that it needs.
  */
 
-import { ConfigResourceType } from "../../../src/metadata/image.ts";
-import { TopicPermission } from "../../../src/security/acl/permissions.ts";
+import { ConfigResourceType } from "../../../src/common/metadata/image.ts";
+import { TopicPermission } from "../../../src/common/security/acl/permissions.ts";
 import { aclsOf } from "../../../tests/harness/permissions/grants.ts";
 import { StreamThread, topologyOf } from "../../../tests/harness/streams_groups/thread.ts";
 import { openTransaction } from "../../../tests/harness/open_transaction.ts";

@@ -1,7 +1,7 @@
 /** The workloads that take many requests, or none: idle time, mirrors and rebalances. */
 
 import { fileURLToPath } from "node:url";
-import { lazily } from "../../../src/core/work/lazily.ts";
+import { lazily } from "../../../src/common/core/work/lazily.ts";
 import { bootstrapOf, type BrokerProcess, startBroker } from "../../../tests/harness/broker.ts";
 import { partitionsOf } from "../../../tests/harness/company.ts";
 import { eventually } from "../../../tests/harness/eventually.ts";

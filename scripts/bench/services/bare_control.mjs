@@ -3,17 +3,17 @@
  * Every topic "service-N" exists, no leader ever changes, and every group has two members that join once.
  */
 
-import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
-import { syncGroup } from "../../../src/protocol/messages/14_sync_group.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
+import { ByteReader, ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
+import { syncGroup } from "../../../src/common/protocol/messages/14_sync_group.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
 
 export const NODES = 3;
 export const PARTITIONS = 6;

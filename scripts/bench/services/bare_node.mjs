@@ -12,7 +12,7 @@ import { Buffer } from "node:buffer";
 import { openSync, writeSync } from "node:fs";
 import process from "node:process";
 import { setImmediate } from "node:timers";
-import { crc32c } from "../../../src/records/checksums/crc32c.ts";
+import { crc32c } from "../../../src/common/records/checksums/crc32c.ts";
 import { controlPlane, NODES, PARTITIONS } from "./bare_control.mjs";
 
 const { Bun } = globalThis;

@@ -3,13 +3,13 @@
  * under way on each connection, and counts the answers. It speaks to the broker and to the bare server alike.
  */
 
-import { ByteWriter, concatenate } from "../../../src/core/bytes/bytes.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import type { Api } from "../../../src/protocol/schema.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
+import { ByteWriter, concatenate } from "../../../src/common/core/bytes/bytes.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import type { Api } from "../../../src/common/protocol/schema.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
 
 /** What to send and for how long. */
 export interface Load {

@@ -1,9 +1,9 @@
 /** What the benchmarks of one broker send: ready-made requests that cost the sender little. */
 
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { fetchFrame, type Load, type LoadResult, produceFrame, requestFrame, run } from "./load.ts";
 
 export interface Workload {

@@ -8,17 +8,17 @@
  * before each answer. Its segments are as Kafka stores them, so the first start finds no summary.
  */
 
-import type { NodeId } from "../../../src/core/ids.ts";
-import { uuidFromRandom } from "../../../src/core/bytes/uuid.ts";
-import { setPartitionLeaderEpoch } from "../../../src/records/batch.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
+import { uuidFromRandom } from "../../../src/common/core/bytes/uuid.ts";
+import { setPartitionLeaderEpoch } from "../../../src/common/records/batch.ts";
 import {
   INDEXES,
   LOG,
   MANIFEST,
   segmentKey,
   type TieredPartition,
-} from "../../../src/tier/catalogue/object_keys.ts";
-import { encodeManifest } from "../../../src/tier/catalogue/segment_manifest.ts";
+} from "../../../src/engine/tier/catalogue/object_keys.ts";
+import { encodeManifest } from "../../../src/engine/tier/catalogue/segment_manifest.ts";
 import { batch } from "../../../tests/harness/batches.ts";
 import { temporaryDirectory } from "../../../tests/harness/broker.ts";
 import { mockBucket } from "../../../tests/harness/bucket_mock.ts";

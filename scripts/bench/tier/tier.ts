@@ -9,7 +9,7 @@
  * much of that is waiting for one: "own" leaves out what the broker's main thread and this process waited so (Linux).
  */
 
-import { BatchView } from "../../../src/records/batch.ts";
+import { BatchView } from "../../../src/common/records/batch.ts";
 import { batch } from "../../../tests/harness/batches.ts";
 import { bucketConfigs, startS3Server } from "../../../tests/harness/s3_server.ts";
 import { kafkaTools } from "../../../tests/harness/kafka_tools.ts";

@@ -1,8 +1,8 @@
 /** `sluice acl list`. */
 
-import { listAcls } from "../../admin/access/acls.ts";
+import { listAcls } from "../../tools/admin/access/acls.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../../access/connect.ts";
+import { readCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, option, optional, string } from "../shared/values/options.ts";
 import { anyResources, printRules } from "./values.ts";

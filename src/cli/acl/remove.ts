@@ -1,6 +1,6 @@
 /** `sluice acl remove`. */
 
-import { removeAcls } from "../../admin/access/acls.ts";
+import { removeAcls } from "../../tools/admin/access/acls.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, toggle } from "../shared/values/options.ts";

@@ -1,6 +1,6 @@
 /** The command-line syntax of ACLs, for example `alice read,write topic:orders-*`. */
 
-import { type AclRule, parseOperation } from "../../admin/access/acls.ts";
+import { type AclRule, parseOperation } from "../../tools/admin/access/acls.ts";
 import type { CliContext } from "../context.ts";
 import {
   argument,
@@ -13,7 +13,7 @@ import {
   valueOf,
 } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
-import { parseResource } from "../../admin/access/resource.ts";
+import { parseResource } from "../../tools/admin/access/resource.ts";
 
 export const userArgument = argument(string({ metavar: "USER" }), {
   description: message`The user, such as alice; "*" is all users.`,

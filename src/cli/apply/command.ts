@@ -4,7 +4,7 @@ import { defineCommand, type ValuesOf } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
 import { argument, choice, message, multiple, option, string, toggle } from "../shared/values/options.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
-import type { RegistryOptions } from "../../access/schemas/registry.ts";
+import type { RegistryOptions } from "../../tools/access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { forceFlag } from "../shared/change.ts";
 

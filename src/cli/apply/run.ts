@@ -4,28 +4,28 @@
  * `export` prints the cluster as such a file.
  */
 
-import { exportCluster, readClusterFile, SECTION_NAMES } from "../../admin/cluster_file/cluster_file.ts";
-import type { Extra, Target } from "../../admin/cluster_file/section.ts";
-import { passwordCheckOf } from "../../admin/cluster_file/users.ts";
-import { httpStore } from "../../admin/schemas/http_store.ts";
-import { mayMissTopics } from "../../admin/access/hidden_topics.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { UsageError } from "../../core/errors.ts";
-import { lazily } from "../../core/work/lazily.ts";
-import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { ParsedSchemas } from "../../registry/parsed.ts";
-import { withCluster } from "../../access/connect.ts";
+import { exportCluster, readClusterFile, SECTION_NAMES } from "../../tools/admin/cluster_file/cluster_file.ts";
+import type { Extra, Target } from "../../tools/admin/cluster_file/section.ts";
+import { passwordCheckOf } from "../../tools/admin/cluster_file/users.ts";
+import { httpStore } from "../../tools/admin/schemas/http_store.ts";
+import { mayMissTopics } from "../../tools/admin/access/hidden_topics.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { lazily } from "../../common/core/work/lazily.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import { ParsedSchemas } from "../../tools/registry/parsed.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
 import { readAll } from "../shared/terminal/input.ts";
-import { openSandbox } from "../../access/schemas/sandbox.ts";
-import { hasNamedRegistry, openRegistry, type RegistryOptions } from "../../access/schemas/registry.ts";
+import { openSandbox } from "../../tools/access/schemas/sandbox.ts";
+import { hasNamedRegistry, openRegistry, type RegistryOptions } from "../../tools/access/schemas/registry.ts";
 import type { ApplyOptions, ExportOptions } from "./command.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 import { confirmedPlan, failWith, printChanges, sayCaveats, sayWarnings } from "../shared/change.ts";
-import { type Change, changeText } from "../../admin/change.ts";
-import { carryOut, changesIn, planOf, type Result } from "../../admin/plan.ts";
+import { type Change, changeText } from "../../tools/admin/change.ts";
+import { carryOut, changesIn, planOf, type Result } from "../../tools/admin/plan.ts";
 import { matcherOf } from "../shared/values/partitions.ts";
-import { withCaveats } from "../../admin/access/caveats.ts";
+import { withCaveats } from "../../tools/admin/access/caveats.ts";
 
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 

@@ -1,6 +1,6 @@
 /** `sluice bench`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import {
   argument,

@@ -3,8 +3,8 @@
  * port nor the data directory, so it does not know the dynamic configs.
  */
 
-import { UsageError } from "../../core/errors.ts";
-import { silentLogger } from "../../core/logger.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { silentLogger } from "../../common/core/logger.ts";
 import { NodeTls } from "../../node/listeners/node_tls.ts";
 import { nodeLogins } from "../../node/login/peer_login.ts";
 import { CurrentPlans } from "../../node/plans/current_plans.ts";

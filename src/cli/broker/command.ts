@@ -1,6 +1,6 @@
 /** `sluice broker` and `sluice controller`. */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { message } from "../shared/values/options.ts";
@@ -29,7 +29,7 @@ async function run(options: NodeOptions, context: CliContext): Promise<number | 
   const { apply, mirror } = options;
   if (apply === undefined && mirror === undefined) return await runBroker(load, context);
   // Reads the cluster file first, so that an invalid file fails before the node starts.
-  const { readClusterFile } = await import("../../admin/cluster_file/cluster_file.ts");
+  const { readClusterFile } = await import("../../tools/admin/cluster_file/cluster_file.ts");
   const access = { disk: context.platform.disk, env: (name: string) => context.process.env(name) };
   const planners = apply === undefined ? [] : [readClusterFile(apply, access)];
   if (mirror !== undefined) {

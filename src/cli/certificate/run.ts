@@ -3,18 +3,18 @@
  * certificate for each node or client. An existing file of that node or client is replaced.
  */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import {
   DAY_MS,
   type Identity,
   issue,
   makeAuthority,
   type Validity,
-} from "../../security/certificates/issue.ts";
-import { pemContent } from "../../security/certificates/key_store.ts";
-import { earliestExpiry, expiryText } from "../../security/certificates/validity.ts";
+} from "../../common/security/certificates/issue.ts";
+import { pemContent } from "../../common/security/certificates/key_store.ts";
+import { earliestExpiry, expiryText } from "../../common/security/certificates/validity.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
-import { readTextFile } from "../../access/files.ts";
+import { readTextFile } from "../../tools/access/files.ts";
 import { shellWord } from "../shared/values/shell_word.ts";
 import type { CertificateOptions } from "./command.ts";
 

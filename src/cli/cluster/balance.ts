@@ -1,14 +1,14 @@
 /** `sluice cluster balance`. */
 
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, sayOnTerminal } from "../context.ts";
 import { integer, message, option, optional, toggle } from "../shared/values/options.ts";
 import { forceFlag, moveFlags } from "../shared/moves/flags.ts";
 import { movePartitions, previewMoves } from "../shared/moves/move_partitions.ts";
 import { printMoves, tellPlan } from "../shared/moves/moves.ts";
-import { rebalance } from "../../admin/cluster/rebalance.ts";
+import { rebalance } from "../../tools/admin/cluster/rebalance.ts";
 
 export const balanceCommand = defineCommand({
   options: {

@@ -1,9 +1,9 @@
 /** `sluice cluster can-stop`. */
 
-import { withCluster } from "../../access/connect.ts";
-import { canStop } from "../../admin/cluster/can_stop.ts";
-import type { OutputOf } from "../../admin/operation.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { withCluster } from "../../tools/access/connect.ts";
+import { canStop } from "../../tools/admin/cluster/can_stop.ts";
+import type { OutputOf } from "../../tools/admin/operation.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 import { defineCommand } from "../command.ts";
 import { complain, ExitCode, say, sayOnTerminal } from "../context.ts";
 import { resultFlags } from "../shared/connection/flags.ts";

@@ -1,17 +1,17 @@
 /** `sluice cluster connections`. */
 
-import { listConnections } from "../../admin/access/connections.ts";
-import type { OutputOf } from "../../admin/operation.ts";
-import { shortMetricName } from "../../core/client_metric_names.ts";
-import { CommandError } from "../../core/command_error.ts";
+import { listConnections } from "../../tools/admin/access/connections.ts";
+import type { OutputOf } from "../../tools/admin/operation.ts";
+import { shortMetricName } from "../../common/core/client_metric_names.ts";
+import { CommandError } from "../../common/core/command_error.ts";
 import { defineCommand } from "../command.ts";
 import { type CliContext, sayLine, warn } from "../context.ts";
-import { formatAddress } from "../../platform/network/address.ts";
-import { readCluster } from "../../access/connect.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
+import { readCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { integer, message, option, optional, string } from "../shared/values/options.ts";
-import { leftOutText } from "../../admin/cluster/brokers.ts";
+import { leftOutText } from "../../tools/admin/cluster/brokers.ts";
 
 type Connections = OutputOf<typeof listConnections>["connections"];
 

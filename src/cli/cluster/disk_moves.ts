@@ -5,15 +5,15 @@ import {
   type DirectoryMove,
   type LogDir,
   moveBetweenDisks,
-} from "../../admin/cluster/disks.ts";
+} from "../../tools/admin/cluster/disks.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { sum } from "../../core/collections/lists.ts";
-import { humanBytes } from "../../core/text/amounts.ts";
+import { sum } from "../../common/core/collections/lists.ts";
+import { humanBytes } from "../../common/core/text/amounts.ts";
 import { complain, ExitCode, warn } from "../context.ts";
 import { runPlan } from "../shared/change.ts";
 import type { Moving } from "../shared/moves/move_partitions.ts";
 import { waitForEnd } from "../shared/moves/waiting.ts";
-import { readEarlierThrottles } from "../../admin/cluster/throttles.ts";
+import { readEarlierThrottles } from "../../tools/admin/cluster/throttles.ts";
 import { endThrottle, laterAdvice } from "../shared/moves/throttles.ts";
 
 /**

@@ -1,10 +1,10 @@
 /** `sluice cluster disks`. */
 
-import { describeLogDirs, type DirectoryMove, type LogDir } from "../../admin/cluster/disks.ts";
-import { UsageError } from "../../core/errors.ts";
-import { sum } from "../../core/collections/lists.ts";
+import { describeLogDirs, type DirectoryMove, type LogDir } from "../../tools/admin/cluster/disks.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { sum } from "../../common/core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, warn } from "../context.ts";
 import { message, multiple, option, valueOf } from "../shared/values/options.ts";

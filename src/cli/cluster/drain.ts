@@ -4,15 +4,15 @@
  */
 
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, sayOnTerminal } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { printMoves, tellPlan } from "../shared/moves/moves.ts";
 import { drain, drainFlags } from "../shared/moves/drain.ts";
 import { runChange } from "../shared/change.ts";
-import { cancelDrain, drainBroker } from "../../admin/cluster/drain.ts";
-import { listReassignments } from "../../admin/cluster/reassign.ts";
+import { cancelDrain, drainBroker } from "../../tools/admin/cluster/drain.ts";
+import { listReassignments } from "../../tools/admin/cluster/reassign.ts";
 import { previewMoves } from "../shared/moves/move_partitions.ts";
 
 export const drainCommand = defineCommand({

@@ -1,8 +1,8 @@
 /** `sluice cluster elect`. */
 
-import { electLeaders } from "../../admin/cluster/elect.ts";
+import { electLeaders } from "../../tools/admin/cluster/elect.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { sayOnTerminal } from "../context.ts";

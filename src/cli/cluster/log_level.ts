@@ -1,16 +1,16 @@
 /** `sluice cluster log-level`: shows or sets the level of the brokers' root logger (KIP-412). */
 
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, choice, integer, message, option, optional, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
-import { leftOutText, otherBrokers, runningBrokers } from "../../admin/cluster/brokers.ts";
-import { listLogLevels, LOG_LEVELS, setLogLevel } from "../../admin/cluster/log_levels.ts";
+import { leftOutText, otherBrokers, runningBrokers } from "../../tools/admin/cluster/brokers.ts";
+import { listLogLevels, LOG_LEVELS, setLogLevel } from "../../tools/admin/cluster/log_levels.ts";
 import { warn } from "../context.ts";
-import { UsageError } from "../../core/errors.ts";
-import type { RequestFilter } from "../../core/logger.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import type { RequestFilter } from "../../common/core/logger.ts";
 
 export const logLevelCommand = defineCommand({
   options: {

@@ -1,15 +1,15 @@
 /** `sluice cluster quorum`. */
 
-import { addVoter, describeQuorum, type Quorum, removeVoter } from "../../admin/cluster/quorum.ts";
-import { UsageError } from "../../core/errors.ts";
+import { addVoter, describeQuorum, type Quorum, removeVoter } from "../../tools/admin/cluster/quorum.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../../access/connect.ts";
+import { readCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, print } from "../context.ts";
 import { address, argument, choice, integer, message, option, optional } from "../shared/values/options.ts";
 import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
-import { formatAddress } from "../../platform/network/address.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
 import { roleOf } from "../shared/moves/overview_output.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 

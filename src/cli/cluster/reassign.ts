@@ -3,11 +3,11 @@
  * all running reassignments. That form and --cancel then remove the throttles of earlier commands, if none is left.
  */
 
-import type { ConnectionOptions } from "../../access/options.ts";
-import { savedText } from "../../core/text/text_file.ts";
-import { UsageError } from "../../core/errors.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { savedText } from "../../common/core/text/text_file.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, ExitCode, sayOnTerminal, warn } from "../context.ts";
 import { message, multiple, option, optional, string, toggle } from "../shared/values/options.ts";
@@ -22,14 +22,14 @@ import {
   summaryOfMoves,
 } from "../shared/moves/moves.ts";
 import { dryRunFlag, runPlan, sayPreviewWarnings } from "../shared/change.ts";
-import { cancelReassignments, reassignPartitions } from "../../admin/cluster/reassign.ts";
-import { mustBeAccepted } from "../../admin/plan.ts";
-import { type PlannedMove } from "../../admin/cluster/moves.ts";
+import { cancelReassignments, reassignPartitions } from "../../tools/admin/cluster/reassign.ts";
+import { mustBeAccepted } from "../../tools/admin/plan.ts";
+import { type PlannedMove } from "../../tools/admin/cluster/moves.ts";
 import { type TopicPartition } from "../../client/leaders.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 import { endLeftoverThrottles } from "../shared/moves/throttles.ts";
-import { moveBetweenDisks } from "../../admin/cluster/disks.ts";
+import { moveBetweenDisks } from "../../tools/admin/cluster/disks.ts";
 
 const flags = {
   partitions: multiple(option("-p", "--partition", replicasWanted, {

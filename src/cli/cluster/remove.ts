@@ -1,8 +1,8 @@
 /** `sluice cluster remove`. */
 
-import { readmitNode } from "../../admin/cluster/remove.ts";
+import { readmitNode } from "../../tools/admin/cluster/remove.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { outputFlags } from "../shared/terminal/output.ts";

@@ -1,13 +1,13 @@
 /** `sluice cluster reset`. */
 
-import { resetCluster } from "../../admin/test_controls/reset_cluster.ts";
-import type { Change } from "../../admin/change.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { resetCluster } from "../../tools/admin/test_controls/reset_cluster.ts";
+import type { Change } from "../../tools/admin/change.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 import { defineCommand } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
 import { sayOnTerminal } from "../context.ts";
 import { confirmedPlan, dryRunFlag, runPlan } from "../shared/change.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, option } from "../shared/values/options.ts";
 

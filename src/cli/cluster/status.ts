@@ -1,9 +1,9 @@
 /** `sluice cluster status`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
-import { type ClusterStatus, clusterStatus } from "../../admin/cluster/status.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { type ClusterStatus, clusterStatus } from "../../tools/admin/cluster/status.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, ExitCode, steer } from "../context.ts";
 import { withInterrupts } from "../shared/terminal/interrupt.ts";

@@ -1,6 +1,6 @@
 /** `sluice cluster upgrade`. */
 
-import { upgradeFeatures } from "../../admin/cluster/features.ts";
+import { upgradeFeatures } from "../../tools/admin/cluster/features.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { sayOnTerminal } from "../context.ts";

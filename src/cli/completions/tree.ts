@@ -3,9 +3,9 @@
  * the executable for every completion, even that of an option's name.
  */
 
-import { clientTable } from "../../config/client_config.ts";
-import { streamTable } from "../../config/stream_config.ts";
-import { brokerTable, groupTable, topicTable } from "../../config/table.ts";
+import { clientTable } from "../../common/config/client_config.ts";
+import { streamTable } from "../../common/config/stream_config.ts";
+import { brokerTable, groupTable, topicTable } from "../../common/config/table.ts";
 import type { Group, Leaf } from "../command_tree.ts";
 import { FORMAT_NAMES } from "../shared/records/format_values.ts";
 import { docsOf, type OptionDocs } from "../shared/parser_docs.ts";

@@ -1,8 +1,8 @@
 /** `sluice config list` and `sluice config get`. */
 
-import { CommandError } from "../../core/command_error.ts";
+import { CommandError } from "../../common/core/command_error.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../../access/connect.ts";
+import { readCluster } from "../../tools/access/connect.ts";
 import { connectionFlags, resultFlags } from "../shared/connection/flags.ts";
 import { print, warn } from "../context.ts";
 import { argument, message, string, toggle } from "../shared/values/options.ts";

@@ -1,8 +1,8 @@
 /** Selects the resource, such as a topic or a broker, whose configs a command shows or changes. */
 
-import * as configs from "../../admin/configs/operations.ts";
-import { brokerTable, groupTable, topicTable } from "../../config/table.ts";
-import { UsageError } from "../../core/errors.ts";
+import * as configs from "../../tools/admin/configs/operations.ts";
+import { brokerTable, groupTable, topicTable } from "../../common/config/table.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { ValuesOf } from "../command.ts";
 import { integer, message, option, optional, string, toggle } from "../shared/values/options.ts";
 

@@ -1,8 +1,8 @@
 /** `sluice config set`. */
 
-import { baseName } from "../../config/listeners/listener_prefix.ts";
-import { definitionIn } from "../../config/table.ts";
-import { UsageError } from "../../core/errors.ts";
+import { baseName } from "../../common/config/listeners/listener_prefix.ts";
+import { definitionIn } from "../../common/config/table.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { configName, parseConfig } from "../shared/values/config_values.ts";

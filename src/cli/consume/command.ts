@@ -1,11 +1,11 @@
 /** The flags of `sluice consume`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
-import { parsePosition, positionOf } from "../../admin/positions.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { parsePosition, positionOf } from "../../tools/admin/positions.ts";
 import { absolutePosition, type Position } from "../../client/consumer/positions.ts";
 import { assignorNames } from "../../client/group/assignors/names.ts";
-import { parseDuration } from "../../config/units.ts";
-import { UsageError } from "../../core/errors.ts";
+import { parseDuration } from "../../common/config/units.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import {

@@ -4,7 +4,7 @@
  * is looked up when it is assigned, and the command exits when it has reached them all.
  */
 
-import { refuseMistakenTime } from "../../admin/checked_points.ts";
+import { refuseMistakenTime } from "../../tools/admin/checked_points.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { absolutePosition, startingPoints } from "../../client/consumer/positions.ts";
@@ -13,9 +13,9 @@ import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { flatten, keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { findOffsets, LATEST } from "../../client/offsets.ts";
-import { UsageError } from "../../core/errors.ts";
-import { isSameList } from "../../core/collections/lists.ts";
-import { withCluster } from "../../access/connect.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { isSameList } from "../../common/core/collections/lists.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { type CliContext, ExitCode, sayLine } from "../context.ts";
 import { shortPartitions } from "../shared/group_names.ts";
 import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts";
@@ -26,7 +26,7 @@ import { unlessIdle } from "./idle_timeout.ts";
 import { pollPeriodically } from "./later_topics.ts";
 import { RecordOutput, tellReset } from "./output.ts";
 import { defaultPosition, isolationOf, resetPosition } from "./start.ts";
-import { mapConcurrently } from "../../core/work/concurrently.ts";
+import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 
 const MAX_HEARTBEAT_INTERVAL_MS = 3_000;
 

@@ -4,7 +4,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { findOffsets, LATEST } from "../../client/offsets.ts";
-import { within } from "../../platform/time/within.ts";
+import { within } from "../../common/platform/time/within.ts";
 import type { ConsumeOptions } from "./command.ts";
 import { isolationOf } from "./start.ts";
 

@@ -9,7 +9,7 @@
 
 import type { FetchedRecord } from "../../client/consumer/fetched.ts";
 import { murmur2 } from "../../client/murmur2.ts";
-import { isSameList } from "../../core/collections/lists.ts";
+import { isSameList } from "../../common/core/collections/lists.ts";
 
 /** Stands for the offset of a tombstone, and for the end of a bucket's chain. */
 const NONE = -1;

@@ -1,8 +1,8 @@
 /** The timer with which `sluice consume` checks for topics and partitions that are created after it has started. */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { messageOf } from "../../core/errors.ts";
-import { every } from "../../platform/time/repeater.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { every } from "../../common/platform/time/repeater.ts";
 
 /** How often metadata is refreshed, in milliseconds. */
 const REFRESH_INTERVAL_MS = 3_000;

@@ -3,24 +3,24 @@
  * schema is decoded to JSON, unless the user asks for raw bytes. Output is buffered until `flush`.
  */
 
-import type { Filter } from "../../admin/records/filter.ts";
+import type { Filter } from "../../tools/admin/records/filter.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { ByteWriter } from "../../core/bytes/bytes.ts";
-import { UsageError } from "../../core/errors.ts";
-import { counted } from "../../core/text/amounts.ts";
-import { PLAIN_TYPES } from "../../registry/reading/plain_types.ts";
+import { ByteWriter } from "../../common/core/bytes/bytes.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { counted } from "../../common/core/text/amounts.ts";
+import { PLAIN_TYPES } from "../../tools/registry/reading/plain_types.ts";
 import type {
   Decoded,
   ReadableRecord,
   ReadableRecords,
   ReadAs,
-} from "../../registry/reading/readable_records.ts";
-import type { RecordPart } from "../../schemas/wire_format.ts";
+} from "../../tools/registry/reading/readable_records.ts";
+import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
-import { openSchemasLazily } from "../../access/schemas/later_sources.ts";
+import { openSchemasLazily } from "../../tools/access/schemas/later_sources.ts";
 import { readableRecordsOf } from "../shared/schemas/readable.ts";
 import type { ConsumeOptions } from "./command.ts";
 import type { LatestSelection } from "./latest_offsets.ts";
@@ -30,9 +30,9 @@ import {
   unreadableOf,
   type UnreadableRecords,
   unreadableText,
-} from "../../admin/records/unreadable.ts";
-import { statesOf } from "../../admin/records/fetch_with_states.ts";
-import { consumerKeyHasherOf, type KeyHasher } from "../../admin/records/key_hash.ts";
+} from "../../tools/admin/records/unreadable.ts";
+import { statesOf } from "../../tools/admin/records/fetch_with_states.ts";
+import { consumerKeyHasherOf, type KeyHasher } from "../../tools/admin/records/key_hash.ts";
 
 const OUTPUT_BYTES = 256 * 1024;
 /** The maximum number of different record problems to report. */
@@ -87,7 +87,7 @@ export class RecordOutput {
   async open(): Promise<void> {
     const { filter } = this.#options;
     if (filter !== undefined) {
-      this.#filter = await (await import("../../admin/records/filter.ts")).parseFilter(filter);
+      this.#filter = await (await import("../../tools/admin/records/filter.ts")).parseFilter(filter);
     }
     this.#readAs = { key: await this.#readAsOf("key"), value: await this.#readAsOf("value") };
   }

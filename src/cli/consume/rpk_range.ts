@@ -1,8 +1,8 @@
 /** Parses the ranges and times that `rpk topic consume -o` accepts, such as `:end`, `2:5` and `@-1h:-5m`. */
 
 import type { Position } from "../../client/consumer/positions.ts";
-import { parseDuration } from "../../config/units.ts";
-import { parseMoment } from "../../core/text/moment.ts";
+import { parseDuration } from "../../common/config/units.ts";
+import { parseMoment } from "../../common/core/text/moment.ts";
 
 /** The values of --from and --until. */
 export interface Range {

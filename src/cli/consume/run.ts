@@ -4,7 +4,7 @@
  * partitions, and runs until --count or --idle-timeout is reached, or it is interrupted.
  */
 
-import { checkedPoints } from "../../admin/checked_points.ts";
+import { checkedPoints } from "../../tools/admin/checked_points.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { Fetcher } from "../../client/consumer/fetcher.ts";
 import type { FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
@@ -12,11 +12,11 @@ import { absolutePosition, type StartingPoint, startingPoints } from "../../clie
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { findOffsets, LATEST } from "../../client/offsets.ts";
-import { type Long, nearestLong } from "../../core/bytes/long.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { counted, withCommas } from "../../core/text/amounts.ts";
-import type { Timer } from "../../platform/platform.ts";
-import { withCluster } from "../../access/connect.ts";
+import { type Long, nearestLong } from "../../common/core/bytes/long.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { counted, withCommas } from "../../common/core/text/amounts.ts";
+import type { Timer } from "../../common/platform/platform.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { type CliContext, complain, ExitCode, say, warn } from "../context.ts";
 import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts";
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
@@ -29,7 +29,7 @@ import { pollPeriodically } from "./later_topics.ts";
 import { RecordOutput, tellReset } from "./output.ts";
 import { defaultPosition, futureUntilMs, hasStopOffsets, isolationOf } from "./start.ts";
 import { type Progress, showProgress } from "../shared/terminal/progress.ts";
-import { sum } from "../../core/collections/lists.ts";
+import { sum } from "../../common/core/collections/lists.ts";
 
 /** Leaves the memory to the keys of --latest-per-key. The garbage collector frees large responses late. */
 const SMALL_FETCHES = { maxBytes: 524_288, partitionMaxBytes: 524_288, maxBufferedBytes: 524_288 };

@@ -2,11 +2,11 @@
 
 import { absolutePosition, type Position } from "../../client/consumer/positions.ts";
 import type { Isolation } from "../../client/offsets.ts";
-import type { Long } from "../../core/bytes/long.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
 import type { ConsumeOptions } from "./command.ts";
-import type { Caller } from "../../access/caller.ts";
-import { withClientConfig } from "../../access/connect.ts";
-import { UsageError } from "../../core/errors.ts";
+import type { Caller } from "../../tools/access/caller.ts";
+import { withClientConfig } from "../../tools/access/connect.ts";
+import { UsageError } from "../../common/core/errors.ts";
 
 /** Whether reading stops at an end offset in every partition, because of --exit or --until. */
 export function hasStopOffsets({ exit, until }: ConsumeOptions): boolean {
@@ -51,7 +51,7 @@ const RESET_CONFIG = "auto.offset.reset";
 export async function withConsumerConfigs(given: ConsumeOptions, context: Caller): Promise<ConsumeOptions> {
   const { options } = await withClientConfig(given, context, { isQuiet: true });
   if (options.clientConfig === undefined && options.set.length === 0) return given;
-  const settings = (await import("../../access/settings.ts")).clientSettings(options, context);
+  const settings = (await import("../../tools/access/settings.ts")).clientSettings(options, context);
   const [level = "read_committed", reset] = [ISOLATION_CONFIG, RESET_CONFIG]
     .map((name) => settings.get(name)?.trim().toLowerCase());
   if (level !== "read_committed" && level !== "read_uncommitted") {

@@ -1,11 +1,11 @@
 /** `sluice context list | set | use | remove`: manages saved, named cluster connections. */
 
-import type { AccessOptions } from "../../access/options.ts";
-import { formatProperties, parseProperties } from "../../config/sources/properties_file.ts";
-import { UsageError } from "../../core/errors.ts";
-import { formatAddress } from "../../platform/network/address.ts";
+import type { AccessOptions } from "../../tools/access/options.ts";
+import { formatProperties, parseProperties } from "../../common/config/sources/properties_file.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
 import { defineCommand } from "../command.ts";
-import { withClientConfig } from "../../access/connect.ts";
+import { withClientConfig } from "../../tools/access/connect.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import {
   contextFile,
@@ -14,13 +14,13 @@ import {
   mustExist,
   savedContext,
   useContext,
-} from "../../access/context_files.ts";
+} from "../../tools/access/context_files.ts";
 import type { CliContext } from "../context.ts";
-import { readTextFile } from "../../access/files.ts";
-import { forgetBrokers } from "../../access/met_brokers.ts";
+import { readTextFile } from "../../tools/access/files.ts";
+import { forgetBrokers } from "../../tools/access/met_brokers.ts";
 import { argument, message, string } from "../shared/values/options.ts";
 import { outputFlags, printResult } from "../shared/terminal/output.ts";
-import { commandWords, hasPassword, readPassword } from "../../access/password.ts";
+import { commandWords, hasPassword, readPassword } from "../../tools/access/password.ts";
 
 const name = argument(string({ metavar: "CONTEXT" }));
 
@@ -52,7 +52,7 @@ export const listCommand = defineCommand({
  * absolute, so that they work from any directory.
  */
 async function settingsToSave(options: AccessOptions, context: CliContext): Promise<Map<string, string>> {
-  const { brokerSettings } = await import("../../access/settings.ts");
+  const { brokerSettings } = await import("../../tools/access/settings.ts");
   const settings = brokerSettings(options, context);
   for (const name of ["ssl.keystore.location", "ssl.truststore.location"]) {
     const path = settings.get(name);
@@ -67,7 +67,7 @@ async function settingsToSave(options: AccessOptions, context: CliContext): Prom
     throw new UsageError("--password-file and sasl.password.command cannot be used together");
   }
   if (user === undefined) return settings;
-  const { jaasOfUser, placeOfPassword } = await import("../../access/login.ts");
+  const { jaasOfUser, placeOfPassword } = await import("../../tools/access/login.ts");
   const place = placeOfPassword(user, options);
   if (!hasPassword(place, context)) return settings;
   return settings.set("sasl.jaas.config", jaasOfUser(user, await readPassword(place, context)));

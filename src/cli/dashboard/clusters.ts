@@ -4,25 +4,25 @@
  * a cluster connection saved with `sluice context set`.
  */
 
-import { ClientConfig, isSecretConfig } from "../../config/client_config.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import type { AccessFor } from "../../http/remote/logins.ts";
-import type { RemoteCluster } from "../../http/remote/server.ts";
-import type { RemoteAccess } from "../../http/remote/site.ts";
-import { Problem } from "../../admin/problem.ts";
-import { RegistryError } from "../../registry/errors.ts";
-import { planConnection } from "../../security/connection_plan.ts";
-import { formatAddress } from "../../platform/network/address.ts";
-import { clientSettings } from "../../access/settings.ts";
-import { clientOf, setsBrokers, withClientConfig } from "../../access/connect.ts";
+import { ClientConfig, isSecretConfig } from "../../common/config/client_config.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import type { AccessFor } from "../../tools/http/remote/logins.ts";
+import type { RemoteCluster } from "../../tools/http/remote/server.ts";
+import type { RemoteAccess } from "../../tools/http/remote/site.ts";
+import { Problem } from "../../tools/admin/problem.ts";
+import { RegistryError } from "../../tools/registry/errors.ts";
+import { planConnection } from "../../common/security/connection_plan.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
+import { clientSettings } from "../../tools/access/settings.ts";
+import { clientOf, setsBrokers, withClientConfig } from "../../tools/access/connect.ts";
 import { type CliContext, ExitCode, sayLine } from "../context.ts";
-import { contextFile, contextNames } from "../../access/context_files.ts";
-import { jaasOfUser } from "../../access/login.ts";
-import { MissingPassword } from "../../access/password.ts";
-import { openSchemasLazily } from "../../access/schemas/later_sources.ts";
-import { HiddenRegistry, openRegistry, type RegistryOptions } from "../../access/schemas/registry.ts";
-import { type RegistryClient, RegistryRefusal } from "../../access/schemas/registry_client.ts";
+import { contextFile, contextNames } from "../../tools/access/context_files.ts";
+import { jaasOfUser } from "../../tools/access/login.ts";
+import { MissingPassword } from "../../tools/access/password.ts";
+import { openSchemasLazily } from "../../tools/access/schemas/later_sources.ts";
+import { HiddenRegistry, openRegistry, type RegistryOptions } from "../../tools/access/schemas/registry.ts";
+import { type RegistryClient, RegistryRefusal } from "../../tools/access/schemas/registry_client.ts";
 import type { DashboardOptions } from "./command.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** The flags of `sluice dashboard`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import {
@@ -13,7 +13,7 @@ import {
   toggle,
   valueOf,
 } from "../shared/values/options.ts";
-import { parseUrl } from "../../admin/schemas/registry_url.ts";
+import { parseUrl } from "../../tools/admin/schemas/registry_url.ts";
 
 const flags = {
   http: optional(option("--http", address, {

@@ -3,20 +3,20 @@
  * non-loopback address, visitors must log in unless --no-login is given. Changes by logged-in visitors are logged.
  */
 
-import { UsageError } from "../../core/errors.ts";
-import { listenHttp } from "../../http/listen.ts";
-import { RemoteServer } from "../../http/remote/server.ts";
-import { formatAddress, isLoopback } from "../../platform/network/address.ts";
-import type { HttpTls } from "../../platform/http.ts";
-import { ClientConfig } from "../../config/client_config.ts";
-import { sslConfigsOf } from "../../security/client_security.ts";
-import { ReloadingTls } from "../../security/reloading_tls.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { listenHttp } from "../../tools/http/listen.ts";
+import { RemoteServer } from "../../tools/http/remote/server.ts";
+import { formatAddress, isLoopback } from "../../common/platform/network/address.ts";
+import type { HttpTls } from "../../common/platform/http.ts";
+import { ClientConfig } from "../../common/config/client_config.ts";
+import { sslConfigsOf } from "../../common/security/client_security.ts";
+import { ReloadingTls } from "../../common/security/reloading_tls.ts";
 import { type CliContext, print } from "../context.ts";
-import { stderrLogger } from "../../access/loggers.ts";
+import { stderrLogger } from "../../tools/access/loggers.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { clustersOf } from "./clusters.ts";
 import type { DashboardOptions } from "./command.ts";
-import { loggedText } from "../../admin/change.ts";
+import { loggedText } from "../../tools/admin/change.ts";
 
 const DEFAULT_ADDRESS = { host: "127.0.0.1", port: 8080 };
 /** How long unfinished HTTP responses may continue after Ctrl-C, in milliseconds. */

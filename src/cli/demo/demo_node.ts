@@ -4,19 +4,19 @@
  * parent has exited, and the node exits too.
  */
 
-import type { Planner } from "../../admin/cluster_file/section.ts";
-import { assert } from "../../core/assert.ts";
-import type { Process } from "../../platform/process.ts";
+import type { Planner } from "../../tools/admin/cluster_file/section.ts";
+import { assert } from "../../common/core/assert.ts";
+import type { Process } from "../../common/platform/process.ts";
 import { runBroker } from "../shared/node/run.ts";
 import { loadFlags } from "../shared/node/settings.ts";
 import { type CliContext, ExitCode } from "../context.ts";
 import { SupervisedProcess } from "../../node/cores/supervised_process.ts";
-import { linesOf } from "../../platform/lines.ts";
+import { linesOf } from "../../common/platform/lines.ts";
 import {
   type DemoNodeSettings,
   SETTINGS_VARIABLE,
   type SupervisorCommand,
-} from "../../local_cluster/node_settings.ts";
+} from "../../node/local_cluster/node_settings.ts";
 import { checkIsSample } from "./sample_application.ts";
 import { SeverableNetwork } from "./severable_network.ts";
 

@@ -4,16 +4,16 @@
  * the nodes.
  */
 
-import { CommandError } from "../../core/command_error.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { followLines } from "../../platform/lines.ts";
-import { type Address, NetworkError } from "../../platform/network/network.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { followLines } from "../../common/platform/lines.ts";
+import { type Address, NetworkError } from "../../common/platform/network/network.ts";
 import { type CliContext, ExitCode, print, sayLine } from "../context.ts";
-import { formatAddress, isLoopback } from "../../platform/network/address.ts";
+import { formatAddress, isLoopback } from "../../common/platform/network/address.ts";
 import type { DemoOptions } from "./command.ts";
-import { DemoCluster } from "../../local_cluster/demo_cluster.ts";
+import { DemoCluster } from "../../node/local_cluster/demo_cluster.ts";
 import { runDemoNode } from "./demo_node.ts";
-import { type DemoNodeSettings, SETTINGS_VARIABLE } from "../../local_cluster/node_settings.ts";
+import { type DemoNodeSettings, SETTINGS_VARIABLE } from "../../node/local_cluster/node_settings.ts";
 import { REVENUE } from "./sample_application.ts";
 import { Traffic } from "./traffic.ts";
 

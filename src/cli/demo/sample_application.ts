@@ -3,10 +3,10 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { formatAddress } from "../../platform/network/address.ts";
-import type { Http } from "../../platform/http.ts";
-import type { Address } from "../../platform/network/network.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
+import type { Http } from "../../common/platform/http.ts";
+import type { Address } from "../../common/platform/network/network.ts";
 import { type Application, deployment } from "../../stream/deploy/applications.ts";
 import { createApplicationTopics, storeApplications } from "../../stream/deploy/topic.ts";
 

@@ -1,6 +1,6 @@
 /** The records of the sample traffic: orders of a shop, their payments and emails, and sensor readings. */
 
-import type { Random } from "../../platform/platform.ts";
+import type { Random } from "../../common/platform/platform.ts";
 
 /** The topics, with their average number of records per second. */
 export const sampleTopics = {

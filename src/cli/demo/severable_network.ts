@@ -12,9 +12,9 @@ import {
   type ListenOptions,
   type Network,
   NetworkError,
-} from "../../platform/network/network.ts";
-import type { Timers } from "../../platform/platform.ts";
-import { within } from "../../platform/time/within.ts";
+} from "../../common/platform/network/network.ts";
+import type { Timers } from "../../common/platform/platform.ts";
+import { within } from "../../common/platform/time/within.ts";
 
 /** The default timeout of an attempt to connect, in milliseconds. */
 const CONNECT_TIMEOUT_MS = 30_000;

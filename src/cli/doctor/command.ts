@@ -1,6 +1,6 @@
 /** `sluice doctor`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, option, optional, string } from "../shared/values/options.ts";

@@ -3,15 +3,15 @@
  * support report of --bundle. Only a finding with the status "wrong" makes the command fail.
  */
 
-import { VERSION } from "../../core/version.ts";
-import { visible } from "../../core/text/visible.ts";
-import { readCluster } from "../../access/connect.ts";
+import { VERSION } from "../../common/core/version.ts";
+import { visible } from "../../common/core/text/visible.ts";
+import { readCluster } from "../../tools/access/connect.ts";
 import { type CliContext, ExitCode, print, sayLine } from "../context.ts";
 import { printJson } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import type { DoctorOptions } from "./command.ts";
-import type { Finding } from "../../admin/health/finding.ts";
-import { checkCluster } from "../../admin/health/operations.ts";
+import type { Finding } from "../../tools/admin/health/finding.ts";
+import { checkCluster } from "../../tools/admin/health/operations.ts";
 
 export async function runDoctor(options: DoctorOptions, context: CliContext): Promise<number> {
   const input = { report: options.bundle !== undefined, records: true };

@@ -1,8 +1,8 @@
 /** `sluice fault add`. */
 
 import { text } from "@optique/core/message";
-import { addFault } from "../../admin/test_controls/faults.ts";
-import { FAULT_API_NAMES } from "../../protocol/fault_apis.ts";
+import { addFault } from "../../tools/admin/test_controls/faults.ts";
+import { FAULT_API_NAMES } from "../../common/protocol/fault_apis.ts";
 import { defineCommand } from "../command.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 import { resultFlags } from "../shared/connection/flags.ts";

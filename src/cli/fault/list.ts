@@ -1,10 +1,10 @@
 /** `sluice fault list`. */
 
-import { listFaults, type ShownRule } from "../../admin/test_controls/faults.ts";
-import { effectTexts, selectorTexts } from "../../protocol/fault_apis.ts";
+import { listFaults, type ShownRule } from "../../tools/admin/test_controls/faults.ts";
+import { effectTexts, selectorTexts } from "../../common/protocol/fault_apis.ts";
 import { defineCommand } from "../command.ts";
 import type { CliContext } from "../context.ts";
-import { readCluster } from "../../access/connect.ts";
+import { readCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type Columns, printJson, printResult } from "../shared/terminal/output.ts";
 import { message } from "../shared/values/options.ts";

@@ -1,16 +1,16 @@
 /** `sluice group delete`. */
 
-import { deleteGroup, deleteGroupOffsets } from "../../admin/groups/change.ts";
+import { deleteGroup, deleteGroupOffsets } from "../../tools/admin/groups/change.ts";
 import { BrokerError } from "../../client/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, multiple, option, toggle } from "../shared/values/options.ts";
 import { chosenTopic, groupNames } from "../shared/group_names.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
-import { concurrent, planOf, type Step } from "../../admin/plan.ts";
-import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
+import { concurrent, planOf, type Step } from "../../tools/admin/plan.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../common/core/work/concurrently.ts";
 
 export const deleteCommand = defineCommand({
   options: {

@@ -1,26 +1,26 @@
 /** `sluice group describe`, and the warnings about incomplete lag that `sluice group list` also prints. */
 
 import { message } from "@optique/core/message";
-import { describeGroup } from "../../admin/groups/describe.ts";
-import type { OutputOf } from "../../admin/operation.ts";
+import { describeGroup } from "../../tools/admin/groups/describe.ts";
+import type { OutputOf } from "../../tools/admin/operation.ts";
 import { BrokerError } from "../../client/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { visible } from "../../core/text/visible.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { visible } from "../../common/core/text/visible.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, complain, print, sayLine, warn } from "../context.ts";
-import { mayMissTopics } from "../../admin/access/hidden_topics.ts";
+import { mayMissTopics } from "../../tools/admin/access/hidden_topics.ts";
 import type { Running } from "../shared/change.ts";
 import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { groupNames, shortPartitions } from "../shared/group_names.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 import { toggle } from "../shared/values/options.ts";
-import { inWords } from "../../core/text/durations.ts";
-import { shortMemberId } from "../../core/text/member_ids.ts";
-import { eventDetails } from "../../core/text/group_events.ts";
-import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
+import { inWords } from "../../common/core/text/durations.ts";
+import { shortMemberId } from "../../common/core/text/member_ids.ts";
+import { eventDetails } from "../../common/core/text/group_events.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../common/core/work/concurrently.ts";
 
 /** The JSON output has all events. */
 const MAX_SHOWN_EVENTS = 10;

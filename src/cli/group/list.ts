@@ -1,14 +1,14 @@
 /** `sluice group list`. */
 
-import { totalLag } from "../../core/lag.ts";
+import { totalLag } from "../../common/core/lag.ts";
 import { defineCommand } from "../command.ts";
 import { complain, sayLine } from "../context.ts";
 import { warnOfIncompleteLag, withHiddenLag } from "./describe.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { choice, message, multiple, option } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
-import { listGroupLags } from "../../admin/groups/describe.ts";
+import { listGroupLags } from "../../tools/admin/groups/describe.ts";
 import { UnreachableError } from "../../client/errors.ts";
 
 const states = [

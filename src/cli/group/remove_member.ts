@@ -1,10 +1,10 @@
 /** `sluice group remove-member`. */
 
-import { removeGroupMembers } from "../../admin/groups/remove_members.ts";
-import { UsageError } from "../../core/errors.ts";
+import { removeGroupMembers } from "../../tools/admin/groups/remove_members.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
 

@@ -1,11 +1,11 @@
 /** `sluice group reset`. */
 
-import { resetGroup } from "../../admin/groups/change.ts";
-import type { OutputOf } from "../../admin/operation.ts";
-import { parsePosition } from "../../admin/positions.ts";
+import { resetGroup } from "../../tools/admin/groups/change.ts";
+import type { OutputOf } from "../../tools/admin/operation.ts";
+import { parsePosition } from "../../tools/admin/positions.ts";
 import type { Position } from "../../client/consumer/positions.ts";
-import { UsageError } from "../../core/errors.ts";
-import { subtractLongs } from "../../core/bytes/long.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { subtractLongs } from "../../common/core/bytes/long.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { say, warn } from "../context.ts";

@@ -1,21 +1,21 @@
 /** `sluice group export`, `import` and `clone`: the commands that copy the committed offsets of groups. */
 
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { longOf, printExact } from "../../core/text/exact_json.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { longOf, printExact } from "../../common/core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { connectionFlags, resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, print, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, option, string } from "../shared/values/options.ts";
 import { groupNames } from "../shared/group_names.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
-import { cloneGroup, exportOffsets, importOffsets } from "../../admin/groups/transfer.ts";
-import { type OutputOf } from "../../admin/operation.ts";
-import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
-import { anchor } from "../../admin/groups/anchors.ts";
-import { InvalidValue } from "../../admin/schema.ts";
+import { cloneGroup, exportOffsets, importOffsets } from "../../tools/admin/groups/transfer.ts";
+import { type OutputOf } from "../../tools/admin/operation.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../common/core/work/concurrently.ts";
+import { anchor } from "../../tools/admin/groups/anchors.ts";
+import { InvalidValue } from "../../tools/admin/schema.ts";
 
 export const exportCommand = defineCommand({
   options: { names: groupNames },

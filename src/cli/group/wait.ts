@@ -1,9 +1,9 @@
 /** `sluice group wait`. */
 
-import { MAX_WAIT_MS, waitForGroup } from "../../admin/test_controls/wait_for_group.ts";
-import { UsageError } from "../../core/errors.ts";
+import { MAX_WAIT_MS, waitForGroup } from "../../tools/admin/test_controls/wait_for_group.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../../access/connect.ts";
+import { readCluster } from "../../tools/access/connect.ts";
 import { connectionFlagsWithTimeout } from "../shared/connection/flags.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import {

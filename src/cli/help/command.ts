@@ -1,7 +1,7 @@
 /** `sluice help`: explains commands and prints the manual. */
 
-import { nearest } from "../../core/input/suggest.ts";
-import { UsageError } from "../../core/errors.ts";
+import { nearest } from "../../common/core/input/suggest.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { type Command, defineCommand } from "../command.ts";
 import { type Group, route } from "../command_tree.ts";
 import { argument, message, multiple, string } from "../shared/values/options.ts";

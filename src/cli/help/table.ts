@@ -1,6 +1,6 @@
 /** Lays out the tables of the manual so that they fit the width of the terminal. */
 
-import { sum } from "../../core/collections/lists.ts";
+import { sum } from "../../common/core/collections/lists.ts";
 import type { PageOptions } from "./command_help.ts";
 import { lineOf, plainWords, widthOf, type Word, wrapped } from "./wrap.ts";
 

@@ -1,6 +1,6 @@
 /** Buffers text and writes it in large pieces. */
 
-import { ByteWriter, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { ByteWriter, encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { type CliContext, printable } from "../context.ts";
 
 const PIECE_BYTES = 64 * 1024;

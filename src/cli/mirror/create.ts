@@ -1,9 +1,9 @@
 /** `sluice mirror create` and `sluice mirror alter`. */
 
-import { alterMirror, createMirror, topicPattern } from "../../admin/mirrors/change.ts";
-import { InvalidValue } from "../../admin/schema.ts";
-import { parseRate } from "../../config/units.ts";
-import { UsageError } from "../../core/errors.ts";
+import { alterMirror, createMirror, topicPattern } from "../../tools/admin/mirrors/change.ts";
+import { InvalidValue } from "../../tools/admin/schema.ts";
+import { parseRate } from "../../common/config/units.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 import { resultFlags } from "../shared/connection/flags.ts";

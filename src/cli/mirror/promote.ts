@@ -1,19 +1,19 @@
 /** `sluice mirror promote` and `sluice mirror delete`. */
 
-import type { Change } from "../../admin/change.ts";
-import { comparedText } from "../../admin/mirrors/completeness.ts";
-import { deleteMirror, promoteMirror } from "../../admin/mirrors/promote.ts";
-import type { OutputOf } from "../../admin/operation.ts";
+import type { Change } from "../../tools/admin/change.ts";
+import { comparedText } from "../../tools/admin/mirrors/completeness.ts";
+import { deleteMirror, promoteMirror } from "../../tools/admin/mirrors/promote.ts";
+import type { OutputOf } from "../../tools/admin/operation.ts";
 import { defineCommand } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
 import { type CliContext, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { confirmedPlan, dryRunFlag, runPlan, sayWarnings } from "../shared/change.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { printJson } from "../shared/terminal/output.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
 import { argument, duration, message, option, optional, string, toggle } from "../shared/values/options.ts";
-import { changesIn } from "../../admin/plan.ts";
+import { changesIn } from "../../tools/admin/plan.ts";
 import { promoteDetails } from "./details.ts";
 
 const PROGRESS_INTERVAL_MS = 5_000;

@@ -1,18 +1,18 @@
 /** Turns the `--source` flags into client configs that a broker can use without this machine's files and commands. */
 
-import { ClientConfig, forRegistry, registryConfigOf } from "../../config/client_config.ts";
-import { parseList } from "../../config/values.ts";
-import { UsageError } from "../../core/errors.ts";
-import { jaasOf, sslConfigsOf } from "../../security/client_security.ts";
-import { planConnection } from "../../security/connection_plan.ts";
-import { tlsStores } from "../../security/ssl_configs.ts";
+import { ClientConfig, forRegistry, registryConfigOf } from "../../common/config/client_config.ts";
+import { parseList } from "../../common/config/values.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { jaasOf, sslConfigsOf } from "../../common/security/client_security.ts";
+import { planConnection } from "../../common/security/connection_plan.ts";
+import { tlsStores } from "../../common/security/ssl_configs.ts";
 import type { ValuesOf } from "../command.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { brokerSettings, clientSettings } from "../../access/settings.ts";
-import { contextFile, contextNames } from "../../access/context_files.ts";
-import { jaasOfUser } from "../../access/login.ts";
-import { passwordFromCommand, readPassword } from "../../access/password.ts";
-import { parseUrl } from "../../admin/schemas/registry_url.ts";
+import { brokerSettings, clientSettings } from "../../tools/access/settings.ts";
+import { contextFile, contextNames } from "../../tools/access/context_files.ts";
+import { jaasOfUser } from "../../tools/access/login.ts";
+import { passwordFromCommand, readPassword } from "../../tools/access/password.ts";
+import { parseUrl } from "../../tools/admin/schemas/registry_url.ts";
 import { message, multiple, option, optional, pair, string, valueOf } from "../shared/values/options.ts";
 
 const file = string({ metavar: "FILE" });

@@ -1,15 +1,15 @@
 /** `sluice mirror status` and `sluice mirror verify`. */
 
-import { comparedText } from "../../admin/mirrors/completeness.ts";
-import { progressText } from "../../admin/mirrors/progress.ts";
-import { mirrorsUnsupported } from "../../admin/mirrors/requests.ts";
-import { describeMirror, listMirrors, type MirrorStatus } from "../../admin/mirrors/status.ts";
-import { compareMirror } from "../../admin/mirrors/verify.ts";
+import { comparedText } from "../../tools/admin/mirrors/completeness.ts";
+import { progressText } from "../../tools/admin/mirrors/progress.ts";
+import { mirrorsUnsupported } from "../../tools/admin/mirrors/requests.ts";
+import { describeMirror, listMirrors, type MirrorStatus } from "../../tools/admin/mirrors/status.ts";
+import { compareMirror } from "../../tools/admin/mirrors/verify.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { counted, firstOf } from "../../core/text/amounts.ts";
+import { counted, firstOf } from "../../common/core/text/amounts.ts";
 import { defineCommand } from "../command.ts";
 import { complain, sayLine, sayOnTerminal, warn } from "../context.ts";
-import { readCluster, withCluster } from "../../access/connect.ts";
+import { readCluster, withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { printJson, printResult } from "../shared/terminal/output.ts";
 import { showProgress } from "../shared/terminal/progress.ts";

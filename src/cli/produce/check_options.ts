@@ -1,6 +1,6 @@
 /** Rejects options of `sluice produce` that conflict, or would have no effect. */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { ProduceOptions } from "./command.ts";
 import { checkInput } from "./input_flags.ts";
 

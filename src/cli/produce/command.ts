@@ -1,8 +1,8 @@
 /** The flags of `sluice produce`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
 import { PARTITIONER_CHOICES } from "../../client/partitioner.ts";
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import { fileFlag } from "../shared/terminal/input.ts";

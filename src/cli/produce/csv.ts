@@ -3,9 +3,9 @@
  * spreadsheet.
  */
 
-import { encodeUtf8 } from "../../core/bytes/bytes.ts";
-import { UsageError } from "../../core/errors.ts";
-import { objectOf, parseGiven, printExact } from "../../core/text/exact_json.ts";
+import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { objectOf, parseGiven, printExact } from "../../common/core/text/exact_json.ts";
 import {
   type ByteSource,
   generatedLines,
@@ -13,8 +13,8 @@ import {
   type Lines,
   UnreadableRest,
 } from "../shared/records/lines.ts";
-import { type CellType, type CellTypes, TEXT_CELL } from "../../schemas/cell_types.ts";
-import type { RecordPart } from "../../schemas/wire_format.ts";
+import { type CellType, type CellTypes, TEXT_CELL } from "../../common/schemas/cell_types.ts";
+import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import type { ProduceOptions } from "./command.ts";
 import { type Row, rowsOf } from "./csv_rows.ts";
 

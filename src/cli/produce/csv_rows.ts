@@ -4,7 +4,7 @@
  */
 
 import { CsvError, parse } from "csv-parse/sync";
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { type ByteSource, chunksOf } from "../shared/records/lines.ts";
 
 const DELIMITERS = [",", ";", "\t"];

@@ -5,16 +5,16 @@
  * need encoding with a schema. For speed, the per-line functions return a promise only if the caller must wait.
  */
 
-import { OperationError } from "../../admin/errors.ts";
-import type { InputRecord } from "../../admin/records/input_record.ts";
+import { OperationError } from "../../tools/admin/errors.ts";
+import type { InputRecord } from "../../tools/admin/records/input_record.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
-import { textOf } from "../../core/bytes/bytes.ts";
-import { UsageError } from "../../core/errors.ts";
-import { humanBytes } from "../../core/text/amounts.ts";
+import { textOf } from "../../common/core/bytes/bytes.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { humanBytes } from "../../common/core/text/amounts.ts";
 import { type CliContext, complain } from "../context.ts";
-import { type Draft, isEncoded } from "../../admin/records/input/json_part.ts";
+import { type Draft, isEncoded } from "../../tools/admin/records/input/json_part.ts";
 import { type Line, type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import type { ProduceOptions } from "./command.ts";
@@ -23,7 +23,7 @@ import type { Placing } from "./placing.ts";
 import { bareValue, type RecordMaker } from "./records.ts";
 import type { RecordWriter } from "./schemas.ts";
 import type { Tally } from "./tally.ts";
-import { OPEN_BRACE } from "../../admin/records/input/target.ts";
+import { OPEN_BRACE } from "../../tools/admin/records/input/target.ts";
 import { Pace } from "./pace.ts";
 
 /** The number of lines between yields to the event loop, and the most drafts that are encoded at once. */

@@ -1,7 +1,7 @@
 /** Chooses the source of the records' text: lines, JSON, CSV, a whole file, arguments or a template. */
 
-import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
-import { UsageError } from "../../core/errors.ts";
+import { encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { CliContext } from "../context.ts";
 import { bytesOf } from "../shared/terminal/input.ts";
 import { withoutMark } from "../shared/records/byte_order_mark.ts";

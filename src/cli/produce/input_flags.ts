@@ -3,7 +3,7 @@
  * combined.
  */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { parseEscapes } from "../shared/values/escapes.ts";
 import {
   integer,

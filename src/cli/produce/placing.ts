@@ -5,17 +5,17 @@
  * calls `placed`.
  */
 
-import type { Draft } from "../../admin/records/input/json_part.ts";
-import { NewestCopies } from "../../admin/records/input/newest_copies.ts";
-import { isPlainJson, mustBeEncoded, Target } from "../../admin/records/input/target.ts";
-import type { InputRecord } from "../../admin/records/input_record.ts";
+import type { Draft } from "../../tools/admin/records/input/json_part.ts";
+import { NewestCopies } from "../../tools/admin/records/input/newest_copies.ts";
+import { isPlainJson, mustBeEncoded, Target } from "../../tools/admin/records/input/target.ts";
+import type { InputRecord } from "../../tools/admin/records/input_record.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { outlast } from "../../client/outlast.ts";
 import type { PartitionerName } from "../../client/partitioner.ts";
 import { defaultProducerOptions } from "../../client/producer/options.ts";
 import { partsWithSubject, type SchemaParts } from "../../client/topic_schemas.ts";
-import { UsageError } from "../../core/errors.ts";
-import { RECORD_PARTS } from "../../schemas/wire_format.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { RECORD_PARTS } from "../../common/schemas/wire_format.ts";
 import { OPTION_NAMES } from "../shared/records/json_record.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import { hasKeys } from "./check_options.ts";

@@ -4,10 +4,10 @@
  */
 
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
-import { UsageError } from "../../core/errors.ts";
-import { indexOfBytes, isSameList } from "../../core/collections/lists.ts";
-import { type Draft, JsonPart, NO_SCHEMAS } from "../../admin/records/input/json_part.ts";
+import { encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { indexOfBytes, isSameList } from "../../common/core/collections/lists.ts";
+import { type Draft, JsonPart, NO_SCHEMAS } from "../../tools/admin/records/input/json_part.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
 import { noWarnings } from "./warning_counts.ts";
 import { ExportReader } from "../shared/records/export_reader.ts";

@@ -4,19 +4,19 @@
  * aborts the transaction.
  */
 
-import { readableTopicConfigs } from "../../admin/configs/operations.ts";
-import { isCompacted } from "../../admin/records/input/target.ts";
+import { readableTopicConfigs } from "../../tools/admin/configs/operations.ts";
+import { isCompacted } from "../../tools/admin/records/input/target.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { isRetriable } from "../../client/errors.ts";
 import { GROWN_BATCH_BYTES, type ProducerOptions } from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
-import { uuidFromRandom } from "../../core/bytes/uuid.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { messageOf } from "../../core/errors.ts";
-import { counted, humanBytes, withCommas } from "../../core/text/amounts.ts";
-import { withCluster } from "../../access/connect.ts";
-import type { Random } from "../../platform/platform.ts";
+import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { counted, humanBytes, withCommas } from "../../common/core/text/amounts.ts";
+import { withCluster } from "../../tools/access/connect.ts";
+import type { Random } from "../../common/platform/platform.ts";
 import { type CliContext, complain, ExitCode, say, sayLine, sayOnTerminal } from "../context.ts";
 import { openSource, type Source } from "../shared/terminal/input.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
@@ -126,7 +126,7 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
   const { cluster, options, context } = sending;
   const schemas = { key: options.keySchema !== undefined, value: options.schema !== undefined };
   // The schema code is loaded only when needed, because most users have no schemas.
-  const hasRegistry = await (await import("../../access/schemas/registry.ts")).hasNamedRegistry(
+  const hasRegistry = await (await import("../../tools/access/schemas/registry.ts")).hasNamedRegistry(
     options,
     context,
   );

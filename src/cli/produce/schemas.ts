@@ -3,25 +3,25 @@
  * from `--schema` and `--key-schema`, from the input records, or from the topic's subjects. Nothing here sends records.
  */
 
-import { encodeDrafts, type Encoding, SchemaMismatch } from "../../admin/records/input/encode.ts";
-import type { InputRecord } from "../../admin/records/input_record.ts";
-import { InvalidValue } from "../../admin/schema.ts";
-import { remoteSchema, type SchemaChoice } from "../../admin/records/schema_choice.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { RegistryError } from "../../registry/errors.ts";
+import { encodeDrafts, type Encoding, SchemaMismatch } from "../../tools/admin/records/input/encode.ts";
+import type { InputRecord } from "../../tools/admin/records/input_record.ts";
+import { InvalidValue } from "../../tools/admin/schema.ts";
+import { remoteSchema, type SchemaChoice } from "../../tools/admin/records/schema_choice.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { RegistryError } from "../../tools/registry/errors.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import type { SandboxedSchema } from "../../registry/sandbox/sandboxed_schema.ts";
-import { checkWriter, type Writer } from "../../registry/sandbox/record_encoder.ts";
-import { contextOf, DEFAULT_CONTEXT } from "../../registry/subjects.ts";
-import type { CellTypes } from "../../schemas/cell_types.ts";
-import { SchemaError } from "../../schemas/schema.ts";
-import type { RecordPart, SchemaName } from "../../schemas/wire_format.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import type { SandboxedSchema } from "../../tools/registry/sandbox/sandboxed_schema.ts";
+import { checkWriter, type Writer } from "../../tools/registry/sandbox/record_encoder.ts";
+import { contextOf, DEFAULT_CONTEXT } from "../../tools/registry/subjects.ts";
+import type { CellTypes } from "../../common/schemas/cell_types.ts";
+import { SchemaError } from "../../common/schemas/schema.ts";
+import type { RecordPart, SchemaName } from "../../common/schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { schemaOfFile } from "../shared/schemas/file_schema.ts";
-import { openSchemasLazily } from "../../access/schemas/later_sources.ts";
+import { openSchemasLazily } from "../../tools/access/schemas/later_sources.ts";
 import type { ProduceOptions } from "./command.ts";
-import type { Draft } from "../../admin/records/input/json_part.ts";
+import type { Draft } from "../../tools/admin/records/input/json_part.ts";
 import { fieldError, OPTION_NAMES } from "../shared/records/json_record.ts";
 import { readableRecordsOf } from "../shared/schemas/readable.ts";
 
@@ -173,7 +173,7 @@ export class RecordWriter {
       await checkWriter(writer, PARTY);
       return writer;
     } catch (error) {
-      if (error instanceof (await import("../../access/schemas/registry.ts")).NoRegistry) return null;
+      if (error instanceof (await import("../../tools/access/schemas/registry.ts")).NoRegistry) return null;
       return new Error(`cannot read the subject "${subject}": ${messageOf(error)}`);
     }
   }

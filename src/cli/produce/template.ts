@@ -1,9 +1,9 @@
 /** Generates lines of test data from a template with placeholders. */
 
-import { encodeUtf8 } from "../../core/bytes/bytes.ts";
-import { UsageError } from "../../core/errors.ts";
-import { toHex } from "../../core/bytes/hex.ts";
-import type { Platform } from "../../platform/platform.ts";
+import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { toHex } from "../../common/core/bytes/hex.ts";
+import type { Platform } from "../../common/platform/platform.ts";
 import { generatedLines, type Lines } from "../shared/records/lines.ts";
 
 type Services = Pick<Platform, "clock" | "random">;

@@ -1,6 +1,6 @@
 /** Counts the records of `sluice produce` that deserve a warning, and prints each warning once, at the end. */
 
-import { counted } from "../../core/text/amounts.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 import { type CliContext, sayLine } from "../context.ts";
 
 export interface WarningCounts {

@@ -1,6 +1,6 @@
 /** `sluice quota add`. */
 
-import { parseLimit, setQuota } from "../../admin/access/quotas.ts";
+import { parseLimit, setQuota } from "../../tools/admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message, pair, someArguments } from "../shared/values/options.ts";

@@ -1,10 +1,10 @@
 /** `sluice quota list`. */
 
-import { quotaRows } from "../../admin/access/quota_rows.ts";
-import { listQuotas } from "../../admin/access/quotas.ts";
+import { quotaRows } from "../../tools/admin/access/quota_rows.ts";
+import { listQuotas } from "../../tools/admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
 import { sayLine } from "../context.ts";
-import { readCluster } from "../../access/connect.ts";
+import { readCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { message } from "../shared/values/options.ts";
 import { printJson, printResult } from "../shared/terminal/output.ts";

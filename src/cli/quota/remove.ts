@@ -1,6 +1,6 @@
 /** `sluice quota remove`. */
 
-import { removeQuota } from "../../admin/access/quotas.ts";
+import { removeQuota } from "../../tools/admin/access/quotas.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, message, multiple, string } from "../shared/values/options.ts";

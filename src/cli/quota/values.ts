@@ -1,6 +1,6 @@
 /** The flags that select the user, client id or IP address to which a quota applies. */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { ValuesOf } from "../command.ts";
 import { message, option, optional, string } from "../shared/values/options.ts";
 

@@ -1,12 +1,12 @@
 /** `sluice schema delete`. */
 
-import { changesIn } from "../../admin/plan.ts";
-import { planDeletion } from "../../admin/schemas/change.ts";
+import { changesIn } from "../../tools/admin/plan.ts";
+import { planDeletion } from "../../tools/admin/schemas/change.ts";
 import { defineCommand } from "../command.ts";
 import { sayOnTerminal } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
-import { openRegistry } from "../../access/schemas/registry.ts";
+import { openRegistry } from "../../tools/access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { subject, versionFlag } from "../shared/schemas/schemas.ts";
 import { outputFlags } from "../shared/terminal/output.ts";

@@ -1,21 +1,21 @@
 /**
  * `sluice schema-helper MS BYTES`: the helper process that parses schemas under time and memory limits (see
- * src/registry/sandbox). Only Sluice itself starts this command.
+ * src/tools/registry/sandbox). Only Sluice itself starts this command.
  */
 
-import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { systemClock } from "../../platform/adapters/system_time.ts";
-import { watchJobs } from "../../platform/adapters/process/watchdog.ts";
-import type { Process } from "../../platform/process.ts";
-import { JobRunner } from "../../registry/sandbox/job_runner.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import { systemClock } from "../../common/platform/adapters/system_time.ts";
+import { watchJobs } from "../../common/platform/adapters/process/watchdog.ts";
+import type { Process } from "../../common/platform/process.ts";
+import { JobRunner } from "../../tools/registry/sandbox/job_runner.ts";
 import {
   GREETING,
   type Job,
   LIMIT_MARK,
   readMessage,
   startOfMessage,
-} from "../../registry/sandbox/messages.ts";
-import { parserOf } from "../../schemas/parse.ts";
+} from "../../tools/registry/sandbox/messages.ts";
+import { parserOf } from "../../common/schemas/parse.ts";
 
 /** Runs schema jobs from standard input until that input ends. */
 export async function runHelper(process: Process): Promise<void> {

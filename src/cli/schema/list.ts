@@ -1,10 +1,10 @@
 /** `sluice schema list`. */
 
-import { schemasOf } from "../../admin/schemas/versions.ts";
+import { schemasOf } from "../../tools/admin/schemas/versions.ts";
 import { defineCommand } from "../command.ts";
 import { argument, message, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printResult } from "../shared/terminal/output.ts";
-import { openRegistry } from "../../access/schemas/registry.ts";
+import { openRegistry } from "../../tools/access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 
 export const listCommand = defineCommand({

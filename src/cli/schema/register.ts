@@ -1,13 +1,13 @@
 /** `sluice schema register` and `sluice schema check`. */
 
-import { planRegistration } from "../../admin/schemas/change.ts";
-import { incompatibilitiesOf } from "../../admin/schemas/registry_api.ts";
-import { CommandError } from "../../core/command_error.ts";
+import { planRegistration } from "../../tools/admin/schemas/change.ts";
+import { incompatibilitiesOf } from "../../tools/admin/schemas/registry_api.ts";
+import { CommandError } from "../../common/core/command_error.ts";
 import { defineCommand } from "../command.ts";
 import { print, sayOnTerminal } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { message, toggle } from "../shared/values/options.ts";
-import { openRegistry } from "../../access/schemas/registry.ts";
+import { openRegistry } from "../../tools/access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { bodyOf, schemaFlags, subjectToRead } from "../shared/schemas/schemas.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";

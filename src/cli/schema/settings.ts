@@ -3,18 +3,18 @@
  * registry.
  */
 
-import { changesIn, type Plan } from "../../admin/plan.ts";
-import { planLevel, planMode } from "../../admin/schemas/change.ts";
-import { type RegistryApi, settingPath } from "../../admin/schemas/registry_api.ts";
-import { COMPATIBILITY_LEVELS } from "../../config/table/schema_registry.ts";
-import { UsageError } from "../../core/errors.ts";
-import { MODES } from "../../registry/records.ts";
+import { changesIn, type Plan } from "../../tools/admin/plan.ts";
+import { planLevel, planMode } from "../../tools/admin/schemas/change.ts";
+import { type RegistryApi, settingPath } from "../../tools/admin/schemas/registry_api.ts";
+import { COMPATIBILITY_LEVELS } from "../../common/config/table/schema_registry.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { MODES } from "../../tools/registry/records.ts";
 import { defineCommand } from "../command.ts";
 import { type CliContext, ExitCode, print, sayOnTerminal } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { argument, choice, message, option, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
-import { openRegistry, type RegistryOptions } from "../../access/schemas/registry.ts";
+import { openRegistry, type RegistryOptions } from "../../tools/access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { subjectToRead } from "../shared/schemas/schemas.ts";
 

@@ -1,13 +1,13 @@
 /** `sluice schema show`. */
 
-import { type SchemaEntry, versionsPath } from "../../admin/schemas/registry_api.ts";
-import { UsageError } from "../../core/errors.ts";
-import { parseGiven, printExact } from "../../core/text/exact_json.ts";
+import { type SchemaEntry, versionsPath } from "../../tools/admin/schemas/registry_api.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { parseGiven, printExact } from "../../common/core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { print } from "../context.ts";
 import { argument, integer, message, option, optional, string } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
-import { openRegistry } from "../../access/schemas/registry.ts";
+import { openRegistry } from "../../tools/access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { subjectToRead, versionFlag } from "../shared/schemas/schemas.ts";
 

@@ -1,15 +1,15 @@
 /** `sluice schema export` and `sluice schema import`: the schemas of a registry as lines of JSON. */
 
-import { type ExportedSchema, exportSchemas, omissionsOf } from "../../admin/schemas/export.ts";
-import { planImport } from "../../admin/schemas/import.ts";
-import { withoutNulls } from "../../admin/schemas/listings.ts";
-import { isFields, printExact } from "../../core/text/exact_json.ts";
+import { type ExportedSchema, exportSchemas, omissionsOf } from "../../tools/admin/schemas/export.ts";
+import { planImport } from "../../tools/admin/schemas/import.ts";
+import { withoutNulls } from "../../tools/admin/schemas/listings.ts";
+import { isFields, printExact } from "../../common/core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { print, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, optional, string } from "../shared/values/options.ts";
-import { openRegistry } from "../../access/schemas/registry.ts";
+import { openRegistry } from "../../tools/access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
 

@@ -4,9 +4,9 @@
  * marked independent. A caveat is a reason why a real run may fail although its preview has passed.
  */
 
-import type { ConnectionOptions } from "../../access/options.ts";
-import { type Change, changeText, RISK_TEXTS } from "../../admin/change.ts";
-import type { ChangeOperation, GivenInput } from "../../admin/operation.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { type Change, changeText, RISK_TEXTS } from "../../tools/admin/change.ts";
+import type { ChangeOperation, GivenInput } from "../../tools/admin/operation.ts";
 import {
   carryOut,
   changesIn,
@@ -16,19 +16,19 @@ import {
   type Plan,
   type Result,
   shownResult,
-} from "../../admin/plan.ts";
-import type { Shape } from "../../admin/schema.ts";
+} from "../../tools/admin/plan.ts";
+import type { Shape } from "../../tools/admin/schema.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { messageOf } from "../../core/errors.ts";
-import { firstOf } from "../../core/text/amounts.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { firstOf } from "../../common/core/text/amounts.ts";
 import { confirm } from "../confirm.ts";
 import { type CliContext, complain, ExitCode, sayLine, sayOnTerminal, warn } from "../context.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { listenForInterrupts } from "./terminal/interrupt.ts";
 import { printResult } from "./terminal/output.ts";
 import { message, toggle } from "./values/options.ts";
-import { withCaveats } from "../../admin/access/caveats.ts";
+import { withCaveats } from "../../tools/admin/access/caveats.ts";
 
 export const dryRunFlag = toggle("--dry-run", message`Only show what would change.`);
 export const forceFlag = toggle(

@@ -1,7 +1,7 @@
 /** Shared by the group commands: names of groups, and partitions in readable form. */
 
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { message, someArguments, string, valueOf } from "./values/options.ts";
 
 /** The positional arguments that name one or more groups. */

@@ -1,10 +1,10 @@
 /** Loads a user's file that declares streams, in the same way for `run`, `test` and `deploy`. */
 
-import { CommandError } from "../../core/command_error.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { savedText } from "../../core/text/text_file.ts";
-import { bundleUserCode } from "../../platform/adapters/user_code/user_bundle.ts";
-import { compileUserCode, userCalls } from "../../platform/adapters/user_code/user_code.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { savedText } from "../../common/core/text/text_file.ts";
+import { bundleUserCode } from "../../common/platform/adapters/user_code/user_bundle.ts";
+import { compileUserCode, userCalls } from "../../common/platform/adapters/user_code/user_code.ts";
 import * as library from "../../stream/index.ts";
 import { type Application, declared } from "../../stream/graph/application.ts";
 import type { CliContext } from "../context.ts";

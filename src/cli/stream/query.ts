@@ -1,10 +1,10 @@
 /** `sluice stream query`. */
 
-import { millisecondsOf, parseTime } from "../../admin/positions.ts";
+import { millisecondsOf, parseTime } from "../../tools/admin/positions.ts";
 import { jsonOfRow, MAX_QUERY_ROWS, QueryError, queryStore } from "../../client/stream_queries.ts";
-import { CommandError } from "../../core/command_error.ts";
+import { CommandError } from "../../common/core/command_error.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, print, sayLine } from "../context.ts";
 import {

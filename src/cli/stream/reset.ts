@@ -1,25 +1,25 @@
 /** `sluice stream reset`. */
 
-import { deleteGroup, membersInWords } from "../../admin/groups/change.ts";
+import { deleteGroup, membersInWords } from "../../tools/admin/groups/change.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { UnreachableError } from "../../client/errors.ts";
 import { queriesTopic } from "../../client/stream_queries.ts";
-import { CommandError } from "../../core/command_error.ts";
+import { CommandError } from "../../common/core/command_error.ts";
 import { readApplication } from "../../stream/runtime/state/application.ts";
-import { applicationTopic } from "../../core/topic_names.ts";
+import { applicationTopic } from "../../common/core/topic_names.ts";
 import { StateDirectory } from "../../stream/runtime/state/state_directory.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import { print } from "../context.ts";
 import { argument, message, string, toggle } from "../shared/values/options.ts";
 import { checkedApplicationId, defaultStateDir, withStreamConfig } from "../../stream/launch/instance.ts";
 import { stateDirFlag } from "./run_command.ts";
 import { runPlan, sayPreviewWarnings } from "../shared/change.ts";
-import { findGroup, listGroups } from "../../admin/groups/describe.ts";
-import { deleteTopics } from "../../admin/topics/delete.ts";
-import { listTopics } from "../../admin/topics/describe.ts";
-import { changesIn, planOf } from "../../admin/plan.ts";
+import { findGroup, listGroups } from "../../tools/admin/groups/describe.ts";
+import { deleteTopics } from "../../tools/admin/topics/delete.ts";
+import { listTopics } from "../../tools/admin/topics/describe.ts";
+import { changesIn, planOf } from "../../tools/admin/plan.ts";
 
 export const resetCommand = defineCommand({
   options: {

@@ -4,16 +4,16 @@
  */
 
 import { dirname, parse } from "node:path";
-import { CommandError } from "../../core/command_error.ts";
-import { messageOf } from "../../core/errors.ts";
-import { DatabaseError } from "../../platform/database.ts";
-import { withLocalRoutes } from "../../platform/network/local_routes.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { DatabaseError } from "../../common/platform/database.ts";
+import { withLocalRoutes } from "../../common/platform/network/local_routes.ts";
 import { RecordFailure, StuckError } from "../../stream/runtime/output/failures.ts";
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
 import { endsTask } from "../../stream/task/task_error.ts";
-import { clientSettings } from "../../access/settings.ts";
+import { clientSettings } from "../../tools/access/settings.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
-import { warningLogger } from "../../access/loggers.ts";
+import { warningLogger } from "../../tools/access/loggers.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { checkedApplicationId, withInstance, withStreamConfig } from "../../stream/launch/instance.ts";
 import { SupervisedApplication } from "../shared/applications/supervised_application.ts";

@@ -1,6 +1,6 @@
 /** The flags of `sluice stream run`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import {

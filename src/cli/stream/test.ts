@@ -3,10 +3,10 @@
  * output records. A failing record is reported, and the test continues. --order only analyzes the topology.
  */
 
-import type { ConnectionOptions } from "../../access/options.ts";
-import { ByteWriter } from "../../core/bytes/bytes.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { savedText } from "../../core/text/text_file.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { ByteWriter } from "../../common/core/bytes/bytes.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { savedText } from "../../common/core/text/text_file.ts";
 import { LocalRun } from "../../stream/local_run.ts";
 import { orderNotes } from "../../stream/graph/proof/notes.ts";
 import { lateReason } from "../../stream/runtime/record_warnings.ts";
@@ -24,7 +24,7 @@ import { connectionFlags } from "../shared/connection/flags.ts";
 import { recordPrinter } from "../shared/records/format.ts";
 import { template } from "../shared/records/format_values.ts";
 import { type CliContext, complain, ExitCode, print, sayLine, warn } from "../context.ts";
-import { linesOf } from "../../platform/lines.ts";
+import { linesOf } from "../../common/platform/lines.ts";
 import {
   argument,
   duration,
@@ -39,8 +39,8 @@ import {
   withDefault,
 } from "../shared/values/options.ts";
 import { withoutMark } from "../shared/records/byte_order_mark.ts";
-import { JsonPart, type WithSchemas } from "../../admin/records/input/json_part.ts";
-import { RECORD_PARTS, SCHEMA_HEADERS } from "../../schemas/wire_format.ts";
+import { JsonPart, type WithSchemas } from "../../tools/admin/records/input/json_part.ts";
+import { RECORD_PARTS, SCHEMA_HEADERS } from "../../common/schemas/wire_format.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
 import { callsIn, loadApplication, placed } from "./load_application.ts";
 import { applicationFlags, idleTimeoutFlag } from "./run_command.ts";

@@ -4,22 +4,22 @@
  */
 
 import { Cluster } from "../../client/cluster.ts";
-import { encodeUtf8 } from "../../core/bytes/bytes.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { parseGiven, printExact } from "../../core/text/exact_json.ts";
-import { decodeNumbers, decodeText } from "../../schemas/json_output.ts";
-import type { Schema } from "../../schemas/schema.ts";
-import { type RecordPart, schemaDataOf, type SchemaName, withId } from "../../schemas/wire_format.ts";
+import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { parseGiven, printExact } from "../../common/core/text/exact_json.ts";
+import { decodeNumbers, decodeText } from "../../common/schemas/json_output.ts";
+import type { Schema } from "../../common/schemas/schema.ts";
+import { type RecordPart, schemaDataOf, type SchemaName, withId } from "../../common/schemas/wire_format.ts";
 import type { Topology } from "../../stream/graph/topology.ts";
 import type { SinkRecord } from "../../stream/records.ts";
 import { givenSchemas } from "../../stream/serdes/given_schemas.ts";
 import type { SchemaRegistry } from "../../stream/serdes/schemas.ts";
 import type { AnySerde, SchemaText } from "../../stream/serdes/serde.ts";
 import type { CliContext } from "../context.ts";
-import { clientOf, withClientConfig } from "../../access/connect.ts";
-import { JsonPart } from "../../admin/records/input/json_part.ts";
+import { clientOf, withClientConfig } from "../../tools/access/connect.ts";
+import { JsonPart } from "../../tools/admin/records/input/json_part.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
-import { hasNamedRegistry, type RegistryOptions } from "../../access/schemas/registry.ts";
+import { hasNamedRegistry, type RegistryOptions } from "../../tools/access/schemas/registry.ts";
 import { bodyOf } from "../shared/schemas/schemas.ts";
 import { registryOf } from "../../stream/launch/schemas.ts";
 

@@ -1,13 +1,13 @@
 /** `sluice topic accept-loss`. */
 
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, integer, message, multiple, option, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenPartitions } from "../shared/values/partitions.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
-import { acceptLoss } from "../../admin/topics/delete.ts";
+import { acceptLoss } from "../../tools/admin/topics/delete.ts";
 import { warn } from "../context.ts";
 
 export const acceptLossCommand = defineCommand({

@@ -1,7 +1,7 @@
 /** `sluice topic alter`. */
 
-import { alterTopic } from "../../admin/topics/change.ts";
-import { UsageError } from "../../core/errors.ts";
+import { alterTopic } from "../../tools/admin/topics/change.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { distinctConfigs } from "../shared/values/config_values.ts";
 import { connectionFlagsOfTopics } from "../shared/connection/flags.ts";
@@ -10,7 +10,7 @@ import { argument, integer, message, multiple, option, optional, string } from "
 import { configFlag, deletedConfig, splitConfigs } from "./config_flags.ts";
 import { dryRunFlag, forceFlag, runPlan } from "../shared/change.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
 import { movePartitions } from "../shared/moves/move_partitions.ts";
 import { summaryOfMoves } from "../shared/moves/moves.ts";

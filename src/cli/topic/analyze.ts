@@ -1,21 +1,21 @@
 /** `sluice topic analyze`: reads the batches from a time range, without decompressing them. */
 
-import { checkedPoints } from "../../admin/checked_points.ts";
+import { checkedPoints } from "../../tools/admin/checked_points.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import type { StartingPoint } from "../../client/consumer/positions.ts";
 import { RangeReader } from "../../client/consumer/range_reader.ts";
-import { sum } from "../../core/collections/lists.ts";
-import type { BatchView } from "../../records/batch.ts";
-import { RecordCursor } from "../../records/record.ts";
+import { sum } from "../../common/core/collections/lists.ts";
+import type { BatchView } from "../../common/records/batch.ts";
+import { RecordCursor } from "../../common/records/record.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { duration, message, option, withDefault } from "../shared/values/options.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 import { topicNames } from "../shared/topic_names.ts";
-import { UsageError } from "../../core/errors.ts";
-import { FETCHES, mapConcurrently } from "../../core/work/concurrently.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { FETCHES, mapConcurrently } from "../../common/core/work/concurrently.ts";
 
 const FETCH_BYTES = 1024 * 1024;
 

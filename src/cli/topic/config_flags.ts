@@ -1,8 +1,8 @@
 /** Parses the command-line flags that set or delete topic configs, such as `--config KEY=VALUE`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
-import { topicTable } from "../../config/table.ts";
-import { UsageError } from "../../core/errors.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { topicTable } from "../../common/config/table.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { configName, parseConfig } from "../shared/values/config_values.ts";
 import { type Message, message, multiple, option, valueOf } from "../shared/values/options.ts";
 

@@ -1,7 +1,7 @@
 /** `sluice topic create`. */
 
-import { createTopics } from "../../admin/topics/change.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { createTopics } from "../../tools/admin/topics/change.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { connectionFlagsOfTopics } from "../shared/connection/flags.ts";
 import { sayOnTerminal } from "../context.ts";
@@ -10,7 +10,7 @@ import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { configFlag, splitConfigs } from "./config_flags.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 
 export const createCommand = defineCommand({
   options: {

@@ -1,18 +1,18 @@
 /** `sluice topic delete`. */
 
-import { deleteTopics } from "../../admin/topics/delete.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { deleteTopics } from "../../tools/admin/topics/delete.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { yesFlag } from "../confirm.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { sayLine } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { isPattern, matchingTopics } from "../shared/values/partitions.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import { confirmedPlan, dryRunFlag, forceFlag, runPlan } from "../shared/change.ts";
-import { holdsOwnState } from "../../admin/topics/own_state.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 
 export const deleteCommand = defineCommand({
   options: {

@@ -1,11 +1,11 @@
 /** `sluice topic describe`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
-import { describeTopicConfigs } from "../../admin/configs/operations.ts";
-import type { OutputOf } from "../../admin/operation.ts";
-import { describeTopic } from "../../admin/topics/describe.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { describeTopicConfigs } from "../../tools/admin/configs/operations.ts";
+import type { OutputOf } from "../../tools/admin/operation.ts";
+import { describeTopic } from "../../tools/admin/topics/describe.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, print, sayLine, warn } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
@@ -13,10 +13,10 @@ import { printJson, printTable, sizeCell, tableOf } from "../shared/terminal/out
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { topicNames } from "../shared/topic_names.ts";
-import { KEY_PLACEMENTS } from "../../core/text/key_placements.ts";
+import { KEY_PLACEMENTS } from "../../common/core/text/key_placements.ts";
 import { printStorage, storageJson } from "./storage.ts";
-import { describeLogDirs } from "../../admin/cluster/disks.ts";
-import { mapConcurrently } from "../../core/work/concurrently.ts";
+import { describeLogDirs } from "../../tools/admin/cluster/disks.ts";
+import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 
 const flags = {
   names: topicNames,

@@ -1,8 +1,8 @@
 /** `sluice topic list`. */
 
-import { listTopics } from "../../admin/topics/describe.ts";
+import { listTopics } from "../../tools/admin/topics/describe.ts";
 import { defineCommand } from "../command.ts";
-import { readCluster } from "../../access/connect.ts";
+import { readCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { choice, message, option, optional, toggle } from "../shared/values/options.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";

@@ -1,6 +1,6 @@
 /** The output of `sluice topic describe --storage`: each replica on the disk of its broker. */
 
-import type { LogDir, StoredReplica } from "../../admin/cluster/disks.ts";
+import type { LogDir, StoredReplica } from "../../tools/admin/cluster/disks.ts";
 import type { CliContext } from "../context.ts";
 import { printTable, sizeCell, tableOf } from "../shared/terminal/output.ts";
 

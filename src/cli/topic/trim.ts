@@ -1,6 +1,6 @@
 /** `sluice topic trim`. */
 
-import { trimTopic } from "../../admin/topics/delete.ts";
+import { trimTopic } from "../../tools/admin/topics/delete.ts";
 import { defineCommand } from "../command.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, integer, message, multiple, option, string } from "../shared/values/options.ts";

@@ -1,19 +1,19 @@
 /** `sluice transaction abort`. */
 
-import { OperationError } from "../../admin/errors.ts";
-import { abortHangingTransactions, abortTransaction } from "../../admin/transactions.ts";
+import { OperationError } from "../../tools/admin/errors.ts";
+import { abortHangingTransactions, abortTransaction } from "../../tools/admin/transactions.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { complain, sayOnTerminal, warn } from "../context.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
 import { dryRunFlag, runPlan } from "../shared/change.ts";
-import { type Change } from "../../admin/change.ts";
-import { concurrent, planOf } from "../../admin/plan.ts";
-import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
+import { type Change } from "../../tools/admin/change.ts";
+import { concurrent, planOf } from "../../tools/admin/plan.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../common/core/work/concurrently.ts";
 
 export const abortCommand = defineCommand({
   options: {

@@ -1,18 +1,18 @@
 /** `sluice transaction describe`. */
 
-import { type OutputOf } from "../../admin/operation.ts";
-import { OperationError } from "../../admin/errors.ts";
-import { describeTransaction, isOpen } from "../../admin/transactions.ts";
-import { addTo } from "../../core/collections/lists.ts";
+import { type OutputOf } from "../../tools/admin/operation.ts";
+import { OperationError } from "../../tools/admin/errors.ts";
+import { describeTransaction, isOpen } from "../../tools/admin/transactions.ts";
+import { addTo } from "../../common/core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { complain } from "../context.ts";
 import { shortPartitions } from "../shared/group_names.ts";
 import { message, someArguments, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
-import { inWords } from "../../core/text/durations.ts";
-import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
+import { inWords } from "../../common/core/text/durations.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../common/core/work/concurrently.ts";
 
 type Described = OutputOf<typeof describeTransaction>;
 

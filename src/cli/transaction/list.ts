@@ -1,16 +1,16 @@
 /** `sluice transaction list`. */
 
-import { listHangingTransactions, listTransactions } from "../../admin/transactions.ts";
+import { listHangingTransactions, listTransactions } from "../../tools/admin/transactions.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { UsageError } from "../../core/errors.ts";
-import { storedTransactionStates } from "../../protocol/records/transaction_states.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { storedTransactionStates } from "../../common/protocol/records/transaction_states.ts";
 import { defineCommand } from "../command.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, warn } from "../context.ts";
 import { choice, duration, message, multiple, option, optional, toggle } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
-import { inWords } from "../../core/text/durations.ts";
+import { inWords } from "../../common/core/text/durations.ts";
 
 export const listCommand = defineCommand({
   options: {

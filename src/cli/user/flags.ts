@@ -1,8 +1,8 @@
 /** The flags and the implementation of `sluice user create` and `sluice user password`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
-import { createUser, expectUser, setPassword } from "../../admin/access/users.ts";
-import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../security/sasl/scram/scram_keys.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { createUser, expectUser, setPassword } from "../../tools/admin/access/users.ts";
+import { DEFAULT_ITERATIONS, MAX_ITERATIONS, MIN_ITERATIONS } from "../../common/security/sasl/scram/scram_keys.ts";
 import type { ValuesOf } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import {
@@ -14,7 +14,7 @@ import {
   string,
   withDefault,
 } from "../shared/values/options.ts";
-import { readPassword } from "../../access/password.ts";
+import { readPassword } from "../../tools/access/password.ts";
 import { dryRunFlag, runChange } from "../shared/change.ts";
 
 /** The arguments of the commands that give a user a password. */

@@ -1,7 +1,7 @@
 /** The flags of `sluice work`. */
 
-import type { ConnectionOptions } from "../../access/options.ts";
-import { UsageError } from "../../core/errors.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { connectionFlagsWithTimeout } from "../shared/connection/flags.ts";
 import {

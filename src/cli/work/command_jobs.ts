@@ -6,14 +6,14 @@
 
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { sum } from "../../core/collections/lists.ts";
-import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { whyNotRunnable } from "../../platform/adapters/commands/executables.ts";
-import { type RunningCommand, startCommand } from "../../platform/adapters/commands/user_command.ts";
-import { BrokenPipeError } from "../../platform/process.ts";
-import { within } from "../../platform/time/within.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { sum } from "../../common/core/collections/lists.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import { whyNotRunnable } from "../../common/platform/adapters/commands/executables.ts";
+import { type RunningCommand, startCommand } from "../../common/platform/adapters/commands/user_command.ts";
+import { BrokenPipeError } from "../../common/platform/process.ts";
+import { within } from "../../common/platform/time/within.ts";
 import { type CliContext, warn } from "../context.ts";
 import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs, OPTIONAL_FIELD } from "./jobs.ts";

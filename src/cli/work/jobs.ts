@@ -2,8 +2,8 @@
 
 import { type Delivery, idOf, type Outcome } from "../../client/share/deliveries.ts";
 import type { Deferral } from "../../client/share/job_slots.ts";
-import { toBase64 } from "../../core/bytes/base64.ts";
-import { textOf } from "../../core/bytes/utf8.ts";
+import { toBase64 } from "../../common/core/bytes/base64.ts";
+import { textOf } from "../../common/core/bytes/utf8.ts";
 
 export interface Jobs {
   /** Resolves when jobs can run, or after {@link stop}. */

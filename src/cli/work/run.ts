@@ -6,9 +6,9 @@
 
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { ShareWorker } from "../../client/share/worker.ts";
-import { withCommas } from "../../core/text/amounts.ts";
-import { UsageError } from "../../core/errors.ts";
-import { withCluster } from "../../access/connect.ts";
+import { withCommas } from "../../common/core/text/amounts.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { withCluster } from "../../tools/access/connect.ts";
 import { type CliContext, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import type { WorkOptions } from "./command.ts";

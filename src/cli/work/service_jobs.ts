@@ -6,17 +6,17 @@
 
 import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
 import { type Deferral, MAX_PAUSE_MS } from "../../client/share/job_slots.ts";
-import { toBase64 } from "../../core/bytes/base64.ts";
-import { concatenate } from "../../core/bytes/byte_writer.ts";
-import { CommandError } from "../../core/command_error.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
-import { inWords } from "../../core/text/durations.ts";
-import { isLoopback } from "../../platform/network/address.ts";
-import { NetworkError, type NetworkErrorCode } from "../../platform/network/network.ts";
-import { NotSentError } from "../../platform/http.ts";
-import { checkEnd } from "../../platform/http_body.ts";
-import { Retries } from "../../platform/time/retries.ts";
+import { toBase64 } from "../../common/core/bytes/base64.ts";
+import { concatenate } from "../../common/core/bytes/byte_writer.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { encodeUtf8, textOf } from "../../common/core/bytes/utf8.ts";
+import { inWords } from "../../common/core/text/durations.ts";
+import { isLoopback } from "../../common/platform/network/address.ts";
+import { NetworkError, type NetworkErrorCode } from "../../common/platform/network/network.ts";
+import { NotSentError } from "../../common/platform/http.ts";
+import { checkEnd } from "../../common/platform/http_body.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import type { WorkOptions } from "./command.ts";
 import { ACCEPTED, failure, fieldsOf, type Jobs } from "./jobs.ts";

@@ -2,9 +2,9 @@
  * Admin requests about single nodes: cordon a broker, verify its id, remove a node from the cluster, and readmit it.
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
-import { unregisterBroker as unregisterApi } from "../../protocol/messages/64_unregister_broker.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { describeConfigs as describeConfigsApi } from "../../common/protocol/messages/32_describe_configs.ts";
+import { unregisterBroker as unregisterApi } from "../../common/protocol/messages/64_unregister_broker.ts";
 import type { Cluster } from "../cluster.ts";
 import { isConnectionError } from "../errors.ts";
 import { callController, type Outcome } from "./call.ts";

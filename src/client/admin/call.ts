@@ -1,8 +1,8 @@
 /** Retries requests if the controller has moved to another node, if a quota refuses them, or if an error is temporary. */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
-import { Retries } from "../../platform/time/retries.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import type { Api, Decoded, Encodable } from "../../common/protocol/schema.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { LONG_WAIT_MS } from "../leaders.ts";

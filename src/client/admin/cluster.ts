@@ -1,12 +1,12 @@
 /** Admin queries about the brokers: their addresses, log directories, replica sizes, clock skew and versions. */
 
-import { messageOf } from "../../core/errors.ts";
-import { runSteps } from "../../core/work/runner.ts";
-import { mapSteps } from "../../core/work/steps.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { describeLogDirs as describeLogDirsApi } from "../../protocol/messages/35_describe_log_dirs.ts";
-import { describeCluster as describeClusterApi } from "../../protocol/messages/60_describe_cluster.ts";
-import type { Decoded, Encodable } from "../../protocol/schema.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { runSteps } from "../../common/core/work/runner.ts";
+import { mapSteps } from "../../common/core/work/steps.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { describeLogDirs as describeLogDirsApi } from "../../common/protocol/messages/35_describe_log_dirs.ts";
+import { describeCluster as describeClusterApi } from "../../common/protocol/messages/60_describe_cluster.ts";
+import type { Decoded, Encodable } from "../../common/protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import { isConnectionError, mustSucceed } from "../errors.ts";
 import { partitionsByTopic, type TopicPartition } from "../leaders.ts";

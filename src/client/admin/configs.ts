@@ -1,9 +1,9 @@
 /** Reads and changes the configs of topics, brokers, broker loggers, groups and client metrics. */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
-import { incrementalAlterConfigs as alterConfigsApi } from "../../protocol/messages/44_incremental_alter_configs.ts";
-import { listConfigResources } from "../../protocol/messages/74_list_config_resources.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { describeConfigs as describeConfigsApi } from "../../common/protocol/messages/32_describe_configs.ts";
+import { incrementalAlterConfigs as alterConfigsApi } from "../../common/protocol/messages/44_incremental_alter_configs.ts";
+import { listConfigResources } from "../../common/protocol/messages/74_list_config_resources.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, mustSucceed, NotServedError } from "../errors.ts";
 import { featureLevel } from "../features.ts";

@@ -1,7 +1,7 @@
 /** Reads and raises the feature levels of a cluster (KIP-584). */
 
-import { apiVersions } from "../../protocol/messages/18_api_versions.ts";
-import { updateFeatures } from "../../protocol/messages/57_update_features.ts";
+import { apiVersions } from "../../common/protocol/messages/18_api_versions.ts";
+import { updateFeatures } from "../../common/protocol/messages/57_update_features.ts";
 import type { Cluster } from "../cluster.ts";
 import { mustSucceed } from "../errors.ts";
 import { callController } from "./call.ts";

@@ -3,9 +3,9 @@
  * the partition leader, and only Sluice brokers support it.
  */
 
-import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { shareJobs } from "../../protocol/own/share_jobs.ts";
-import type { Decoded, Encodable } from "../../protocol/schema.ts";
+import { ErrorCode, errorInfo } from "../../common/protocol/error_codes.ts";
+import { shareJobs } from "../../common/protocol/own/share_jobs.ts";
+import type { Decoded, Encodable } from "../../common/protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";

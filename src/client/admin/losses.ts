@@ -1,6 +1,6 @@
 /** Lists records that replicas lack, and accepts their loss. Only Sluice's brokers support these requests. */
 
-import { alterReplicaLogDirs } from "../../protocol/messages/34_alter_replica_log_dirs.ts";
+import { alterReplicaLogDirs } from "../../common/protocol/messages/34_alter_replica_log_dirs.ts";
 import type { Cluster } from "../cluster.ts";
 import { requestTopics } from "../leaders.ts";
 import type { Outcome } from "./call.ts";

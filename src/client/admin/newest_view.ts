@@ -1,8 +1,8 @@
 /** Finds the broker with the newest metadata, because a broker that is cut off keeps describing the past. */
 
-import { within } from "../../platform/time/within.ts";
-import { metadata } from "../../protocol/messages/03_metadata.ts";
-import { apiVersions } from "../../protocol/messages/18_api_versions.ts";
+import { within } from "../../common/platform/time/within.ts";
+import { metadata } from "../../common/protocol/messages/03_metadata.ts";
+import { apiVersions } from "../../common/protocol/messages/18_api_versions.ts";
 import { Cluster } from "../cluster.ts";
 import { isConnectionError } from "../errors.ts";
 

@@ -1,8 +1,8 @@
 /** The state of a whole cluster, from its brokers and the leader of the quorum. */
 
-import { lacksReplicas } from "../../core/partition_health.ts";
-import { runSteps } from "../../core/work/runner.ts";
-import { within } from "../../platform/time/within.ts";
+import { lacksReplicas } from "../../common/core/partition_health.ts";
+import { runSteps } from "../../common/core/work/runner.ts";
+import { within } from "../../common/platform/time/within.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
 import { BrokerError, NotServedError, UnreachableError } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";

@@ -1,13 +1,13 @@
 /** Describes partitions: their replicas, offsets and sizes. */
 
-import { runSteps } from "../../core/work/runner.ts";
-import { mapSteps } from "../../core/work/steps.ts";
+import { runSteps } from "../../common/core/work/runner.ts";
+import { mapSteps } from "../../common/core/work/steps.ts";
 import type { Cluster, PartitionMetadata } from "../cluster.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import { EARLIEST, EARLIEST_LOCAL, LATEST, reachableOffsets } from "../offsets.ts";
 import { describeLogDirs, type RemoteStorageState, type ReplicaSize } from "./cluster.ts";
 import { BrokerError } from "../errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 
 /** A partition's metadata, offsets and size. A field is null if its value is unknown. */
 export interface PartitionDescription extends PartitionMetadata {

@@ -1,10 +1,10 @@
 /** The metadata quorum: its leader, the progress of voters and observers, and changes of voters (KIP-595, KIP-853). */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { describeQuorum as describeQuorumApi } from "../../protocol/messages/55_describe_quorum.ts";
-import { addRaftVoter as addVoterApi } from "../../protocol/messages/80_add_raft_voter.ts";
-import { removeRaftVoter as removeVoterApi } from "../../protocol/messages/81_remove_raft_voter.ts";
-import type { Decoded } from "../../protocol/schema.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { describeQuorum as describeQuorumApi } from "../../common/protocol/messages/55_describe_quorum.ts";
+import { addRaftVoter as addVoterApi } from "../../common/protocol/messages/80_add_raft_voter.ts";
+import { removeRaftVoter as removeVoterApi } from "../../common/protocol/messages/81_remove_raft_voter.ts";
+import type { Decoded } from "../../common/protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 import { callController } from "./call.ts";

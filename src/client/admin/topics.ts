@@ -1,16 +1,16 @@
 /** Creates, lists, grows, trims and deletes topics. */
 
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { createTopics as createTopicsApi } from "../../protocol/messages/19_create_topics.ts";
-import { deleteTopics as deleteTopicsApi } from "../../protocol/messages/20_delete_topics.ts";
-import { deleteRecords as deleteRecordsApi } from "../../protocol/messages/21_delete_records.ts";
-import { createPartitions as createPartitionsApi } from "../../protocol/messages/37_create_partitions.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { createTopics as createTopicsApi } from "../../common/protocol/messages/19_create_topics.ts";
+import { deleteTopics as deleteTopicsApi } from "../../common/protocol/messages/20_delete_topics.ts";
+import { deleteRecords as deleteRecordsApi } from "../../common/protocol/messages/21_delete_records.ts";
+import { createPartitions as createPartitionsApi } from "../../common/protocol/messages/37_create_partitions.ts";
 import { type Cluster, type PartitionMetadata, type TopicMetadata, topicMetadataOf } from "../cluster.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 import { askLeaders, partitionFinder, requestTopics, type TopicPartition } from "../leaders.ts";
 import { callController, type Outcome, withinMutationQuota } from "./call.ts";
-import { mapConcurrently } from "../../core/work/concurrently.ts";
+import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 
 /** A topic to create. */
 export interface NewTopic {

@@ -1,18 +1,18 @@
 /** Lists, describes and aborts transactions, including hanging ones, which no coordinator knows (KIP-664). */
 
-import type { Long } from "../../core/bytes/long.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { writeTxnMarkers } from "../../protocol/messages/27_write_txn_markers.ts";
-import { describeProducers } from "../../protocol/messages/61_describe_producers.ts";
-import { describeTransactions } from "../../protocol/messages/65_describe_transactions.ts";
-import { listTransactions as listTransactionsApi } from "../../protocol/messages/66_list_transactions.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { writeTxnMarkers } from "../../common/protocol/messages/27_write_txn_markers.ts";
+import { describeProducers } from "../../common/protocol/messages/61_describe_producers.ts";
+import { describeTransactions } from "../../common/protocol/messages/65_describe_transactions.ts";
+import { listTransactions as listTransactionsApi } from "../../common/protocol/messages/66_list_transactions.ts";
 import type { Cluster } from "../cluster.ts";
 import { mustSucceed } from "../errors.ts";
 import { CoordinatorClient } from "../group/coordinator_client.ts";
 import { requestTopics, type TopicPartition } from "../leaders.ts";
 import { takeTransactionalId } from "../transactions/transactional_id.ts";
 import { askUntilServed } from "./call.ts";
-import { mapConcurrently, OWN_CONNECTIONS } from "../../core/work/concurrently.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../common/core/work/concurrently.ts";
 
 /** One entry in the result of ListTransactions. */
 export interface TransactionListing {

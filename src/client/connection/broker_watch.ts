@@ -4,9 +4,9 @@
  * and gives the connection up if its broker is fenced. Brokers do the same by their own metadata (broker/peers.ts).
  */
 
-import type { Address, NetworkError } from "../../platform/network/network.ts";
-import type { Timer, Timers } from "../../platform/platform.ts";
-import { metadata, type MetadataResponse } from "../../protocol/messages/03_metadata.ts";
+import type { Address, NetworkError } from "../../common/platform/network/network.ts";
+import type { Timer, Timers } from "../../common/platform/platform.ts";
+import { metadata, type MetadataResponse } from "../../common/protocol/messages/03_metadata.ts";
 import { FencedBrokerError } from "../errors.ts";
 import type { ClientConnectionOptions } from "./connection.ts";
 import type { Connections } from "./connections.ts";

@@ -1,6 +1,6 @@
 /** A set of named connections. Each one is opened when it is first needed, and is reopened after it was lost. */
 
-import { type Address, NetworkError } from "../../platform/network/network.ts";
+import { type Address, NetworkError } from "../../common/platform/network/network.ts";
 import { ClientConnection, type ClientConnectionOptions } from "./connection.ts";
 
 export class Connections {

@@ -1,7 +1,7 @@
 /** Connects to any of several brokers, some of which may be down. */
 
-import type { Address } from "../../platform/network/network.ts";
-import type { Timer, Timers } from "../../platform/platform.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import type { Timer, Timers } from "../../common/platform/platform.ts";
 
 /**
  * How long to wait for one address before also trying the next one, in milliseconds (RFC 8305 section 5). A machine

@@ -3,7 +3,7 @@
  * dead machine. The first attempt goes on meanwhile, because the link may only be slow.
  */
 
-import type { Timers } from "../../platform/platform.ts";
+import type { Timers } from "../../common/platform/platform.ts";
 
 /**
  * Starts `attempt` at once, again after `delayMs`, and then after twice the previous delay. Resolves with the first

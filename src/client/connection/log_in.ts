@@ -1,12 +1,12 @@
 /** Logs a client in over a new connection: SaslHandshake, then SaslAuthenticate until the login is complete. */
 
-import { messageOf } from "../../core/errors.ts";
-import { type Address, NetworkError } from "../../platform/network/network.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { saslHandshake } from "../../protocol/messages/17_sasl_handshake.ts";
-import { saslAuthenticate } from "../../protocol/messages/36_sasl_authenticate.ts";
-import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
-import type { ClientLogin, RefusedMechanism } from "../../security/sasl/client_login.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { type Address, NetworkError } from "../../common/platform/network/network.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { saslHandshake } from "../../common/protocol/messages/17_sasl_handshake.ts";
+import { saslAuthenticate } from "../../common/protocol/messages/36_sasl_authenticate.ts";
+import type { Api, Decoded, Encodable } from "../../common/protocol/schema.ts";
+import type { ClientLogin, RefusedMechanism } from "../../common/security/sasl/client_login.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 
 /** Sends a login request immediately, bypassing the requests that wait for the login to finish. */

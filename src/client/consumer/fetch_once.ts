@@ -1,9 +1,9 @@
 /** Fetches once from a partition's leader. Only the range reader and the mirror's copier interpret the result. */
 
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { Retries } from "../../platform/time/retries.ts";
-import { fetch } from "../../protocol/messages/01_fetch.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
+import { fetch } from "../../common/protocol/messages/01_fetch.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";

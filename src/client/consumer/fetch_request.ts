@@ -1,8 +1,8 @@
 /** Builds Fetch requests, and finds the results for each partition in the response. */
 
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { fetch } from "../../protocol/messages/01_fetch.ts";
-import type { Decoded, Encodable } from "../../protocol/schema.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { fetch } from "../../common/protocol/messages/01_fetch.ts";
+import type { Decoded, Encodable } from "../../common/protocol/schema.ts";
 import type { TopicPartition } from "../leaders.ts";
 import { isolationLevel } from "../offsets.ts";
 import type { FetcherOptions } from "./options.ts";

@@ -1,8 +1,8 @@
 /** Interprets Fetch responses, for the fetcher and for single reads. */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { fetch } from "../../protocol/messages/01_fetch.ts";
-import type { Decoded } from "../../protocol/schema.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import type { fetch } from "../../common/protocol/messages/01_fetch.ts";
+import type { Decoded } from "../../common/protocol/schema.ts";
 import type { PartitionError } from "../errors.ts";
 import type { Isolation } from "../offsets.ts";
 import { type FetchPlace, type PartitionResponse, responseFor } from "./fetch_request.ts";

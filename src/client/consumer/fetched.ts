@@ -5,16 +5,16 @@
  * records below `fromOffset`, and the aborted transactions that the options name.
  */
 
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { BatchCursor, BatchView, verifyBatch } from "../../records/batch.ts";
-import { readControlKey } from "../../records/control_record.ts";
-import { payloadOf } from "../../records/payload.ts";
-import { RecordCursor } from "../../records/record.ts";
-import { partitionPoint } from "../../core/collections/lists.ts";
-import { DecodeError } from "../../core/errors.ts";
-import type { Long } from "../../core/bytes/long.ts";
-import { runSteps, type Work } from "../../core/work/runner.ts";
-import { outcomeOf, type Steps } from "../../core/work/steps.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { BatchCursor, BatchView, verifyBatch } from "../../common/records/batch.ts";
+import { readControlKey } from "../../common/records/control_record.ts";
+import { payloadOf } from "../../common/records/payload.ts";
+import { RecordCursor } from "../../common/records/record.ts";
+import { partitionPoint } from "../../common/core/collections/lists.ts";
+import { DecodeError } from "../../common/core/errors.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
+import { runSteps, type Work } from "../../common/core/work/runner.ts";
+import { outcomeOf, type Steps } from "../../common/core/work/steps.ts";
 import type { TopicPartition } from "../leaders.ts";
 
 /** A view of a record, valid until the next one is visited. */

@@ -8,11 +8,11 @@
  * once the buffered records have been returned.
  */
 
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { asError, DecodeError } from "../../core/errors.ts";
-import { Gate } from "../../core/work/gate.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { Retries } from "../../platform/time/retries.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { asError, DecodeError } from "../../common/core/errors.ts";
+import { Gate } from "../../common/core/work/gate.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import { isConnectionError, type PartitionError, UnreachableError } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";

@@ -3,14 +3,14 @@
  * that have changed, so idle partitions cost nothing. If the broker gives no session, each request lists all of them.
  */
 
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { FINAL_EPOCH, SessionSequence } from "../../protocol/fetch_session.ts";
-import { fetch } from "../../protocol/messages/01_fetch.ts";
-import type { Decoded } from "../../protocol/schema.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { FINAL_EPOCH, SessionSequence } from "../../common/protocol/fetch_session.ts";
+import { fetch } from "../../common/protocol/messages/01_fetch.ts";
+import type { Decoded } from "../../common/protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
-import { messageOf } from "../../core/errors.ts";
+import { messageOf } from "../../common/core/errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import { type BuiltFetch, fetchRequestOf, type PartitionResponse } from "./fetch_request.ts";
 import { type FetchOutcome, outcomeOf } from "./fetch_response.ts";

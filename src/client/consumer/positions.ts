@@ -1,7 +1,7 @@
 /** Resolves a start position, such as "the last hour", to an offset in each partition. */
 
-import type { Long } from "../../core/bytes/long.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import type { LeaderResponse, TopicPartition } from "../leaders.ts";
 import { EARLIEST, findOffsets, type Isolation, LATEST, offsetCall } from "../offsets.ts";

@@ -6,10 +6,10 @@
  * never ends a range.
  */
 
-import { assert } from "../../core/assert.ts";
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { Retries } from "../../platform/time/retries.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { assert } from "../../common/core/assert.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";

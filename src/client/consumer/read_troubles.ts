@@ -3,10 +3,10 @@
  * retries. If it throws, the fetcher stops reading all partitions. Failures that persist cause rate-limited warnings.
  */
 
-import { messageOf } from "../../core/errors.ts";
-import { WarningLimiter } from "../../core/warning_limiter.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import type { MetadataResponse } from "../../protocol/messages/03_metadata.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { WarningLimiter } from "../../common/core/warning_limiter.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import type { MetadataResponse } from "../../common/protocol/messages/03_metadata.ts";
 import type { ClusterOptions } from "../cluster.ts";
 import {
   BrokerError,

@@ -1,8 +1,8 @@
 /** The state of one partition that a fetcher reads: where it is, who leads it, and what was fetched. */
 
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { Deque } from "../../core/collections/deque.ts";
-import type { Retries } from "../../platform/time/retries.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { Deque } from "../../common/core/collections/deque.ts";
+import type { Retries } from "../../common/platform/time/retries.ts";
 import type { TopicMetadata } from "../cluster.ts";
 import type { TopicPartition } from "../leaders.ts";
 import type { FetchPlace } from "./fetch_request.ts";

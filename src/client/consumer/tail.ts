@@ -3,8 +3,8 @@
  * holds a visible record. Transaction markers, aborted records and records removed by compaction use offsets too.
  */
 
-import { DecodeError } from "../../core/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { DecodeError } from "../../common/core/errors.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import type { TopicPartition } from "../leaders.ts";

@@ -4,7 +4,7 @@
  * Nothing runs in the background: the owner calls `read` whenever it needs the current state.
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { EARLIEST, findOffsets } from "../offsets.ts";

@@ -5,8 +5,8 @@
  * calls `subscribe` again. The change is applied, and the listener is called, inside `next`.
  */
 
-import { addTo } from "../../core/collections/lists.ts";
-import { Gate } from "../../core/work/gate.ts";
+import { addTo } from "../../common/core/collections/lists.ts";
+import { Gate } from "../../common/core/work/gate.ts";
 import type { Cluster } from "../cluster.ts";
 import type { TopicPartitions } from "../group/consumer_protocol.ts";
 import type { RebalanceListener } from "../group/member/options.ts";

@@ -1,7 +1,7 @@
 /** Requests the recent events and heartbeats of groups. Only Sluice brokers report them. */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { describeGroupActivity, type GroupActivity } from "../../protocol/own/group_activity.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { describeGroupActivity, type GroupActivity } from "../../common/protocol/own/group_activity.ts";
 import type { Cluster } from "../cluster.ts";
 import { isConnectionError, NotServedError } from "../errors.ts";
 import type { GroupListing } from "./group_admin.ts";

@@ -4,14 +4,14 @@
  * assignment like a cooperative rebalance.
  */
 
-import { asError, messageOf } from "../../core/errors.ts";
-import { uuidFromRandom } from "../../core/bytes/uuid.ts";
-import { Gate } from "../../core/work/gate.ts";
-import { NetworkError } from "../../platform/network/network.ts";
-import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { consumerGroupHeartbeat } from "../../protocol/messages/68_consumer_group_heartbeat.ts";
+import { asError, messageOf } from "../../common/core/errors.ts";
+import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
+import { Gate } from "../../common/core/work/gate.ts";
+import { NetworkError } from "../../common/platform/network/network.ts";
+import { ErrorCode, errorInfo } from "../../common/protocol/error_codes.ts";
+import { consumerGroupHeartbeat } from "../../common/protocol/messages/68_consumer_group_heartbeat.ts";
 import { BrokerError, isTransient } from "../errors.ts";
-import { Repeater } from "../../platform/time/repeater.ts";
+import { Repeater } from "../../common/platform/time/repeater.ts";
 import { NO_GENERATION, type TopicPartitions } from "./consumer_protocol.ts";
 import { type AssignedTopic, HeartbeatPauses, JOIN_EPOCH, LEAVE_EPOCH } from "./heartbeats.ts";
 import type { GroupMembership, Joined, MembershipParts } from "./member/membership.ts";

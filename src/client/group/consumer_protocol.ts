@@ -5,15 +5,15 @@
  * also be missing.
  */
 
-import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
-import { DecodeError } from "../../core/errors.ts";
-import { compareTexts } from "../../core/collections/lists.ts";
-import { codecOf } from "../../protocol/codec.ts";
+import { ByteReader, ByteWriter } from "../../common/core/bytes/bytes.ts";
+import { DecodeError } from "../../common/core/errors.ts";
+import { compareTexts } from "../../common/core/collections/lists.ts";
+import { codecOf } from "../../common/protocol/codec.ts";
 import {
   consumerProtocolAssignment,
   type ConsumerProtocolSubscription,
   consumerProtocolSubscription,
-} from "../../protocol/records/groups/consumer_protocol.ts";
+} from "../../common/protocol/records/groups/consumer_protocol.ts";
 
 /** The JoinGroup protocol type that consumers of all languages use. */
 export const CONSUMER_PROTOCOL = "consumer";

@@ -6,12 +6,12 @@
  * would delay all later requests.
  */
 
-import { messageOf } from "../../core/errors.ts";
-import { type Address, NetworkError } from "../../platform/network/network.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { findCoordinator } from "../../protocol/messages/10_find_coordinator.ts";
-import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
-import { Retries } from "../../platform/time/retries.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { type Address, NetworkError } from "../../common/platform/network/network.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { findCoordinator } from "../../common/protocol/messages/10_find_coordinator.ts";
+import type { Api, Decoded, Encodable } from "../../common/protocol/schema.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
 import { Connections } from "../connection/connections.ts";

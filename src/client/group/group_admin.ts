@@ -3,15 +3,15 @@
  * KIP-848, KIP-932.
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { describeGroups as describeGroupsApi } from "../../protocol/messages/15_describe_groups.ts";
-import { listGroups as listGroupsApi } from "../../protocol/messages/16_list_groups.ts";
-import { deleteGroups as deleteGroupsApi } from "../../protocol/messages/42_delete_groups.ts";
-import { consumerGroupDescribe } from "../../protocol/messages/69_consumer_group_describe.ts";
-import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
-import { streamsGroupDescribe } from "../../protocol/messages/89_streams_group_describe.ts";
-import { subscriptionsOf } from "../../protocol/repeated_subscriptions.ts";
-import type { Decoded } from "../../protocol/schema.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { describeGroups as describeGroupsApi } from "../../common/protocol/messages/15_describe_groups.ts";
+import { listGroups as listGroupsApi } from "../../common/protocol/messages/16_list_groups.ts";
+import { deleteGroups as deleteGroupsApi } from "../../common/protocol/messages/42_delete_groups.ts";
+import { consumerGroupDescribe } from "../../common/protocol/messages/69_consumer_group_describe.ts";
+import { shareGroupDescribe } from "../../common/protocol/messages/77_share_group_describe.ts";
+import { streamsGroupDescribe } from "../../common/protocol/messages/89_streams_group_describe.ts";
+import { subscriptionsOf } from "../../common/protocol/repeated_subscriptions.ts";
+import type { Decoded } from "../../common/protocol/schema.ts";
 import { askUntilServed, type Outcome } from "../admin/call.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, mustSucceed, NotServedError } from "../errors.ts";
@@ -33,8 +33,8 @@ import {
 } from "./group_offsets.ts";
 import { alterStartOffsets, fetchStartOffsets, SHARE_PROTOCOL } from "./start_offsets.ts";
 import { topologyIn } from "./told_topology.ts";
-import { offsetDelete } from "../../protocol/messages/47_offset_delete.ts";
-import { deleteShareGroupOffsets } from "../../protocol/messages/92_delete_share_group_offsets.ts";
+import { offsetDelete } from "../../common/protocol/messages/47_offset_delete.ts";
+import { deleteShareGroupOffsets } from "../../common/protocol/messages/92_delete_share_group_offsets.ts";
 import { partitionFinder, requestTopics, type TopicPartition } from "../leaders.ts";
 import { type InternalTopics, type MemberTasks, workOf } from "./streams_groups.ts";
 

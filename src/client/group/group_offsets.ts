@@ -1,13 +1,13 @@
 /** Reads and commits the offsets of a group at its coordinator. KIP-98, KIP-211, KIP-447. */
 
-import type { Long } from "../../core/bytes/long.ts";
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { offsetCommit } from "../../protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../protocol/messages/09_offset_fetch.ts";
-import type { Decoded } from "../../protocol/schema.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { offsetCommit } from "../../common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../common/protocol/messages/09_offset_fetch.ts";
+import type { Decoded } from "../../common/protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
-import { Retries } from "../../platform/time/retries.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
 import { BrokerError, mustSucceed } from "../errors.ts";
 import { requestTopics, type TopicPartition } from "../leaders.ts";
 import type { CoordinatorClient } from "./coordinator_client.ts";

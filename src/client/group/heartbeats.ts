@@ -1,9 +1,9 @@
 /** The common parts of heartbeats in groups whose coordinator assigns the partitions (KIP-848, KIP-932). */
 
-import { messageOf } from "../../core/errors.ts";
-import { WarningLimiter } from "../../core/warning_limiter.ts";
-import type { Random } from "../../platform/platform.ts";
-import { MAX_RETRY_MS, retryWaitMs } from "../../platform/time/backoff.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { WarningLimiter } from "../../common/core/warning_limiter.ts";
+import type { Random } from "../../common/platform/platform.ts";
+import { MAX_RETRY_MS, retryWaitMs } from "../../common/platform/time/backoff.ts";
 import type { ClusterOptions } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { ONCE_IF_LASTING } from "../warnings.ts";

@@ -1,10 +1,10 @@
 /** The lag of a group: how far it is behind the ends of its partitions. */
 
-import { lagAt } from "../../core/lag.ts";
-import type { Long } from "../../core/bytes/long.ts";
-import { runSteps } from "../../core/work/runner.ts";
-import { mapSteps } from "../../core/work/steps.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { lagAt } from "../../common/core/lag.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
+import { runSteps } from "../../common/core/work/runner.ts";
+import { mapSteps } from "../../common/core/work/steps.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { describeConfigs, ResourceType } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "../errors.ts";

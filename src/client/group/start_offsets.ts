@@ -3,9 +3,9 @@
  * consumer group has committed offsets.
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { describeShareGroupOffsets } from "../../protocol/messages/90_describe_share_group_offsets.ts";
-import { alterShareGroupOffsets } from "../../protocol/messages/91_alter_share_group_offsets.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { describeShareGroupOffsets } from "../../common/protocol/messages/90_describe_share_group_offsets.ts";
+import { alterShareGroupOffsets } from "../../common/protocol/messages/91_alter_share_group_offsets.ts";
 import { mustSucceed } from "../errors.ts";
 import { partitionsByTopic, requestTopics, type TopicPartition } from "../leaders.ts";
 import type { CoordinatorClient } from "./coordinator_client.ts";

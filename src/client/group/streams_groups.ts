@@ -1,7 +1,7 @@
 /** Turns the tasks of a streams group (KIP-1071) into the partitions that its members read. */
 
-import type { streamsGroupDescribe } from "../../protocol/messages/89_streams_group_describe.ts";
-import type { Decoded } from "../../protocol/schema.ts";
+import type { streamsGroupDescribe } from "../../common/protocol/messages/89_streams_group_describe.ts";
+import type { Decoded } from "../../common/protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import type { TopicPartitions } from "./consumer_protocol.ts";
 

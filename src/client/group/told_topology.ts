@@ -5,8 +5,8 @@
  * describing the group. Groups that are not stream applications use the user data for other purposes.
  */
 
-import { decodeUtf8 } from "../../core/bytes/bytes.ts";
-import { DecodeError } from "../../core/errors.ts";
+import { decodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { DecodeError } from "../../common/core/errors.ts";
 import { userDataOf } from "./consumer_protocol.ts";
 
 /** The topology field of the JSON user data that the stream assignor sends to a member. */

@@ -3,21 +3,21 @@
  * request to that URL.
  */
 
-import { toBase64 } from "../../core/bytes/base64.ts";
-import { awsSettings } from "../../config/sources/aws_variables.ts";
-import { BrokerConfig } from "../../config/broker_config.ts";
-import type { ClientConfig } from "../../config/client_config.ts";
-import { UsageError } from "../../core/errors.ts";
-import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { VERSION } from "../../core/version.ts";
-import { credentialSources } from "../../tier/cluster/store_settings.ts";
-import type { ClientLogin } from "../../security/sasl/client_login.ts";
-import { parseJaas } from "../../security/sasl/jaas.ts";
-import { bearerLogin } from "../../security/sasl/oauth/oauth_login.ts";
-import { CredentialFinder } from "../../tier/s3/credentials.ts";
-import { encodeQuery, presignedUrl, type SigningOptions } from "../../tier/s3/signature.ts";
-import type { Platform } from "../../platform/platform.ts";
-import type { Process } from "../../platform/process.ts";
+import { toBase64 } from "../../common/core/bytes/base64.ts";
+import { awsSettings } from "../../common/config/sources/aws_variables.ts";
+import { BrokerConfig } from "../../common/config/broker_config.ts";
+import type { ClientConfig } from "../../common/config/client_config.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import { VERSION } from "../../common/core/version.ts";
+import { credentialSources } from "../../engine/tier/cluster/store_settings.ts";
+import type { ClientLogin } from "../../common/security/sasl/client_login.ts";
+import { parseJaas } from "../../common/security/sasl/jaas.ts";
+import { bearerLogin } from "../../common/security/sasl/oauth/oauth_login.ts";
+import { CredentialFinder } from "../../engine/tier/s3/credentials.ts";
+import { encodeQuery, presignedUrl, type SigningOptions } from "../../engine/tier/s3/signature.ts";
+import type { Platform } from "../../common/platform/platform.ts";
+import type { Process } from "../../common/platform/process.ts";
 
 /** The lifetime of a login token: the longest that MSK accepts. */
 const LIFETIME_SECONDS = 900;

@@ -4,12 +4,12 @@
  * it is sent.
  */
 
-import type { Long } from "../../core/bytes/long.ts";
-import { assert } from "../../core/assert.ts";
-import { BatchView, setProducer } from "../../records/batch.ts";
-import { BatchBuilder, type BatchOptions } from "../../records/batch_builder.ts";
-import type { CompressionName } from "../../records/compression/codec.ts";
-import { RecordCursor } from "../../records/record.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
+import { assert } from "../../common/core/assert.ts";
+import { BatchView, setProducer } from "../../common/records/batch.ts";
+import { BatchBuilder, type BatchOptions } from "../../common/records/batch_builder.ts";
+import type { CompressionName } from "../../common/records/compression/codec.ts";
+import { RecordCursor } from "../../common/records/record.ts";
 import type { ProducerRecord, RecordCallback } from "./options.ts";
 import type { Withdrawal } from "./withdrawal.ts";
 

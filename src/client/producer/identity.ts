@@ -1,7 +1,7 @@
 /** Requests the id and epoch of an idempotent producer (InitProducerId, KIP-98). */
 
-import { asError } from "../../core/errors.ts";
-import { initProducerId } from "../../protocol/messages/22_init_producer_id.ts";
+import { asError } from "../../common/core/errors.ts";
+import { initProducerId } from "../../common/protocol/messages/22_init_producer_id.ts";
 import type { Cluster } from "../cluster.ts";
 import { isRetriable, mustSucceed } from "../errors.ts";
 import type { ProducerIdentity } from "./queue.ts";

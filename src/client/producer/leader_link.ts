@@ -1,12 +1,12 @@
 /** A producer's connection to one broker: when it may be used, and how many requests are in flight on it. */
 
-import { asError } from "../../core/errors.ts";
-import { Retries } from "../../platform/time/retries.ts";
+import { asError } from "../../common/core/errors.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
 import { unreachableBrokerText } from "../errors.ts";
-import { NetworkError } from "../../platform/network/network.ts";
-import { formatAddress } from "../../platform/network/address.ts";
+import { NetworkError } from "../../common/platform/network/network.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
 
 export class LeaderLink {
   readonly brokerId: number;

@@ -1,8 +1,8 @@
 /** Keeps the partition leaders of a producer up to date, and notices deleted topics. */
 
-import { messageOf } from "../../core/errors.ts";
-import { Retries } from "../../platform/time/retries.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, topicDeleted } from "../errors.ts";
 import { MissingTopics } from "../missing_topics.ts";

@@ -1,9 +1,9 @@
 /** The options, records and reports of a producer. */
 
 import type { PartitionerName } from "../partitioner.ts";
-import type { Long } from "../../core/bytes/long.ts";
-import type { CompressionName } from "../../records/compression/codec.ts";
-import type { RecordHeader } from "../../records/record.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
+import type { CompressionName } from "../../common/records/compression/codec.ts";
+import type { RecordHeader } from "../../common/records/record.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import type { SendBuffer } from "./send_buffer.ts";
 import type { Withdrawal } from "./withdrawal.ts";

@@ -8,8 +8,8 @@
  * - `queue.isUnresolved`: the broker may have sequence numbers that the producer has abandoned.
  */
 
-import { retryWaitMs } from "../../platform/time/backoff.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { retryWaitMs } from "../../common/platform/time/backoff.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { ClusterOptions } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";

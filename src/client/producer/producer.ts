@@ -7,11 +7,11 @@
  * callback of one record, and a "withdrawal" cancels records that were not sent yet.
  */
 
-import { assert } from "../../core/assert.ts";
-import { sum } from "../../core/collections/lists.ts";
-import { asError } from "../../core/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { BatchBuilder } from "../../records/batch_builder.ts";
+import { assert } from "../../common/core/assert.ts";
+import { sum } from "../../common/core/collections/lists.ts";
+import { asError } from "../../common/core/errors.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { BatchBuilder } from "../../common/records/batch_builder.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import type { TopicPartition } from "../leaders.ts";

@@ -6,9 +6,9 @@
  * that epoch locally, without a request.
  */
 
-import { assert } from "../../core/assert.ts";
-import type { Long } from "../../core/bytes/long.ts";
-import { Deque } from "../../core/collections/deque.ts";
+import { assert } from "../../common/core/assert.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
+import { Deque } from "../../common/core/collections/deque.ts";
 import { type ProducerBatch, sequenceAfter } from "./batch.ts";
 import type { ProducerOptions } from "./options.ts";
 

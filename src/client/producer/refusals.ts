@@ -1,6 +1,6 @@
 /** Classifies the error codes of a Produce response. */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 
 const unknownTopicCodes = [
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,

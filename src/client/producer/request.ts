@@ -1,9 +1,9 @@
 /** Builds Produce requests, and finds the results for each batch in the response. */
 
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { produce } from "../../protocol/messages/00_produce.ts";
-import type { Decoded, Encodable } from "../../protocol/schema.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { produce } from "../../common/protocol/messages/00_produce.ts";
+import type { Decoded, Encodable } from "../../common/protocol/schema.ts";
 import type { ProducerBatch } from "./batch.ts";
 import type { PartitionQueue } from "./queue.ts";
 

@@ -6,13 +6,13 @@
  * id and adds new partitions to the transaction, where needed.
  */
 
-import { addTo } from "../../core/collections/lists.ts";
-import { asError } from "../../core/errors.ts";
-import { WarningLimiter } from "../../core/warning_limiter.ts";
-import type { Timer } from "../../platform/platform.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { produce } from "../../protocol/messages/00_produce.ts";
-import { Retries } from "../../platform/time/retries.ts";
+import { addTo } from "../../common/core/collections/lists.ts";
+import { asError } from "../../common/core/errors.ts";
+import { WarningLimiter } from "../../common/core/warning_limiter.ts";
+import type { Timer } from "../../common/platform/platform.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { produce } from "../../common/protocol/messages/00_produce.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
 import { BrokerError, isConnectionError } from "../errors.ts";

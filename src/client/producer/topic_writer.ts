@@ -1,7 +1,7 @@
 /** The partitions of one topic that a producer writes to, and the choice among them. */
 
-import { UsageError } from "../../core/errors.ts";
-import type { Random } from "../../platform/platform.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import type { Random } from "../../common/platform/platform.ts";
 import type { TopicMetadata } from "../cluster.ts";
 import { PARTITIONERS, StickyPartitioner } from "../partitioner.ts";
 import type { ProducerOptions, ProducerRecord } from "./options.ts";

@@ -7,8 +7,8 @@
  * means unconfirmed: the broker may still have stored the acknowledgement.
  */
 
-import { addTo } from "../../core/collections/lists.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { addTo } from "../../common/core/collections/lists.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { type Acknowledgement, keyOfPlace } from "./deliveries.ts";
 
 /** How long a confirmation may wait for the worker's next request, before it gets a request of its own. */

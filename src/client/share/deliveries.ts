@@ -1,6 +1,6 @@
 /** The records that a member of a share group has acquired, and their acknowledgements (KIP-932, KIP-1222). */
 
-import type { KafkaRecord } from "../../records/record.ts";
+import type { KafkaRecord } from "../../common/records/record.ts";
 import { FetchedRecords } from "../consumer/fetched.ts";
 import type { TopicPartition } from "../leaders.ts";
 

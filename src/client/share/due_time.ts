@@ -4,9 +4,9 @@
  * The sender only adds a header; the broker enforces the delay.
  */
 
-import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { UsageError } from "../../core/errors.ts";
-import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../common/protocol/records/queue_headers.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ProducerRecord } from "../producer/options.ts";
 

@@ -6,11 +6,11 @@
  * ("letter"). The dead-letter topic is created here.
  */
 
-import { DeadLetterConfig, DELAYED_DELIVERY } from "../../core/dead_letters.ts";
-import { Retries } from "../../platform/time/retries.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { describeConfigs as describeConfigsApi } from "../../protocol/messages/32_describe_configs.ts";
-import { shareGroupDescribe } from "../../protocol/messages/77_share_group_describe.ts";
+import { DeadLetterConfig, DELAYED_DELIVERY } from "../../common/core/dead_letters.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { describeConfigs as describeConfigsApi } from "../../common/protocol/messages/32_describe_configs.ts";
+import { shareGroupDescribe } from "../../common/protocol/messages/77_share_group_describe.ts";
 import {
   alterConfigs,
   type ConfigChange,

@@ -5,11 +5,11 @@
  * count that as a delivery, as Kafka does, the record waits here until the worker stops.
  */
 
-import { assert } from "../../core/assert.ts";
-import { Deque } from "../../core/collections/deque.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { Platform } from "../../platform/platform.ts";
-import { Retries } from "../../platform/time/retries.ts";
+import { assert } from "../../common/core/assert.ts";
+import { Deque } from "../../common/core/collections/deque.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { Platform } from "../../common/platform/platform.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
 import type { Outcome } from "./deliveries.ts";
 import type { Lock } from "./locks.ts";
 import { type Rate, RateLimit } from "./rate_limit.ts";

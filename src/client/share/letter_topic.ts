@@ -3,9 +3,9 @@
  * A "letter" is a dead-letter record; the brokers write those.
  */
 
-import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { DeadLetterConfig, deadLetterTopicProblem } from "../../core/dead_letters.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import { DeadLetterConfig, deadLetterTopicProblem } from "../../common/core/dead_letters.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { anyBrokerConfigValue, topicConfigValue } from "../admin/configs.ts";
 import { createMissingTopics } from "../admin/topics.ts";
 import type { Cluster } from "../cluster.ts";

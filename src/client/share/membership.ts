@@ -1,15 +1,15 @@
 /** One member of a share group (KIP-932): sends heartbeats, receives its partitions, and leaves. */
 
-import { messageOf } from "../../core/errors.ts";
-import { uuidFromRandom } from "../../core/bytes/uuid.ts";
-import { within } from "../../platform/time/within.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { shareGroupHeartbeat } from "../../protocol/messages/76_share_group_heartbeat.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
+import { within } from "../../common/platform/time/within.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { shareGroupHeartbeat } from "../../common/protocol/messages/76_share_group_heartbeat.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isTransient } from "../errors.ts";
 import { CoordinatorClient } from "../group/coordinator_client.ts";
 import { type AssignedTopic, HeartbeatPauses, JOIN_EPOCH, LEAVE_EPOCH } from "../group/heartbeats.ts";
-import { Repeater } from "../../platform/time/repeater.ts";
+import { Repeater } from "../../common/platform/time/repeater.ts";
 
 interface ShareMembershipOptions {
   readonly groupId: string;

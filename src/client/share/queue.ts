@@ -2,7 +2,7 @@
  * Uses a topic and a share group as a job queue. Prepares the group for its workers, and reports whether work is left.
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { topicConfigValue } from "../admin/configs.ts";
 import { MORE_REPLICAS, singleReplicaTopics } from "../admin/single_replicas.ts";
 import type { Cluster } from "../cluster.ts";

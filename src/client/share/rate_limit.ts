@@ -4,7 +4,7 @@
  * It is a sliding window for one worker. It blocks nothing: the caller checks `room`, and reports each start.
  */
 
-import { Deque } from "../../core/collections/deque.ts";
+import { Deque } from "../../common/core/collections/deque.ts";
 
 export interface Rate {
   readonly jobs: number;

@@ -10,13 +10,13 @@
  * A "place" is a topic partition, and `locks.settled` is the queue of unsent acknowledgements.
  */
 
-import { messageOf } from "../../core/errors.ts";
-import { NetworkError } from "../../platform/network/network.ts";
-import { Retries } from "../../platform/time/retries.ts";
-import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { shareFetch } from "../../protocol/messages/78_share_fetch.ts";
-import { shareAcknowledge } from "../../protocol/messages/79_share_acknowledge.ts";
-import type { Decoded } from "../../protocol/schema.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { NetworkError } from "../../common/platform/network/network.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
+import { ErrorCode, errorInfo } from "../../common/protocol/error_codes.ts";
+import { shareFetch } from "../../common/protocol/messages/78_share_fetch.ts";
+import { shareAcknowledge } from "../../common/protocol/messages/79_share_acknowledge.ts";
+import type { Decoded } from "../../common/protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import { ClientConnection } from "../connection/connection.ts";
 import { BrokerError, isConnectionError, isRetriable, mustSucceed } from "../errors.ts";

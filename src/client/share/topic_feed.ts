@@ -7,21 +7,21 @@
  * The feed looks up leaders and distributes partitions and locks among the sessions. `ShareWorker` starts the fetches.
  */
 
-import { messageOf } from "../../core/errors.ts";
-import { WarningLimiter } from "../../core/warning_limiter.ts";
-import { DELIVER_AT_HEADER, dueTimeOf } from "../../protocol/records/queue_headers.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { WarningLimiter } from "../../common/core/warning_limiter.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../common/protocol/records/queue_headers.ts";
 import type { Cluster } from "../cluster.ts";
 import { isRetriable, topicDeleted } from "../errors.ts";
 import type { AssignedTopic } from "../group/heartbeats.ts";
 import { MissingTopics } from "../missing_topics.ts";
-import { Repeater } from "../../platform/time/repeater.ts";
+import { Repeater } from "../../common/platform/time/repeater.ts";
 import { ONCE_IF_LASTING } from "../warnings.ts";
 import { type Delivery, keyOfPlace, type SharePlace } from "./deliveries.ts";
 import { KEY_ORDER, type QueueOptions } from "./group_settings.ts";
 import { ShareMembership } from "./membership.ts";
 import { Queue } from "./queue.ts";
 import { ShareSession } from "./session.ts";
-import { DELAYED_DELIVERY } from "../../core/dead_letters.ts";
+import { DELAYED_DELIVERY } from "../../common/core/dead_letters.ts";
 
 interface FeedOptions extends QueueOptions {
   /** The topic's place in the order of priority; 0 is served first. */

@@ -6,7 +6,7 @@
  * acknowledgements that are held back. This class only stores that state; `ShareSession` sends the requests.
  */
 
-import type { Clock } from "../../platform/platform.ts";
+import type { Clock } from "../../common/platform/platform.ts";
 import { reportResult } from "./confirmations.ts";
 import type { Acknowledgement, SharePlace } from "./deliveries.ts";
 

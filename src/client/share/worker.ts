@@ -9,13 +9,13 @@
  * requests.
  */
 
-import { DeadLetterConfig } from "../../core/dead_letters.ts";
-import { asError } from "../../core/errors.ts";
-import { Alarm } from "../../platform/time/alarm.ts";
+import { DeadLetterConfig } from "../../common/core/dead_letters.ts";
+import { asError } from "../../common/core/errors.ts";
+import { Alarm } from "../../common/platform/time/alarm.ts";
 import type { Cluster } from "../cluster.ts";
 import { isRetriable } from "../errors.ts";
 import { isOutage, isOutageOrMissingTopic, outlast } from "../outlast.ts";
-import { Repeater } from "../../platform/time/repeater.ts";
+import { Repeater } from "../../common/platform/time/repeater.ts";
 import { fetchDueMs, planFetches } from "./fetch_plan.ts";
 import type { Delivery, Outcome } from "./deliveries.ts";
 import type { RetryChoices } from "./group_settings.ts";

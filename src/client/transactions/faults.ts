@@ -1,6 +1,6 @@
 /** Classifies errors by whether a transactional producer can continue after them, as Kafka's Java client does. */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { BrokerError } from "../errors.ts";
 
 /**

@@ -3,7 +3,7 @@
  * records that were partitioned for a deleted topic, and commit a transaction that has lost records with that topic.
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 

@@ -8,13 +8,13 @@
  *   late batch cannot become part of the next transaction.
  */
 
-import { getOrCreate } from "../../core/collections/maps.ts";
-import { asError } from "../../core/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { addPartitionsToTxn } from "../../protocol/messages/24_add_partitions_to_txn.ts";
-import { addOffsetsToTxn } from "../../protocol/messages/25_add_offsets_to_txn.ts";
-import { endTxn } from "../../protocol/messages/26_end_txn.ts";
-import type { Decoded } from "../../protocol/schema.ts";
+import { getOrCreate } from "../../common/core/collections/maps.ts";
+import { asError } from "../../common/core/errors.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { addPartitionsToTxn } from "../../common/protocol/messages/24_add_partitions_to_txn.ts";
+import { addOffsetsToTxn } from "../../common/protocol/messages/25_add_offsets_to_txn.ts";
+import { endTxn } from "../../common/protocol/messages/26_end_txn.ts";
+import type { Decoded } from "../../common/protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import { mustSucceed } from "../errors.ts";
 import { CoordinatorClient } from "../group/coordinator_client.ts";

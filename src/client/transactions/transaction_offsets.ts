@@ -3,9 +3,9 @@
  * KIP-447.
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { txnOffsetCommit } from "../../protocol/messages/28_txn_offset_commit.ts";
-import type { Decoded } from "../../protocol/schema.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { txnOffsetCommit } from "../../common/protocol/messages/28_txn_offset_commit.ts";
+import type { Decoded } from "../../common/protocol/schema.ts";
 import { BrokerError } from "../errors.ts";
 import type { CoordinatorClient } from "../group/coordinator_client.ts";
 import {

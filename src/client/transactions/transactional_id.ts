@@ -4,9 +4,9 @@
  * It also has the retry wrapper for all transaction requests, and reads the cluster's transaction settings.
  */
 
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { initProducerId } from "../../protocol/messages/22_init_producer_id.ts";
-import type { Api, Decoded, Encodable } from "../../protocol/schema.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { initProducerId } from "../../common/protocol/messages/22_init_producer_id.ts";
+import type { Api, Decoded, Encodable } from "../../common/protocol/schema.ts";
 import { anyBrokerConfigValue } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";

@@ -6,7 +6,7 @@
  * fetches.
  */
 
-import { assert } from "../../core/assert.ts";
+import { assert } from "../../common/core/assert.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Committer, OffsetToCommit } from "../group/group_offsets.ts";
 import type { ProducerOptions, ProducerRecord, RecordCallback } from "../producer/options.ts";

@@ -1,9 +1,9 @@
 /** Determines how many brokers to run on this machine, from the config `broker.cores`. */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { UsageError } from "../../core/errors.ts";
-import type { Platform } from "../../platform/platform.ts";
-import type { Process } from "../../platform/process.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import type { Platform } from "../../common/platform/platform.ts";
+import type { Process } from "../../common/platform/process.ts";
 import { directoriesOf, otherCores } from "./member_data.ts";
 
 /** The process that was started for a machine, and its platform. */

@@ -7,17 +7,17 @@
  * This code runs in the parent process. A `Member` is one broker process, and `core` is its number, starting at 1.
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import { uuidFromRandom } from "../../core/bytes/uuid.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
 import { configuredListeners, controllerListener } from "../listeners/listeners.ts";
 import { derivedHosts, endpointOf, type NodeHosts } from "../listeners/advertised.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
-import { isSameAddress } from "../../platform/network/address.ts";
-import type { LocalRoute } from "../../platform/network/local_routes.ts";
-import type { Address } from "../../platform/network/network.ts";
-import { quorumVoters } from "../../quorum/raft_config.ts";
+import { isSameAddress } from "../../common/platform/network/address.ts";
+import type { LocalRoute } from "../../common/platform/network/local_routes.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import { quorumVoters } from "../../engine/quorum/raft_config.ts";
 import type { Ready } from "../ready.ts";
 import { type Host, wantedCores } from "./core_count.ts";
 import { Member, shownAddresses } from "./member.ts";

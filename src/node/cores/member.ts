@@ -5,13 +5,13 @@
  * output. `core` is the broker's number on this machine, starting at 1.
  */
 
-import { encodeUtf8 } from "../../core/bytes/bytes.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import { formatAddress } from "../../platform/network/address.ts";
-import type { Platform } from "../../platform/platform.ts";
-import type { ChildProcess, Process } from "../../platform/process.ts";
-import { type ChildEnd, type SupervisedChild, Supervisor, withOutput } from "../../platform/supervisor.ts";
+import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
+import type { Platform } from "../../common/platform/platform.ts";
+import type { ChildProcess, Process } from "../../common/platform/process.ts";
+import { type ChildEnd, type SupervisedChild, Supervisor, withOutput } from "../../common/platform/supervisor.ts";
 import { type Ready, readyIn } from "../ready.ts";
 import { APPLIED, LEFT, PONG, type SupervisorCommand } from "./supervised_broker.ts";
 import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";

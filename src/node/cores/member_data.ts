@@ -3,10 +3,10 @@
  * subdirectories of them.
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { partitionIn } from "../../log/files/directory_entries.ts";
-import { STRAY_DIRECTORY_SUFFIX } from "../../log/files/file_names.ts";
-import type { Disk } from "../../platform/disk.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { partitionIn } from "../../engine/log/files/directory_entries.ts";
+import { STRAY_DIRECTORY_SUFFIX } from "../../engine/log/files/file_names.ts";
+import type { Disk } from "../../common/platform/disk.ts";
 
 /**
  * The subdirectory that holds the data directories of the additional brokers. Its name cannot clash with a partition

@@ -1,11 +1,11 @@
 /** The settings that each broker of a machine gets in addition to the shared configuration. */
 
-import { BrokerConfig } from "../../config/broker_config.ts";
-import { httpAddress } from "../../http/listen.ts";
+import { BrokerConfig } from "../../common/config/broker_config.ts";
+import { httpAddress } from "../../tools/http/listen.ts";
 import { configuredListeners } from "../listeners/listeners.ts";
-import { formatAddress } from "../../platform/network/address.ts";
-import type { LocalRoute } from "../../platform/network/local_routes.ts";
-import type { Address } from "../../platform/network/network.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
+import type { LocalRoute } from "../../common/platform/network/local_routes.ts";
+import type { Address } from "../../common/platform/network/network.ts";
 import { planPorts } from "../plans/plan_ports.ts";
 import { directoriesOf, memberDirectory } from "./member_data.ts";
 import type { MemberStatus } from "./member_status.ts";

@@ -1,6 +1,6 @@
 /** What the supervisor knows about each broker of its machine. It sends this to the first broker, which serves HTTP. */
 
-import type { Address } from "../../platform/network/network.ts";
+import type { Address } from "../../common/platform/network/network.ts";
 
 /** A broker is "crashed" from an unrequested exit until it is ready again. */
 export type MemberState = "starting" | "ready" | "hung" | "crashed";

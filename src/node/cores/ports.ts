@@ -4,8 +4,8 @@
  * restart, for as long as the parent process runs. `core` is a broker's number, starting at 1.
  */
 
-import { UsageError } from "../../core/errors.ts";
-import { type Address, type Network, NetworkError } from "../../platform/network/network.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { type Address, type Network, NetworkError } from "../../common/platform/network/network.ts";
 
 /** The name and configured address of a listener. With port 0, the system chooses the port. */
 export interface PortWish {

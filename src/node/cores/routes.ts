@@ -3,12 +3,12 @@
  * routes to connect to each other directly.
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import type { Address } from "../../platform/network/network.ts";
-import { quorumVoters } from "../../quorum/raft_config.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import { quorumVoters } from "../../engine/quorum/raft_config.ts";
 import { derivedHosts, endpointOf, type NodeHosts } from "../listeners/advertised.ts";
 import { type ConfiguredListener, configuredListeners, controllerListener } from "../listeners/listeners.ts";
-import { type LocalRoute, localRoute } from "../../platform/network/local_routes.ts";
+import { type LocalRoute, localRoute } from "../../common/platform/network/local_routes.ts";
 import type { Ready } from "../ready.ts";
 
 /**

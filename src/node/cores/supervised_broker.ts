@@ -1,13 +1,13 @@
 /** A broker's side of the link to its parent process, which supervises all brokers of this machine. */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { messageOf } from "../../core/errors.ts";
-import { encodeUtf8 } from "../../core/bytes/utf8.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
 import type { Neighbours } from "../http/neighbours.ts";
-import type { LocalRoute } from "../../platform/network/local_routes.ts";
-import type { Process } from "../../platform/process.ts";
+import type { LocalRoute } from "../../common/platform/network/local_routes.ts";
+import type { Process } from "../../common/platform/process.ts";
 import { SupervisedProcess } from "./supervised_process.ts";
-import { linesOf } from "../../platform/lines.ts";
+import { linesOf } from "../../common/platform/lines.ts";
 import { MEMBER_VARIABLE, type MemberPlace, withSettings } from "./member_settings.ts";
 import type { MemberStatus } from "./member_status.ts";
 

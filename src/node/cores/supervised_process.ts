@@ -6,7 +6,7 @@
  * - does not report its readiness to a service manager.
  */
 
-import type { Process, Signal } from "../../platform/process.ts";
+import type { Process, Signal } from "../../common/platform/process.ts";
 
 export class SupervisedProcess {
   /** The wrapped `Process` that the child's code uses. Its only signal is the request to stop. */

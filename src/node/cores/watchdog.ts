@@ -3,8 +3,8 @@
  * pause of the whole machine is not blamed on the broker.
  */
 
-import type { Platform, Timer } from "../../platform/platform.ts";
-import { every } from "../../platform/time/repeater.ts";
+import type { Platform, Timer } from "../../common/platform/platform.ts";
+import { every } from "../../common/platform/time/repeater.ts";
 
 const INTERVAL_MS = 2_000;
 /** Together these checks take about as long as the session of a broker, after which the controller fences it. */

@@ -3,9 +3,9 @@
  * are in use, idle connections are closed at once. Other connections are closed after their next response.
  */
 
-import type { Disk } from "../../platform/disk.ts";
-import type { HttpHandler, HttpRequestInfo, HttpServer } from "../../platform/http.ts";
-import type { HttpRequest, HttpResponse } from "../../platform/http_messages.ts";
+import type { Disk } from "../../common/platform/disk.ts";
+import type { HttpHandler, HttpRequestInfo, HttpServer } from "../../common/platform/http.ts";
+import type { HttpRequest, HttpResponse } from "../../common/platform/http_messages.ts";
 import { isCrowded } from "../open_files.ts";
 
 /**

@@ -3,12 +3,12 @@
  * has `isNeededForReady`. `serving` is the node's broker, or null on a controller-only node.
  */
 
-import { reportedMissing } from "../../broker/repair/corrupt_replicas.ts";
-import type { HealthCheck, HealthSource, TopicFilter } from "../../http/health/source.ts";
-import { rangeText } from "../../log/offset_range.ts";
-import type { Clock } from "../../platform/platform.ts";
+import { reportedMissing } from "../../engine/broker/repair/corrupt_replicas.ts";
+import type { HealthCheck, HealthSource, TopicFilter } from "../../tools/http/health/source.ts";
+import { rangeText } from "../../engine/log/offset_range.ts";
+import type { Clock } from "../../common/platform/platform.ts";
 import type { ShownBroker, ShownNode } from "./parts.ts";
-import type { Partition } from "../../broker/replica/partition.ts";
+import type { Partition } from "../../engine/broker/replica/partition.ts";
 
 /** The maximum number of problems that a health check lists. `sluice doctor` lists all of them. */
 const MAX_NAMED = 20;

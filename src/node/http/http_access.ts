@@ -1,11 +1,11 @@
 /** Puts the plan of an HTTP port into effect: authentication and authorization, with the users and ACLs of listeners. */
 
-import { lazily } from "../../core/work/lazily.ts";
-import type { Identify } from "../../http/login/authorization.ts";
-import { pathOf } from "../../http/origin/url.ts";
-import type { SentHandler } from "../../http/sender.ts";
-import type { HttpHandler } from "../../platform/http.ts";
-import { ANONYMOUS } from "../../security/principal.ts";
+import { lazily } from "../../common/core/work/lazily.ts";
+import type { Identify } from "../../tools/http/login/authorization.ts";
+import { pathOf } from "../../tools/http/origin/url.ts";
+import type { SentHandler } from "../../tools/http/sender.ts";
+import type { HttpHandler } from "../../common/platform/http.ts";
+import { ANONYMOUS } from "../../common/security/principal.ts";
 import type { NodeContext } from "../node_context.ts";
 import { type HttpLoginPlan, type HttpPlan, planKey } from "../plans/plan.ts";
 import type { HttpUsers } from "./http_users.ts";
@@ -57,9 +57,9 @@ async function handlerOf(
 ): Promise<HttpHandler> {
   const handler = allowsAccessChanges
     ? unguarded
-    : (await import("../../http/login/anonymous.ts")).withoutAccessChanges(unguarded);
+    : (await import("../../tools/http/login/anonymous.ts")).withoutAccessChanges(unguarded);
   if (login === null && context.plans.now.authorizer === null) return handler;
-  const { Authorization } = await import("../../http/login/authorization.ts");
+  const { Authorization } = await import("../../tools/http/login/authorization.ts");
   const authorization = new Authorization({
     open,
     metadata: () => context.image(),
@@ -83,7 +83,7 @@ async function withLogin(
   context: NodeContext,
 ): Promise<HttpHandler> {
   const { platform, logger, accounts } = context;
-  const { Authenticator } = await import("../../http/login/authenticator.ts");
+  const { Authenticator } = await import("../../tools/http/login/authenticator.ts");
   const authenticator = new Authenticator({
     ...platform,
     logger,

@@ -2,14 +2,14 @@
 
 import type { ClusterOptions } from "../../client/cluster.ts";
 import type { Send } from "../../client/connection/connection.ts";
-import type { Need } from "../../http/login/needs.ts";
-import { lookupsOf } from "../../metadata/lookups.ts";
-import type { Client } from "../../security/acl/authorizer.ts";
-import { ResourceType } from "../../security/acl/names.ts";
-import { TopicPermission } from "../../security/acl/permissions.ts";
-import { NODE } from "../../security/principal.ts";
-import { Access } from "../../server/access/access.ts";
-import { AuditLog } from "../../server/access/audit_log.ts";
+import type { Need } from "../../tools/http/login/needs.ts";
+import { lookupsOf } from "../../common/metadata/lookups.ts";
+import type { Client } from "../../common/security/acl/authorizer.ts";
+import { ResourceType } from "../../common/security/acl/names.ts";
+import { TopicPermission } from "../../common/security/acl/permissions.ts";
+import { NODE } from "../../common/security/principal.ts";
+import { Access } from "../../engine/server/access/access.ts";
+import { AuditLog } from "../../engine/server/access/audit_log.ts";
 import type { NodeContext } from "../node_context.ts";
 
 /** The permissions on a topic that include DESCRIBE. */

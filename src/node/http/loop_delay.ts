@@ -3,9 +3,9 @@
  * to "unknown" if no component recorded that work.
  */
 
-import { Histogram } from "../../metrics/histogram.ts";
-import { every } from "../../platform/time/repeater.ts";
-import type { Clock, Timer, Timers } from "../../platform/platform.ts";
+import { Histogram } from "../../common/metrics/histogram.ts";
+import { every } from "../../common/platform/time/repeater.ts";
+import type { Clock, Timer, Timers } from "../../common/platform/platform.ts";
 
 const PERIOD_MS = 250;
 

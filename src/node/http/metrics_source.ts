@@ -3,11 +3,11 @@
  * controller-only node it is null, and the broker metrics are empty.
  */
 
-import { brokerMetrics, viewOf } from "../../broker/metrics/catalog.ts";
-import { groupMetrics, partitionMetrics } from "../../broker/metrics/partition_catalog.ts";
-import type { Metric, Reading } from "../../metrics/catalog.ts";
-import { BrokerCounters } from "../../metrics/traffic.ts";
-import type { HttpCounters } from "../../http/gate.ts";
+import { brokerMetrics, viewOf } from "../../engine/broker/metrics/catalog.ts";
+import { groupMetrics, partitionMetrics } from "../../engine/broker/metrics/partition_catalog.ts";
+import type { Metric, Reading } from "../../common/metrics/catalog.ts";
+import { BrokerCounters } from "../../common/metrics/traffic.ts";
+import type { HttpCounters } from "../../tools/http/gate.ts";
 import type {
   CertificateSample,
   ClientSample,
@@ -19,13 +19,13 @@ import type {
   PartitionSample,
   ProcessSample,
   QuorumSample,
-} from "../../metrics/samples.ts";
-import type { PartitionTotals } from "../../metrics/partition_totals.ts";
-import type { MetadataChange } from "../../metadata/change.ts";
-import type { MetadataImage } from "../../metadata/image.ts";
-import type { Clock } from "../../platform/platform.ts";
-import { sum } from "../../core/collections/lists.ts";
-import { SERVER_ERRORS, THRESHOLDS } from "../../metrics/thresholds.ts";
+} from "../../common/metrics/samples.ts";
+import type { PartitionTotals } from "../../common/metrics/partition_totals.ts";
+import type { MetadataChange } from "../../common/metadata/change.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
+import type { Clock } from "../../common/platform/platform.ts";
+import { sum } from "../../common/core/collections/lists.ts";
+import { SERVER_ERRORS, THRESHOLDS } from "../../common/metrics/thresholds.ts";
 import { countAbove, type EventCounts } from "./findings/trends.ts";
 import type { LoopDelay } from "./loop_delay.ts";
 import type { ShownNode } from "./parts.ts";

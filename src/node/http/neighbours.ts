@@ -3,15 +3,15 @@
  * requests to the others with a secret key that only these brokers know. The others reject requests without that key.
  */
 
-import { pathOf } from "../../http/origin/url.ts";
-import { Problem } from "../../admin/problem.ts";
-import { problemResponse } from "../../http/problem_response.ts";
-import type { SentInfo } from "../../http/sender.ts";
-import { formatAddress } from "../../platform/network/address.ts";
-import type { Http, HttpHandler } from "../../platform/http.ts";
-import type { Address } from "../../platform/network/network.ts";
-import type { HttpHeaders, HttpRequest } from "../../platform/http_messages.ts";
-import { type Principal } from "../../security/principal.ts";
+import { pathOf } from "../../tools/http/origin/url.ts";
+import { Problem } from "../../tools/admin/problem.ts";
+import { problemResponse } from "../../tools/http/problem_response.ts";
+import type { SentInfo } from "../../tools/http/sender.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
+import type { Http, HttpHandler } from "../../common/platform/http.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import type { HttpHeaders, HttpRequest } from "../../common/platform/http_messages.ts";
+import { type Principal } from "../../common/security/principal.ts";
 import type { MemberStatus } from "../cores/member_status.ts";
 
 export interface Neighbours {

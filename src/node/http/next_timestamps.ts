@@ -4,11 +4,11 @@
  * for a metrics scrape.
  */
 
-import type { NextTimestamp } from "../../admin/groups/next_timestamp.ts";
-import type { UnreadRange } from "../../broker/metrics/broker_metrics.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { Uuid } from "../../core/ids.ts";
-import { LimitedRuns } from "../../core/work/limited_runs.ts";
+import type { NextTimestamp } from "../../tools/admin/groups/next_timestamp.ts";
+import type { UnreadRange } from "../../engine/broker/metrics/broker_metrics.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { Uuid } from "../../common/core/ids.ts";
+import { LimitedRuns } from "../../common/core/work/limited_runs.ts";
 import type { RemoteEndsParts } from "./remote_ends.ts";
 
 const READS_PER_LOOK = 20;
@@ -108,7 +108,7 @@ export class NextTimestamps {
     const same = entries.filter((one) => one.place.offset === offset);
     let found: NextTimestamp = { timestamp: null, isFinal: false };
     try {
-      const { nextTimestamp } = await import("../../admin/groups/next_timestamp.ts");
+      const { nextTimestamp } = await import("../../tools/admin/groups/next_timestamp.ts");
       found = await nextTimestamp(this.#parts.cluster(), place, place);
     } catch (error) {
       this.#parts.logger.debug("failed to read the timestamp of a record", { reason: messageOf(error) });

@@ -8,29 +8,29 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { BrokerConfig } from "../../config/broker_config.ts";
-import { messageOf } from "../../core/errors.ts";
-import { lazily } from "../../core/work/lazily.ts";
-import { VERSION } from "../../core/version.ts";
-import { TurnGate } from "../../core/work/turn_gate.ts";
-import type { HttpContext } from "../../http/context.ts";
-import { OriginCheck } from "../../http/origin/origin_check.ts";
-import { pathOf } from "../../http/origin/url.ts";
-import { hostNames } from "../../http/origin/host_names.ts";
-import { gateOf, HttpCounters } from "../../http/gate.ts";
-import { httpAddress, listenHttp, logKafkaClients } from "../../http/listen.ts";
-import { jsonResponse } from "../../http/json.ts";
-import { HttpLoad, limitsOf } from "../../http/load.ts";
-import { loadApp } from "../../http/load_app.ts";
-import { registryOnly } from "../../http/registry/listeners.ts";
-import { formatAddress, isLoopback } from "../../platform/network/address.ts";
-import type { HttpHandler, HttpServer } from "../../platform/http.ts";
-import type { Address } from "../../platform/network/network.ts";
-import type { Timer } from "../../platform/platform.ts";
-import { every } from "../../platform/time/repeater.ts";
-import type { HttpResponse } from "../../platform/http_messages.ts";
-import { ClientQuotas } from "../../server/limits/client_quotas.ts";
-import { RequestTimeMeter } from "../../server/limits/request_time_meter.ts";
+import { BrokerConfig } from "../../common/config/broker_config.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { lazily } from "../../common/core/work/lazily.ts";
+import { VERSION } from "../../common/core/version.ts";
+import { TurnGate } from "../../common/core/work/turn_gate.ts";
+import type { HttpContext } from "../../tools/http/context.ts";
+import { OriginCheck } from "../../tools/http/origin/origin_check.ts";
+import { pathOf } from "../../tools/http/origin/url.ts";
+import { hostNames } from "../../tools/http/origin/host_names.ts";
+import { gateOf, HttpCounters } from "../../tools/http/gate.ts";
+import { httpAddress, listenHttp, logKafkaClients } from "../../tools/http/listen.ts";
+import { jsonResponse } from "../../tools/http/json.ts";
+import { HttpLoad, limitsOf } from "../../tools/http/load.ts";
+import { loadApp } from "../../tools/http/load_app.ts";
+import { registryOnly } from "../../tools/http/registry/listeners.ts";
+import { formatAddress, isLoopback } from "../../common/platform/network/address.ts";
+import type { HttpHandler, HttpServer } from "../../common/platform/http.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import type { Timer } from "../../common/platform/platform.ts";
+import { every } from "../../common/platform/time/repeater.ts";
+import type { HttpResponse } from "../../common/platform/http_messages.ts";
+import { ClientQuotas } from "../../engine/server/limits/client_quotas.ts";
+import { RequestTimeMeter } from "../../engine/server/limits/request_time_meter.ts";
 import type { NodeContext } from "../node_context.ts";
 import { ConnectionRoom } from "./connection_room.ts";
 import { Trends } from "./findings/trends.ts";
@@ -220,7 +220,7 @@ export class NodeHttp {
     const context = this.#contextOf(node, this.#serving, load);
     const whole = lazily(() => withLive(context, loopDelay));
     const apps = {
-      probes: async () => (await import("../../http/probes.ts")).createProbes(await whole()),
+      probes: async () => (await import("../../tools/http/probes.ts")).createProbes(await whole()),
       all: async () => loadApp(await whole()),
     };
     const handler = gateOf(apps, { limits, logger, counters, load });
@@ -338,8 +338,8 @@ export class NodeHttp {
 type NodePart = Omit<HttpContext, "live" | "past">;
 
 async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpContext> {
-  const { LiveRecorder } = await import("../../http/live/live_recorder.ts");
-  const { HistoryRecorder } = await import("../../http/dashboard/history/recorder.ts");
+  const { LiveRecorder } = await import("../../tools/http/live/live_recorder.ts");
+  const { HistoryRecorder } = await import("../../tools/http/dashboard/history/recorder.ts");
   const live = new LiveRecorder({ context, takeMaxLoopDelayMs: () => loopDelay.takeMaxMs() });
   const whole: HttpContext = { ...context, live: () => live.currentSnapshot(), past: () => recorder.past };
   const recorder = HistoryRecorder.of(whole);

@@ -1,16 +1,16 @@
 /** The parts of a running node that its HTTP server shows. */
 
-import type { Broker } from "../../broker/broker.ts";
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import type { Controller } from "../../controller/controller.ts";
-import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
-import type { NodeId } from "../../core/ids.ts";
-import type { DemoControl } from "../../http/demo.ts";
-import type { CertificateSample, GossipSample, SchemaHelperSample } from "../../metrics/samples.ts";
-import type { Address } from "../../platform/network/network.ts";
-import type { Process } from "../../platform/process.ts";
-import type { HandlerTable } from "../../server/handlers.ts";
-import type { Server } from "../../server/server.ts";
+import type { Broker } from "../../engine/broker/broker.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import type { Controller } from "../../engine/controller/controller.ts";
+import type { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
+import type { NodeId } from "../../common/core/ids.ts";
+import type { DemoControl } from "../../tools/http/demo.ts";
+import type { CertificateSample, GossipSample, SchemaHelperSample } from "../../common/metrics/samples.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import type { Process } from "../../common/platform/process.ts";
+import type { HandlerTable } from "../../engine/server/handlers.ts";
+import type { Server } from "../../engine/server/server.ts";
 
 /** Memory and CPU time of the process; absent in a simulation. */
 export type Usage = Pick<Process, "memory" | "cpu">;

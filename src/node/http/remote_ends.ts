@@ -3,12 +3,12 @@
  * partition leaders are queried only while somebody is viewing the lag.
  */
 
-import { EndOffsetHistory, type Followed } from "../../broker/metrics/end_offset_history.ts";
-import type { RemoteEnd } from "../../broker/metrics/broker_metrics.ts";
+import { EndOffsetHistory, type Followed } from "../../engine/broker/metrics/end_offset_history.ts";
+import type { RemoteEnd } from "../../engine/broker/metrics/broker_metrics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import type { Clock } from "../../platform/platform.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import type { Clock } from "../../common/platform/platform.ts";
 
 export interface RemoteEndsParts {
   readonly clock: Clock;

@@ -1,9 +1,9 @@
 /** The request statistics of a node, over all its servers. */
 
-import type { ApiSample, ConnectionSample, HistogramSample, RequestPhase } from "../../metrics/samples.ts";
-import { errorInfo } from "../../protocol/error_codes.ts";
-import type { Server } from "../../server/server.ts";
-import type { ApiStats } from "../../server/stats.ts";
+import type { ApiSample, ConnectionSample, HistogramSample, RequestPhase } from "../../common/metrics/samples.ts";
+import { errorInfo } from "../../common/protocol/error_codes.ts";
+import type { Server } from "../../engine/server/server.ts";
+import type { ApiStats } from "../../engine/server/stats.ts";
 
 /** One sample for each API that was used. */
 export function apiSamples(servers: readonly Server[]): ApiSample[] {

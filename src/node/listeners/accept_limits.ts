@@ -1,8 +1,8 @@
 /** The connection rate limits of a node's listeners, from its current configs. */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { listenerSetting } from "../../config/listeners/listener_settings.ts";
-import { AcceptRate } from "../../server/limits/accept_rate.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { listenerSetting } from "../../common/config/listeners/listener_settings.ts";
+import { AcceptRate } from "../../engine/server/limits/accept_rate.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 
 const NAME = "max.connection.creation.rate";

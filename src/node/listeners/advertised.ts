@@ -5,11 +5,11 @@
  * 3. the name of the machine
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { SECURITY_PROTOCOLS } from "../../config/changes/rules.ts";
-import type { EndpointImage } from "../../metadata/image.ts";
-import { isLoopback, isWildcard } from "../../platform/network/address.ts";
-import type { Address } from "../../platform/network/network.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { SECURITY_PROTOCOLS } from "../../common/config/changes/rules.ts";
+import type { EndpointImage } from "../../common/metadata/image.ts";
+import { isLoopback, isWildcard } from "../../common/platform/network/address.ts";
+import type { Address } from "../../common/platform/network/network.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import {
   type ConfiguredListener,

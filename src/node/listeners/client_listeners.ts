@@ -4,17 +4,17 @@
  * cannot be changed at runtime, because a mistake there could not be undone.
  */
 
-import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
-import { securityProtocolNamed } from "../../config/changes/rules.ts";
-import { mappedProtocol } from "../../config/listeners/security_protocol.ts";
-import type { BrokerConfigName } from "../../config/table.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import type { Uuid } from "../../core/ids.ts";
-import type { EndpointImage } from "../../metadata/image.ts";
-import { formatAddress } from "../../platform/network/address.ts";
-import type { Address } from "../../platform/network/network.ts";
-import type { HandlerTable } from "../../server/handlers.ts";
-import type { Server } from "../../server/server.ts";
+import type { BrokerConfig, Overrides } from "../../common/config/broker_config.ts";
+import { securityProtocolNamed } from "../../common/config/changes/rules.ts";
+import { mappedProtocol } from "../../common/config/listeners/security_protocol.ts";
+import type { BrokerConfigName } from "../../common/config/table.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import type { Uuid } from "../../common/core/ids.ts";
+import type { EndpointImage } from "../../common/metadata/image.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import type { HandlerTable } from "../../engine/server/handlers.ts";
+import type { Server } from "../../engine/server/server.ts";
 import { type ConfiguredListener, configuredListeners } from "./listeners.ts";
 import { endpointOf } from "./advertised.ts";
 import { type NodeContext, supportedFeatures } from "../node_context.ts";
@@ -23,7 +23,7 @@ import { interBrokerListener } from "../login/peer_login.ts";
 import { lockoutProblem } from "../login/own_users.ts";
 import type { ListenerPlan } from "../plans/plan.ts";
 import { bindWithRetries } from "./rebind.ts";
-import { quorumVoters } from "../../quorum/raft_config.ts";
+import { quorumVoters } from "../../engine/quorum/raft_config.ts";
 
 /** The names of the configs that define a broker's listeners and their addresses. */
 const SETTINGS: readonly BrokerConfigName[] = [

@@ -1,8 +1,8 @@
 /** The connection limits of individual hosts (`max.connections.per.ip.overrides`). */
 
-import { parseList } from "../../config/values.ts";
-import type { Logger } from "../../core/logger.ts";
-import { HostAddresses, type HostSource } from "../../security/quota/host_addresses.ts";
+import { parseList } from "../../common/config/values.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import { HostAddresses, type HostSource } from "../../common/security/quota/host_addresses.ts";
 
 export class IpLimits {
   readonly #hosts: HostAddresses;

@@ -3,14 +3,14 @@
  * a controller listener, even if none is configured.
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import type { SecurityProtocol } from "../../config/changes/rules.ts";
-import { securityProtocolOf } from "../../config/listeners/security_protocol.ts";
-import { quorumVoters } from "../../quorum/raft_config.ts";
-import { UsageError } from "../../core/errors.ts";
-import { parseAddress } from "../../platform/network/address.ts";
-import { type Address, type ListenOptions, NetworkError } from "../../platform/network/network.ts";
-import type { Server } from "../../server/server.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import type { SecurityProtocol } from "../../common/config/changes/rules.ts";
+import { securityProtocolOf } from "../../common/config/listeners/security_protocol.ts";
+import { quorumVoters } from "../../engine/quorum/raft_config.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { parseAddress } from "../../common/platform/network/address.ts";
+import { type Address, type ListenOptions, NetworkError } from "../../common/platform/network/network.ts";
+import type { Server } from "../../engine/server/server.ts";
 
 /** A listener as it is configured. Port 0 means any free port. */
 export interface ConfiguredListener {

@@ -4,9 +4,9 @@
  * node decides this at startup.
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { isLoopback, isWildcard } from "../../platform/network/address.ts";
-import type { QuorumOptions } from "../../quorum/options.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { isLoopback, isWildcard } from "../../common/platform/network/address.ts";
+import type { QuorumOptions } from "../../engine/quorum/options.ts";
 import type { Membership } from "../membership/membership.ts";
 import { authenticates, type PortPlans } from "../plans/plan.ts";
 import { configuredListeners, controllerListener } from "./listeners.ts";

@@ -1,7 +1,7 @@
 /** Decides at startup which hosts a node advertises, and warns if the other nodes cannot reach them. */
 
-import { formatAddress, isLoopback, isWildcard, parsePeerAddress } from "../../platform/network/address.ts";
-import { quorumVoters } from "../../quorum/raft_config.ts";
+import { formatAddress, isLoopback, isWildcard, parsePeerAddress } from "../../common/platform/network/address.ts";
+import { quorumVoters } from "../../engine/quorum/raft_config.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import { type Membership, settledConfig } from "../membership/membership.ts";
 import type { NodeContext } from "../node_context.ts";

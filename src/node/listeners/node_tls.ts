@@ -1,24 +1,24 @@
 /** The keys and certificates of a node, as its plans name them: for its ports, and for connections to other nodes. */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import type { CertificateSample, NodeFinding } from "../../metrics/samples.ts";
-import type { HttpTls } from "../../platform/http.ts";
-import { isWildcard } from "../../platform/network/address.ts";
-import type { ListenOptions, Network } from "../../platform/network/network.ts";
-import { secureNetwork } from "../../platform/network/secure_network.ts";
-import type { TlsMaterial } from "../../platform/network/tls.ts";
-import type { Platform } from "../../platform/platform.ts";
-import { subjectOf } from "../../security/certificates/distinguished_name.ts";
-import { NameRules } from "../../security/certificates/name_rules.ts";
-import { derOf } from "../../security/certificates/pem.ts";
-import { renewalProblem } from "../../security/certificates/renewal.ts";
-import { expiryText, validityProblem } from "../../security/certificates/validity.ts";
-import { ANONYMOUS, type Principal } from "../../security/principal.ts";
-import { EXPIRY_WARNING_MS, ReloadingTls } from "../../security/reloading_tls.ts";
-import { type SslConfigs, tlsMaterial } from "../../security/ssl_configs.ts";
-import type { NameCertificate } from "../../server/access/handshake.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import type { CertificateSample, NodeFinding } from "../../common/metrics/samples.ts";
+import type { HttpTls } from "../../common/platform/http.ts";
+import { isWildcard } from "../../common/platform/network/address.ts";
+import type { ListenOptions, Network } from "../../common/platform/network/network.ts";
+import { secureNetwork } from "../../common/platform/network/secure_network.ts";
+import type { TlsMaterial } from "../../common/platform/network/tls.ts";
+import type { Platform } from "../../common/platform/platform.ts";
+import { subjectOf } from "../../common/security/certificates/distinguished_name.ts";
+import { NameRules } from "../../common/security/certificates/name_rules.ts";
+import { derOf } from "../../common/security/certificates/pem.ts";
+import { renewalProblem } from "../../common/security/certificates/renewal.ts";
+import { expiryText, validityProblem } from "../../common/security/certificates/validity.ts";
+import { ANONYMOUS, type Principal } from "../../common/security/principal.ts";
+import { EXPIRY_WARNING_MS, ReloadingTls } from "../../common/security/reloading_tls.ts";
+import { type SslConfigs, tlsMaterial } from "../../common/security/ssl_configs.ts";
+import type { NameCertificate } from "../../engine/server/access/handshake.ts";
 import type { CurrentPlans } from "../plans/current_plans.ts";
 import { HTTP_LISTENER, planKey, type PortPlans, type TlsPlan } from "../plans/plan.ts";
 

@@ -3,7 +3,7 @@
  * network.
  */
 
-import { ANY_IPV4, formatAddress, isLoopback, isWildcard } from "../../platform/network/address.ts";
+import { ANY_IPV4, formatAddress, isLoopback, isWildcard } from "../../common/platform/network/address.ts";
 import type { NodeOptions } from "../node_context.ts";
 import type { ConfiguredListener } from "./listeners.ts";
 

@@ -1,7 +1,7 @@
 /** Binds a port that this node has just released. */
 
-import { NetworkError } from "../../platform/network/network.ts";
-import type { Timers } from "../../platform/platform.ts";
+import { NetworkError } from "../../common/platform/network/network.ts";
+import type { Timers } from "../../common/platform/platform.ts";
 
 /** The number of attempts, and the pause between them. A port that was just released may not be free yet. */
 const ATTEMPTS = 20;

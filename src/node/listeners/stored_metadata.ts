@@ -1,11 +1,11 @@
 /** Reads what a node's own metadata log says about addresses, before the node opens its listeners. */
 
-import type { MetadataImage } from "../../metadata/image.ts";
-import { peerEndpoint } from "../../metadata/machines.ts";
-import { isLoopback } from "../../platform/network/address.ts";
-import { readCommitMark } from "../../quorum/files/commit_mark.ts";
-import { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
-import type { QuorumOptions } from "../../quorum/options.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
+import { peerEndpoint } from "../../common/metadata/machines.ts";
+import { isLoopback } from "../../common/platform/network/address.ts";
+import { readCommitMark } from "../../engine/quorum/files/commit_mark.ts";
+import { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
+import type { QuorumOptions } from "../../engine/quorum/options.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 
 export type StoredNode = Pick<

@@ -4,12 +4,12 @@
  */
 
 import { createHmac } from "node:crypto";
-import { BoundedMap } from "../../core/collections/bounded_map.ts";
-import { LimitedRuns } from "../../core/work/limited_runs.ts";
-import { type MetadataImage, scramKey } from "../../metadata/image.ts";
-import { hasScramCredential } from "../../metadata/users.ts";
-import type { Random } from "../../platform/platform.ts";
-import { parsePrincipal, tokenHmac } from "../../security/delegation_tokens.ts";
+import { BoundedMap } from "../../common/core/collections/bounded_map.ts";
+import { LimitedRuns } from "../../common/core/work/limited_runs.ts";
+import { type MetadataImage, scramKey } from "../../common/metadata/image.ts";
+import { hasScramCredential } from "../../common/metadata/users.ts";
+import type { Random } from "../../common/platform/platform.ts";
+import { parsePrincipal, tokenHmac } from "../../common/security/delegation_tokens.ts";
 import {
   clientKeyOf,
   credentialOf,
@@ -21,10 +21,10 @@ import {
   type ScramCredential,
   type ScramMechanism,
   storedKeyOf,
-} from "../../security/sasl/scram/scram_keys.ts";
-import { toBase64 } from "../../core/bytes/base64.ts";
-import type { PasswordLogin } from "../../security/sasl/client_login.ts";
-import type { ScramAccount } from "../../security/sasl/scram/scram_server.ts";
+} from "../../common/security/sasl/scram/scram_keys.ts";
+import { toBase64 } from "../../common/core/bytes/base64.ts";
+import type { PasswordLogin } from "../../common/security/sasl/client_login.ts";
+import type { ScramAccount } from "../../common/security/sasl/scram/scram_server.ts";
 
 /**
  * The maximum number of concurrent password hashes. Each blocks a pool thread for milliseconds, and file I/O needs

@@ -1,13 +1,13 @@
 /** The SASL authentication of a listener, as its plan says. A new plan applies to the next authentication (KIP-226). */
 
-import type { Platform } from "../../platform/platform.ts";
-import type { PasswordLogin } from "../../security/sasl/client_login.ts";
-import type { SaslExchange } from "../../security/sasl/exchange.ts";
-import { oauthBearerExchange } from "../../security/sasl/oauth/oauth_bearer.ts";
-import { isPlainUser, isSamePassword, plainExchange } from "../../security/sasl/plain.ts";
-import { scramMechanism } from "../../security/sasl/scram/scram_keys.ts";
-import { type FindAccount, scramExchange } from "../../security/sasl/scram/scram_server.ts";
-import type { ListenerLogin } from "../../server/access/login_gate.ts";
+import type { Platform } from "../../common/platform/platform.ts";
+import type { PasswordLogin } from "../../common/security/sasl/client_login.ts";
+import type { SaslExchange } from "../../common/security/sasl/exchange.ts";
+import { oauthBearerExchange } from "../../common/security/sasl/oauth/oauth_bearer.ts";
+import { isPlainUser, isSamePassword, plainExchange } from "../../common/security/sasl/plain.ts";
+import { scramMechanism } from "../../common/security/sasl/scram/scram_keys.ts";
+import { type FindAccount, scramExchange } from "../../common/security/sasl/scram/scram_server.ts";
+import type { ListenerLogin } from "../../engine/server/access/login_gate.ts";
 import type { CurrentPlans } from "../plans/current_plans.ts";
 import type { SaslPlan } from "../plans/plan.ts";
 import type { Accounts } from "./accounts.ts";

@@ -1,13 +1,13 @@
 /** Decides whether a connection that claims to come from a node of this cluster really does. */
 
-import type { NodeLogins } from "../../broker/broker.ts";
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import type { NodeId } from "../../core/ids.ts";
-import type { MetadataImage } from "../../metadata/image.ts";
-import { hasNodeSecret } from "../../security/node_secret.ts";
-import { ANONYMOUS, type Principal, principalText } from "../../security/principal.ts";
-import { superUsersOf } from "../../server/access/access.ts";
-import type { VerifyNodeClaim } from "../../server/access/node_claim.ts";
+import type { NodeLogins } from "../../engine/broker/broker.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import type { NodeId } from "../../common/core/ids.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
+import { hasNodeSecret } from "../../common/security/node_secret.ts";
+import { ANONYMOUS, type Principal, principalText } from "../../common/security/principal.ts";
+import { superUsersOf } from "../../engine/server/access/access.ts";
+import type { VerifyNodeClaim } from "../../engine/server/access/node_claim.ts";
 import { interBrokerListener } from "./peer_login.ts";
 
 interface VerifierParts {

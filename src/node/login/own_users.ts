@@ -1,9 +1,9 @@
 /** Who a node is to the other nodes, and which dynamic configs would lock it out. */
 
-import type { NodeLogins } from "../../broker/broker.ts";
-import type { NodeUser } from "../../protocol/own/list_connections.ts";
-import { ANONYMOUS } from "../../security/principal.ts";
-import { isPlainUser } from "../../security/sasl/plain.ts";
+import type { NodeLogins } from "../../engine/broker/broker.ts";
+import type { NodeUser } from "../../common/protocol/own/list_connections.ts";
+import { ANONYMOUS } from "../../common/security/principal.ts";
+import { isPlainUser } from "../../common/security/sasl/plain.ts";
 import type { NodeTls } from "../listeners/node_tls.ts";
 import type { PortPlans } from "../plans/plan.ts";
 

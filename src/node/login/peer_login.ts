@@ -3,17 +3,17 @@
  * the first initial user's if no mechanism is configured, and otherwise come from the target listener's JAAS config.
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { listenerSetting, listenerSettingName } from "../../config/listeners/listener_settings.ts";
-import { securityProtocolOf } from "../../config/listeners/security_protocol.ts";
-import { firstUsers } from "../../controller/first_users.ts";
-import { UsageError } from "../../core/errors.ts";
-import type { Platform } from "../../platform/platform.ts";
-import type { ClientLogin } from "../../security/sasl/client_login.ts";
-import { parseJaas } from "../../security/sasl/jaas.ts";
-import { configuredLogin, passwordLogin } from "../../security/sasl/login_choice.ts";
-import { SASL_MECHANISMS } from "../../security/sasl/mechanisms.ts";
-import type { NodeLogins } from "../../broker/broker.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { listenerSetting, listenerSettingName } from "../../common/config/listeners/listener_settings.ts";
+import { securityProtocolOf } from "../../common/config/listeners/security_protocol.ts";
+import { firstUsers } from "../../engine/controller/first_users.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import type { Platform } from "../../common/platform/platform.ts";
+import type { ClientLogin } from "../../common/security/sasl/client_login.ts";
+import { parseJaas } from "../../common/security/sasl/jaas.ts";
+import { configuredLogin, passwordLogin } from "../../common/security/sasl/login_choice.ts";
+import { SASL_MECHANISMS } from "../../common/security/sasl/mechanisms.ts";
+import type { NodeLogins } from "../../engine/broker/broker.ts";
 import { configuredListeners } from "../listeners/listeners.ts";
 
 /** Returns the logins that this node uses for its connections to controllers and to brokers. */

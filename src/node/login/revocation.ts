@@ -4,11 +4,11 @@
  * with either of them.
  */
 
-import type { MetadataImage } from "../../metadata/image.ts";
-import { hasScramCredential } from "../../metadata/users.ts";
-import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
-import { type Principal, principalText } from "../../security/principal.ts";
-import type { Server } from "../../server/server.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
+import { hasScramCredential } from "../../common/metadata/users.ts";
+import type { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
+import { type Principal, principalText } from "../../common/security/principal.ts";
+import type { Server } from "../../engine/server/server.ts";
 import type { NodeContext } from "../node_context.ts";
 
 function deletedUsers(before: MetadataImage, after: MetadataImage): Set<string> {

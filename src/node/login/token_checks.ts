@@ -1,14 +1,14 @@
 /** Verifies OAuth tokens as the plans of the ports say, and keeps the keys of their identity providers at hand. */
 
-import type { Logger } from "../../core/logger.ts";
-import { pathOfFileUrl } from "../../core/text/file_url.ts";
-import { savedText } from "../../core/text/text_file.ts";
-import type { Platform } from "../../platform/platform.ts";
-import { within } from "../../platform/time/within.ts";
-import { askProvider } from "../../security/sasl/oauth/identity_provider.ts";
-import { signedTokens, unsecuredTokens } from "../../security/sasl/oauth/jwt.ts";
-import type { CheckToken } from "../../security/sasl/oauth/oauth_bearer.ts";
-import { ProviderKeys } from "../../security/sasl/oauth/provider_keys.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import { pathOfFileUrl } from "../../common/core/text/file_url.ts";
+import { savedText } from "../../common/core/text/text_file.ts";
+import type { Platform } from "../../common/platform/platform.ts";
+import { within } from "../../common/platform/time/within.ts";
+import { askProvider } from "../../common/security/sasl/oauth/identity_provider.ts";
+import { signedTokens, unsecuredTokens } from "../../common/security/sasl/oauth/jwt.ts";
+import type { CheckToken } from "../../common/security/sasl/oauth/oauth_bearer.ts";
+import { ProviderKeys } from "../../common/security/sasl/oauth/provider_keys.ts";
 import { type KeysPlan, planKey, type PortPlans, type TokenPlan } from "../plans/plan.ts";
 
 /** The size limit for the key set of an identity provider. */

@@ -5,8 +5,8 @@
  * If no other address remains, the node creates a new cluster, as Kafka does after `kafka-storage format --standalone`.
  */
 
-import { BrokerConfig } from "../../config/broker_config.ts";
-import { isLoopback, parsePeerAddress } from "../../platform/network/address.ts";
+import { BrokerConfig } from "../../common/config/broker_config.ts";
+import { isLoopback, parsePeerAddress } from "../../common/platform/network/address.ts";
 import { configuredListeners } from "../listeners/listeners.ts";
 
 const KEY = "controller.quorum.bootstrap.servers";

@@ -3,13 +3,13 @@
  * while this node was down. This node then asks the other nodes that it knows.
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { peerEndpoint } from "../../metadata/machines.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { MetadataImage } from "../../metadata/image.ts";
-import { formatAddress, parsePeerAddress } from "../../platform/network/address.ts";
-import type { Address } from "../../platform/network/network.ts";
-import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { peerEndpoint } from "../../common/metadata/machines.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
+import { formatAddress, parsePeerAddress } from "../../common/platform/network/address.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import type { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import { type ClusterSearchOptions, findCluster } from "./cluster_search.ts";
 

@@ -6,20 +6,20 @@
 import { isItself } from "../../client/admin/brokers.ts";
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
 import { BrokerError, UnreachableError } from "../../client/errors.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import { Retries } from "../../platform/time/retries.ts";
-import { within } from "../../platform/time/within.ts";
-import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
-import type { ClientLogin } from "../../security/sasl/client_login.ts";
-import { formatAddress, isLoopback } from "../../platform/network/address.ts";
-import { MEMORY_HOST } from "../../platform/network/compose_networks.ts";
-import { type Address, type Network, NetworkError } from "../../platform/network/network.ts";
-import type { Clock, Random } from "../../platform/platform.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { metadata } from "../../protocol/messages/03_metadata.ts";
-import { describeQuorum } from "../../protocol/messages/55_describe_quorum.ts";
-import { describeCluster } from "../../protocol/messages/60_describe_cluster.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
+import { within } from "../../common/platform/time/within.ts";
+import { METADATA_TOPIC } from "../../engine/quorum/files/metadata_log.ts";
+import type { ClientLogin } from "../../common/security/sasl/client_login.ts";
+import { formatAddress, isLoopback } from "../../common/platform/network/address.ts";
+import { MEMORY_HOST } from "../../common/platform/network/compose_networks.ts";
+import { type Address, type Network, NetworkError } from "../../common/platform/network/network.ts";
+import type { Clock, Random } from "../../common/platform/platform.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { metadata } from "../../common/protocol/messages/03_metadata.ts";
+import { describeQuorum } from "../../common/protocol/messages/55_describe_quorum.ts";
+import { describeCluster } from "../../common/protocol/messages/60_describe_cluster.ts";
 
 /** What a new node needs to know about a cluster. */
 export interface ClusterFacts {

@@ -4,14 +4,14 @@
  */
 
 import { createHash } from "node:crypto";
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { uuidFromRandom } from "../../core/bytes/uuid.ts";
-import { UsageError } from "../../core/errors.ts";
-import type { Uuid } from "../../core/ids.ts";
-import { isFormattedByKafka } from "../../data_dir/format_mark.ts";
-import { formatAddress, isLoopback } from "../../platform/network/address.ts";
-import type { Address } from "../../platform/network/network.ts";
-import { quorumVoters } from "../../quorum/raft_config.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import type { Uuid } from "../../common/core/ids.ts";
+import { isFormattedByKafka } from "../../engine/data_dir/format_mark.ts";
+import { formatAddress, isLoopback } from "../../common/platform/network/address.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import { quorumVoters } from "../../engine/quorum/raft_config.ts";
 import { configuredListeners, controllerListener, voterAddress } from "../listeners/listeners.ts";
 import type { NodeContext } from "../node_context.ts";
 import { type ClusterSearchOptions, identify, isAnyInCluster } from "./cluster_search.ts";

@@ -4,10 +4,10 @@
  * queries other brokers for the current controllers.
  */
 
-import type { PeerTransport } from "../../quorum/peers/peer_transport.ts";
-import type { Logger } from "../../core/logger.ts";
-import type { Platform, Timer } from "../../platform/platform.ts";
-import { every } from "../../platform/time/repeater.ts";
+import type { PeerTransport } from "../../engine/quorum/peers/peer_transport.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import type { Platform, Timer } from "../../common/platform/platform.ts";
+import { every } from "../../common/platform/time/repeater.ts";
 import type { QuorumMember } from "../quorum_member.ts";
 
 const CHECK_INTERVAL_MS = 5_000;

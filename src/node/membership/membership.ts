@@ -3,23 +3,23 @@
  * that the node joins. Later starts read them from the data directory.
  */
 
-import { type Registrant, registrationRequest } from "../../broker/controller_link/registration.ts";
-import { BrokerConfig } from "../../config/broker_config.ts";
+import { type Registrant, registrationRequest } from "../../engine/broker/controller_link/registration.ts";
+import { BrokerConfig } from "../../common/config/broker_config.ts";
 import { ClientConnection } from "../../client/connection/connection.ts";
 import { UnreachableError } from "../../client/errors.ts";
-import { hasFormatMark, hasMetadata } from "../../data_dir/format_mark.ts";
-import { type MetaProperties, readMetaProperties } from "../../quorum/files/meta_properties.ts";
-import { quorumVoters } from "../../quorum/raft_config.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { uuidFromRandom } from "../../core/bytes/uuid.ts";
-import { formatAddress, parsePeerAddress } from "../../platform/network/address.ts";
-import type { Address } from "../../platform/network/network.ts";
-import { Retries } from "../../platform/time/retries.ts";
-import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { brokerRegistration } from "../../protocol/messages/62_broker_registration.ts";
+import { hasFormatMark, hasMetadata } from "../../engine/data_dir/format_mark.ts";
+import { type MetaProperties, readMetaProperties } from "../../engine/quorum/files/meta_properties.ts";
+import { quorumVoters } from "../../engine/quorum/raft_config.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
+import { formatAddress, parsePeerAddress } from "../../common/platform/network/address.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
+import { ErrorCode, errorInfo } from "../../common/protocol/error_codes.ts";
+import { brokerRegistration } from "../../common/protocol/messages/62_broker_registration.ts";
 import { type ClusterFacts, type ClusterSearchOptions, findCluster, waitingLog } from "./cluster_search.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
-import { type NodeNotes, readNotes } from "../../data_dir/node_notes.ts";
+import { type NodeNotes, readNotes } from "../../engine/data_dir/node_notes.ts";
 import { clusterIdOfVoters, derivedClusterId, isFounder } from "./formation.ts";
 
 /** What a node knows about its cluster and its roles before it opens its listeners. */

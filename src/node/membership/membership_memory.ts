@@ -1,13 +1,13 @@
 /** Updates the data directory with what the node's next start must know about its cluster. */
 
-import { messageOf } from "../../core/errors.ts";
-import type { NodeId } from "../../core/ids.ts";
-import { hasFormatMark, removeFormatMark } from "../../data_dir/format_mark.ts";
-import { type NodeNotes, writeNotes } from "../../data_dir/node_notes.ts";
-import { peerEndpoint } from "../../metadata/machines.ts";
-import type { MetadataImage } from "../../metadata/image.ts";
-import { formatAddress } from "../../platform/network/address.ts";
-import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { NodeId } from "../../common/core/ids.ts";
+import { hasFormatMark, removeFormatMark } from "../../engine/data_dir/format_mark.ts";
+import { type NodeNotes, writeNotes } from "../../engine/data_dir/node_notes.ts";
+import { peerEndpoint } from "../../common/metadata/machines.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
+import type { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import type { NodeContext } from "../node_context.ts";
 

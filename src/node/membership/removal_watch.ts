@@ -1,12 +1,12 @@
 /** Tells the operator that this node is still running although it was removed from the cluster. */
 
-import type { NodeId } from "../../core/ids.ts";
-import type { Logger } from "../../core/logger.ts";
-import { WarningLimiter } from "../../core/warning_limiter.ts";
-import { isRemoved } from "../../metadata/removed_nodes.ts";
-import type { Platform, Timer } from "../../platform/platform.ts";
-import { every } from "../../platform/time/repeater.ts";
-import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+import type { NodeId } from "../../common/core/ids.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import { WarningLimiter } from "../../common/core/warning_limiter.ts";
+import { isRemoved } from "../../common/metadata/removed_nodes.ts";
+import type { Platform, Timer } from "../../common/platform/platform.ts";
+import { every } from "../../common/platform/time/repeater.ts";
+import type { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
 
 /** The first log message waits this long, because a starting node may replay a removal that was cancelled later. */
 const CHECK_MS = 1_000;

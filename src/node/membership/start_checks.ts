@@ -1,16 +1,16 @@
 /** Refuses the start of a node that would harm its cluster: a copy of a running node, or a node that lacks a role. */
 
 import { UnreachableError } from "../../client/errors.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import type { NodeId } from "../../core/ids.ts";
-import { counted } from "../../core/text/amounts.ts";
-import type { MetadataImage } from "../../metadata/image.ts";
-import { formatAddress } from "../../platform/network/address.ts";
-import { Retries } from "../../platform/time/retries.ts";
-import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
-import { unregisterBroker } from "../../protocol/messages/64_unregister_broker.ts";
-import { unregisterController } from "../../protocol/messages/94_unregister_controller.ts";
-import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import type { NodeId } from "../../common/core/ids.ts";
+import { counted } from "../../common/core/text/amounts.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
+import { ErrorCode, errorInfo } from "../../common/protocol/error_codes.ts";
+import { unregisterBroker } from "../../common/protocol/messages/64_unregister_broker.ts";
+import { unregisterController } from "../../common/protocol/messages/94_unregister_controller.ts";
+import type { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
 import type { QuorumPart } from "../quorum_part.ts";
 import { type ClusterSearchOptions, findCluster, identify } from "./cluster_search.ts";
 import type { Membership } from "./membership.ts";

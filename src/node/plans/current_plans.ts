@@ -1,12 +1,12 @@
 /** The plans of a running node's ports. They are made again whenever its dynamic configs change (KIP-226). */
 
-import type { BrokerConfig, Overrides } from "../../config/broker_config.ts";
-import { baseName } from "../../config/listeners/listener_prefix.ts";
-import type { OtherInputs } from "../../config/sources/other_inputs.ts";
-import { UnsupportedInputsError } from "../../config/unsupported_inputs.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import type { Platform } from "../../platform/platform.ts";
+import type { BrokerConfig, Overrides } from "../../common/config/broker_config.ts";
+import { baseName } from "../../common/config/listeners/listener_prefix.ts";
+import type { OtherInputs } from "../../common/config/sources/other_inputs.ts";
+import { UnsupportedInputsError } from "../../common/config/unsupported_inputs.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import type { Platform } from "../../common/platform/platform.ts";
 import { type ListenerPlan, planKey, type PortPlans } from "./plan.ts";
 import { planPorts } from "./plan_ports.ts";
 

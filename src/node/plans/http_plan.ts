@@ -1,9 +1,9 @@
 /** The plans of the HTTP port, and of the ports that serve only the schema registry. */
 
-import { ownListenerSetting } from "../../config/listeners/listener_settings.ts";
-import { httpAddress } from "../../http/listen.ts";
-import { registryListeners } from "../../http/registry/listeners.ts";
-import { isLoopback } from "../../platform/network/address.ts";
+import { ownListenerSetting } from "../../common/config/listeners/listener_settings.ts";
+import { httpAddress } from "../../tools/http/listen.ts";
+import { registryListeners } from "../../tools/http/registry/listeners.ts";
+import { isLoopback } from "../../common/platform/network/address.ts";
 import {
   authenticates,
   HTTP_LISTENER,

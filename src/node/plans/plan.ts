@@ -3,16 +3,16 @@
  * them. Plans are plain data: plan_ports.ts makes them, and the ports are opened from them alone.
  */
 
-import type { SecurityProtocol } from "../../config/changes/rules.ts";
-import type { BrokerValues } from "../../config/table.ts";
-import type { UnsupportedInput } from "../../config/unsupported_inputs.ts";
-import type { Address } from "../../platform/network/network.ts";
-import type { ClientAuth } from "../../platform/network/tls.ts";
-import type { AuthorizerRules } from "../../security/acl/authorizer.ts";
-import type { JaasEntry } from "../../security/sasl/jaas.ts";
-import type { SaslMechanism } from "../../security/sasl/mechanisms.ts";
-import type { TokenRules, UnsignedTokenRules } from "../../security/sasl/oauth/jwt.ts";
-import type { SslName } from "../../security/ssl_configs.ts";
+import type { SecurityProtocol } from "../../common/config/changes/rules.ts";
+import type { BrokerValues } from "../../common/config/table.ts";
+import type { UnsupportedInput } from "../../common/config/unsupported_inputs.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import type { ClientAuth } from "../../common/platform/network/tls.ts";
+import type { AuthorizerRules } from "../../common/security/acl/authorizer.ts";
+import type { JaasEntry } from "../../common/security/sasl/jaas.ts";
+import type { SaslMechanism } from "../../common/security/sasl/mechanisms.ts";
+import type { TokenRules, UnsignedTokenRules } from "../../common/security/sasl/oauth/jwt.ts";
+import type { SslName } from "../../common/security/ssl_configs.ts";
 import type { ConfiguredListener } from "../listeners/listeners.ts";
 
 /** The listener name under which HTTP has its own configs, as in `listener.name.http.ssl.client.auth`. */

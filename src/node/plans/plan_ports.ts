@@ -3,13 +3,13 @@
  * It is pure: it opens no file and no socket.
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { securityProtocolNamed } from "../../config/changes/rules.ts";
-import { mappedProtocol, securityProtocolOf } from "../../config/listeners/security_protocol.ts";
-import { NO_OTHER_INPUTS, type OtherInputs } from "../../config/sources/other_inputs.ts";
-import { refuseUnsupported } from "../../config/unsupported_inputs.ts";
-import { UsageError } from "../../core/errors.ts";
-import { authorizerRules } from "../../server/access/access.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { securityProtocolNamed } from "../../common/config/changes/rules.ts";
+import { mappedProtocol, securityProtocolOf } from "../../common/config/listeners/security_protocol.ts";
+import { NO_OTHER_INPUTS, type OtherInputs } from "../../common/config/sources/other_inputs.ts";
+import { refuseUnsupported } from "../../common/config/unsupported_inputs.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { authorizerRules } from "../../engine/server/access/access.ts";
 import { type ConfiguredListener, configuredListeners, controllerListener } from "../listeners/listeners.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import { httpPlans } from "./http_plan.ts";

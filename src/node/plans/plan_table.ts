@@ -1,9 +1,9 @@
 /** Describes the plans of a node's ports for people: in `sluice broker --check`, the start log and `sluice doctor`. */
 
-import { counted } from "../../core/text/amounts.ts";
-import { ANY_IPV4, formatAddress } from "../../platform/network/address.ts";
-import type { Address } from "../../platform/network/network.ts";
-import { plainUserCount } from "../../security/sasl/plain.ts";
+import { counted } from "../../common/core/text/amounts.ts";
+import { ANY_IPV4, formatAddress } from "../../common/platform/network/address.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import { plainUserCount } from "../../common/security/sasl/plain.ts";
 import {
   hasTrustStore,
   type HttpPlan,

@@ -1,9 +1,9 @@
 /** What the parts of `planPorts` share while they make the plans. */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import type { OtherInputs } from "../../config/sources/other_inputs.ts";
-import type { UnsupportedInput } from "../../config/unsupported_inputs.ts";
-import type { Tls } from "../../platform/network/tls.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import type { OtherInputs } from "../../common/config/sources/other_inputs.ts";
+import type { UnsupportedInput } from "../../common/config/unsupported_inputs.ts";
+import type { Tls } from "../../common/platform/network/tls.ts";
 
 export interface Planning {
   readonly config: BrokerConfig;

@@ -1,8 +1,8 @@
 /** Shows the plans of a running node's ports: in the log at its start, and as findings of `sluice doctor`. */
 
-import type { Logger } from "../../core/logger.ts";
-import type { NodeFinding } from "../../metrics/samples.ts";
-import type { Address } from "../../platform/network/network.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import type { NodeFinding } from "../../common/metrics/samples.ts";
+import type { Address } from "../../common/platform/network/network.ts";
 import type { CurrentPlans } from "./current_plans.ts";
 import { portRows, rowText } from "./plan_table.ts";
 

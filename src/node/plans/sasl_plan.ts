@@ -4,13 +4,13 @@ import {
   type ListenerScope,
   listenerSetting,
   listenerSettingName,
-} from "../../config/listeners/listener_settings.ts";
-import { mechanismsOf, saslListeners } from "../../config/sources/jaas_file.ts";
-import { JAAS_FILE_PROPERTY } from "../../config/sources/other_inputs.ts";
-import { messageOf } from "../../core/errors.ts";
-import { type JaasEntry, parseJaas } from "../../security/sasl/jaas.ts";
-import { isSaslMechanism, SASL_MECHANISMS, type SaslMechanism } from "../../security/sasl/mechanisms.ts";
-import { plainUserCount } from "../../security/sasl/plain.ts";
+} from "../../common/config/listeners/listener_settings.ts";
+import { mechanismsOf, saslListeners } from "../../common/config/sources/jaas_file.ts";
+import { JAAS_FILE_PROPERTY } from "../../common/config/sources/other_inputs.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { type JaasEntry, parseJaas } from "../../common/security/sasl/jaas.ts";
+import { isSaslMechanism, SASL_MECHANISMS, type SaslMechanism } from "../../common/security/sasl/mechanisms.ts";
+import { plainUserCount } from "../../common/security/sasl/plain.ts";
 import type { SaslPlan, TokenPlan } from "./plan.ts";
 import type { Planning } from "./planning.ts";
 

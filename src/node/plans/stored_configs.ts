@@ -3,10 +3,10 @@
  * metadata, so they begin with the configs in its own log.
  */
 
-import type { BrokerConfig } from "../../config/broker_config.ts";
-import { baseName } from "../../config/listeners/listener_prefix.ts";
-import { brokerConfigs, type MetadataImage } from "../../metadata/image.ts";
-import type { MetadataQuorum } from "../../quorum/metadata_quorum.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { baseName } from "../../common/config/listeners/listener_prefix.ts";
+import { brokerConfigs, type MetadataImage } from "../../common/metadata/image.ts";
+import type { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
 import type { PortPlans } from "./plan.ts";
 
 /** Returns a copy of `config` whose dynamic configs follow the metadata log, as far as they concern controllers. */

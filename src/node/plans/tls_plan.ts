@@ -4,12 +4,12 @@ import {
   listenerSetting,
   listenerSettingName,
   ownListenerSetting,
-} from "../../config/listeners/listener_settings.ts";
-import { securityProtocolOf } from "../../config/listeners/security_protocol.ts";
-import { brokerTable } from "../../config/table.ts";
-import { messageOf } from "../../core/errors.ts";
-import { NameRules } from "../../security/certificates/name_rules.ts";
-import { type SslName, unsupportedCiphers } from "../../security/ssl_configs.ts";
+} from "../../common/config/listeners/listener_settings.ts";
+import { securityProtocolOf } from "../../common/config/listeners/security_protocol.ts";
+import { brokerTable } from "../../common/config/table.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { NameRules } from "../../common/security/certificates/name_rules.ts";
+import { type SslName, unsupportedCiphers } from "../../common/security/ssl_configs.ts";
 import type { TlsPlan } from "./plan.ts";
 import type { Planning } from "./planning.ts";
 

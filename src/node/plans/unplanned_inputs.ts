@@ -3,16 +3,16 @@
  * no listener, and variables that no config provider has replaced.
  */
 
-import { baseName } from "../../config/listeners/listener_prefix.ts";
-import { isPerListener } from "../../config/listeners/listener_settings.ts";
-import { securityProtocolNamed } from "../../config/changes/rules.ts";
-import { mappedProtocol } from "../../config/listeners/security_protocol.ts";
-import { unresolvedVariable } from "../../config/sources/file_variables.ts";
-import { REVOCATION_PROPERTY } from "../../config/sources/java_properties.ts";
-import { JAAS_FILE_PROPERTY, type UnknownSetting } from "../../config/sources/other_inputs.ts";
-import { brokerAreas, brokerTable, definitionIn } from "../../config/table.ts";
-import { unsupportedCode, type UnsupportedInput } from "../../config/unsupported_inputs.ts";
-import { nearest } from "../../core/input/suggest.ts";
+import { baseName } from "../../common/config/listeners/listener_prefix.ts";
+import { isPerListener } from "../../common/config/listeners/listener_settings.ts";
+import { securityProtocolNamed } from "../../common/config/changes/rules.ts";
+import { mappedProtocol } from "../../common/config/listeners/security_protocol.ts";
+import { unresolvedVariable } from "../../common/config/sources/file_variables.ts";
+import { REVOCATION_PROPERTY } from "../../common/config/sources/java_properties.ts";
+import { JAAS_FILE_PROPERTY, type UnknownSetting } from "../../common/config/sources/other_inputs.ts";
+import { brokerAreas, brokerTable, definitionIn } from "../../common/config/table.ts";
+import { unsupportedCode, type UnsupportedInput } from "../../common/config/unsupported_inputs.ts";
+import { nearest } from "../../common/core/input/suggest.ts";
 import { hasTrustStore, HTTP_LISTENER, type PortPlans } from "./plan.ts";
 import { givenSettings, type Planning } from "./planning.ts";
 

@@ -5,22 +5,22 @@
  * connection.
  */
 
-import type { Caller } from "../../access/caller.ts";
-import type { RegistryOptions } from "../../access/schemas/registry.ts";
+import type { Caller } from "../../tools/access/caller.ts";
+import type { RegistryOptions } from "../../tools/access/schemas/registry.ts";
 import type { ConnectOptions } from "./index.d.cts";
 import type { ClusterOptions } from "../../client/cluster.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import { encodeUtf8 } from "../../core/bytes/utf8.ts";
-import { checkOptions, checkValue } from "../../core/input/options.ts";
-import { ANY, FUNCTION, oneOf, type Rule, STRING, TEXT } from "../../core/input/rules.ts";
-import { VERSION } from "../../core/version.ts";
-import { visible } from "../../core/text/visible.ts";
-import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
-import { parseAddresses } from "../../platform/network/address.ts";
-import type { Clock, Platform } from "../../platform/platform.ts";
-import { within } from "../../platform/time/within.ts";
-import type { ClientLogin } from "../../security/sasl/client_login.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import { checkOptions, checkValue } from "../../common/core/input/options.ts";
+import { ANY, FUNCTION, oneOf, type Rule, STRING, TEXT } from "../../common/core/input/rules.ts";
+import { VERSION } from "../../common/core/version.ts";
+import { visible } from "../../common/core/text/visible.ts";
+import { currentPlatform, currentProcess } from "../../common/platform/adapters/current.ts";
+import { parseAddresses } from "../../common/platform/network/address.ts";
+import type { Clock, Platform } from "../../common/platform/platform.ts";
+import { within } from "../../common/platform/time/within.ts";
+import type { ClientLogin } from "../../common/security/sasl/client_login.ts";
 import { timeoutMsOf } from "./durations.ts";
 import { SIGNAL } from "./calls.ts";
 import { callListener, Events } from "./events.ts";
@@ -93,13 +93,13 @@ export async function clientAccess(
     bootstrap: parseAddresses(String(brokers)),
     timeout: timeoutMsOf(timeout, "connect: timeout"),
     set: await configsOf(options),
-    registry: registry && (await import("../../admin/schemas/registry_url.ts")).parseUrl(registry),
+    registry: registry && (await import("../../tools/admin/schemas/registry_url.ts")).parseUrl(registry),
   };
   const platform = await currentPlatform();
   const logger = warningLogger(options, platform.clock);
   const { network, login, rackId } = settings.set.length === 0
     ? { network: platform.network, login: null, rackId: undefined }
-    : await (await import("../../access/access.ts"))
+    : await (await import("../../tools/access/access.ts"))
       .accessOf(settings, await currentCaller(), (text) => logger.warn(text));
   const cluster = {
     ...platform,
@@ -127,7 +127,7 @@ function hasToken(sasl: ConnectOptions["sasl"]): sasl is TokenOptions {
  * Creates an OAUTHBEARER login with the application's tokens. A token that takes longer than `timeoutMs` fails a login.
  */
 async function tokenLogin(sasl: TokenOptions, platform: Platform, timeoutMs: number): Promise<ClientLogin> {
-  const { bearerLogin } = await import("../../security/sasl/oauth/oauth_login.ts");
+  const { bearerLogin } = await import("../../common/security/sasl/oauth/oauth_login.ts");
   const retrieve = async () => {
     const result = await within(
       platform.timers,
@@ -169,7 +169,7 @@ async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): P
     for (const name of ["username", "password"] as const) {
       checkValue(`connect: sasl: ${name}`, sasl[name], TEXT);
     }
-    const { jaasOfUser } = await import("../../access/login.ts");
+    const { jaasOfUser } = await import("../../tools/access/login.ts");
     own.set("sasl.jaas.config", jaasOfUser(sasl.username, sasl.password));
     if (sasl.mechanism !== undefined) own.set("sasl.mechanism", sasl.mechanism);
   }
@@ -194,7 +194,7 @@ async function configsOf({ tls = false, sasl, configs = {} }: ConnectOptions): P
 
 /** Rejects configs that would have no effect, especially security configs. */
 async function checkUsed(configs: ReadonlyMap<string, string>): Promise<void> {
-  const { ClientConfig } = await import("../../config/client_config.ts");
+  const { ClientConfig } = await import("../../common/config/client_config.ts");
   const config = new ClientConfig(configs);
   const [unknown] = [...config.unused, ...config.has("bootstrap.servers") ? ["bootstrap.servers"] : []];
   if (unknown !== undefined) {

@@ -1,16 +1,16 @@
 /**
- * Implements `client.admin`, which runs the operations of src/admin by name. The operations are loaded at the first
+ * Implements `client.admin`, which runs the operations of src/tools/admin by name. The operations are loaded at the first
  * call.
  */
 
 import type { Admin, CallOptions } from "./index.d.cts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
-import { nearest } from "../../core/input/suggest.ts";
-import { UsageError } from "../../core/errors.ts";
-import { checkOptions } from "../../core/input/options.ts";
-import { TEXT } from "../../core/input/rules.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { nearest } from "../../common/core/input/suggest.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { checkOptions } from "../../common/core/input/options.ts";
+import { TEXT } from "../../common/core/input/rules.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { orAborted, planFactsOf, SIGNAL } from "./calls.ts";
 
 /**
@@ -71,9 +71,9 @@ async function runOperation(
     readonly ifPlan: string | undefined;
   },
 ): Promise<unknown> {
-  const { operations } = await import("../../admin/operations.ts");
-  const { OperationError } = await import("../../admin/errors.ts");
-  const { InvalidValue, struct } = await import("../../admin/schema.ts");
+  const { operations } = await import("../../tools/admin/operations.ts");
+  const { OperationError } = await import("../../tools/admin/errors.ts");
+  const { InvalidValue, struct } = await import("../../tools/admin/schema.ts");
   const operation = operations.find((one) => one.name === name);
   if (operation === undefined) {
     const near = nearest(name, operations.map((one) => one.name));

@@ -3,13 +3,13 @@
 import type { Sent, Signal, UnreadableRecord } from "./index.d.cts";
 import { BrokerError, NotServedError, UnreachableError } from "../../client/errors.ts";
 import { BufferFullError } from "../../client/producer/send_buffer.ts";
-import { DecodeError, messageOf, UsageError } from "../../core/errors.ts";
-import { integer, type Rule } from "../../core/input/rules.ts";
-import { NetworkError } from "../../platform/network/network.ts";
-import { ErrorCode, errorInfo } from "../../protocol/error_codes.ts";
+import { DecodeError, messageOf, UsageError } from "../../common/core/errors.ts";
+import { integer, type Rule } from "../../common/core/input/rules.ts";
+import { NetworkError } from "../../common/platform/network/network.ts";
+import { ErrorCode, errorInfo } from "../../common/protocol/error_codes.ts";
 import { RegistryOutage } from "../../stream/serdes/schemas.ts";
 import { TaskError } from "../../stream/task/task_error.ts";
-import { counted } from "../../core/text/amounts.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 
 export const SIGNAL: Rule = ["an AbortSignal", (value) => typeof Object(value).aborted === "boolean"];
 export const ON_UNREADABLE: Rule = [

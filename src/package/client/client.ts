@@ -9,7 +9,7 @@ import type { Client, CloseOptions, ConnectOptions } from "./index.d.cts";
 import { Cluster, type ClusterOptions } from "../../client/cluster.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
 import { timeoutMsOf } from "./durations.ts";
 import { type ClientAccess, clientAccess } from "./access.ts";
 import { adminOf } from "./admin.ts";

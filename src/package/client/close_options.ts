@@ -1,8 +1,8 @@
 /** Reads the options of the `close` methods of a client and a worker. */
 
 import type { CloseOptions } from "./index.d.cts";
-import { checkOptions } from "../../core/input/options.ts";
-import { ANY } from "../../core/input/rules.ts";
+import { checkOptions } from "../../common/core/input/options.ts";
+import { ANY } from "../../common/core/input/rules.ts";
 import { timeoutMsOf } from "./durations.ts";
 
 /**

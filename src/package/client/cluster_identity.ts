@@ -7,8 +7,8 @@
 import type { ClusterOptions } from "../../client/cluster.ts";
 import type { ClientConnection } from "../../client/connection/connection.ts";
 import { BrokerError } from "../../client/errors.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { metadata } from "../../protocol/messages/03_metadata.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { metadata } from "../../common/protocol/messages/03_metadata.ts";
 
 export interface Replacement {
   readonly previousId: string;

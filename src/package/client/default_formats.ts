@@ -4,9 +4,9 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import type { RecordHeader } from "../../records/record.ts";
-import { exactValueOf } from "../../schemas/json/values.ts";
-import { type RecordPart, TYPE_HEADERS } from "../../schemas/wire_format.ts";
+import type { RecordHeader } from "../../common/records/record.ts";
+import { exactValueOf } from "../../common/schemas/json/values.ts";
+import { type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
 import {
   type AnySerde,
   isBytes,

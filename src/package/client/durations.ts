@@ -1,8 +1,8 @@
 /** Reads the durations and delays that applications pass, so that all options of one kind take the same values. */
 
 import type { Duration } from "./index.d.cts";
-import { UsageError } from "../../core/errors.ts";
-import { typeOf } from "../../schemas/typed.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { typeOf } from "../../common/schemas/typed.ts";
 import { msOf } from "../../stream/dsl/groups/windows.ts";
 
 /** About 23 days. Timers and protocol fields have 32 bits, and some timeouts are added to others. */

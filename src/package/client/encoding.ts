@@ -3,15 +3,15 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Duration, ReceivedRecord, RecordToSend } from "./index.d.cts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { UsageError } from "../../core/errors.ts";
-import { checkOptions, checkValue } from "../../core/input/options.ts";
-import { ANY, integer, type Rule, STRING } from "../../core/input/rules.ts";
-import type { RecordHeader } from "../../records/record.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { checkOptions, checkValue } from "../../common/core/input/options.ts";
+import { ANY, integer, type Rule, STRING } from "../../common/core/input/rules.ts";
+import type { RecordHeader } from "../../common/records/record.ts";
 import { type AnySerde, isBytes, type Serdes, textOrBytes, textSerde } from "../../stream/serdes/serde.ts";
-import { typeOf } from "../../schemas/typed.ts";
+import { typeOf } from "../../common/schemas/typed.ts";
 import { PARTITION } from "./calls.ts";
 import { type Source, sourceOf } from "./source.ts";
-import { RECORD_PARTS, type RecordPart, TYPE_HEADERS } from "../../schemas/wire_format.ts";
+import { RECORD_PARTS, type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
 import { typeHeaderOf } from "./default_formats.ts";
 
 /** What the records of one `send` have in common. */

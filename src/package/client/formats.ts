@@ -6,9 +6,9 @@ import type { Format, Formats, ReceivedRecord, SchemaFormat } from "./index.d.ct
 import { Cluster } from "../../client/cluster.ts";
 import type { FetchedRecord } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { UsageError } from "../../core/errors.ts";
-import { lazily } from "../../core/work/lazily.ts";
-import { type RecordPart, TYPE_HEADERS } from "../../schemas/wire_format.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { lazily } from "../../common/core/work/lazily.ts";
+import { type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
 import { type ApplicationSchemas, type SchemaRegistry, serdeAt } from "../../stream/serdes/schemas.ts";
 import {
   type AnySerde,

@@ -3,12 +3,12 @@
  * sends, a consumer or a worker have made no progress for `stalledAfter`, or if a consumer or worker has failed.
  */
 
-import { BoundedMap } from "../../core/collections/bounded_map.ts";
+import { BoundedMap } from "../../common/core/collections/bounded_map.ts";
 import type { Health, HealthOptions } from "./index.d.cts";
-import { messageOf } from "../../core/errors.ts";
-import { checkOptions } from "../../core/input/options.ts";
-import { ANY } from "../../core/input/rules.ts";
-import type { Clock } from "../../platform/platform.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { checkOptions } from "../../common/core/input/options.ts";
+import { ANY } from "../../common/core/input/rules.ts";
+import type { Clock } from "../../common/platform/platform.ts";
 import { timeoutMsOf } from "./durations.ts";
 
 const STALLED_AFTER_MS = 60_000;

@@ -8,7 +8,7 @@ import type { ClusterOptions } from "../../client/cluster.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import type { Delivery } from "../../client/share/deliveries.ts";
 import type { JobLock } from "../../client/share/worker.ts";
-import { within } from "../../platform/time/within.ts";
+import { within } from "../../common/platform/time/within.ts";
 
 export class JobTimeouts {
   readonly #platform: Pick<ClusterOptions, "timers" | "logger">;

@@ -5,8 +5,8 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { messageOf } from "../../core/errors.ts";
-import { within } from "../../platform/time/within.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import { within } from "../../common/platform/time/within.ts";
 
 const MAX_AGE_MS = 10_000;
 /**

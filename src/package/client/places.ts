@@ -2,9 +2,9 @@
 
 import type { Start, TopicPartition } from "./index.d.cts";
 import type { Position } from "../../client/consumer/positions.ts";
-import { checkOptions, checkValue } from "../../core/input/options.ts";
-import { integer, type Rule, STRING, TEXT } from "../../core/input/rules.ts";
-import { typeOf } from "../../schemas/typed.ts";
+import { checkOptions, checkValue } from "../../common/core/input/options.ts";
+import { integer, type Rule, STRING, TEXT } from "../../common/core/input/rules.ts";
+import { typeOf } from "../../common/schemas/typed.ts";
 import { PARTITION } from "./calls.ts";
 
 type Fields = Readonly<Record<string, Rule>>;

@@ -8,8 +8,8 @@ import {
   type ProducerOptions,
 } from "../../client/producer/options.ts";
 import { SendBuffer } from "../../client/producer/send_buffer.ts";
-import { parseSize } from "../../config/units.ts";
-import { UsageError } from "../../core/errors.ts";
+import { parseSize } from "../../common/config/units.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { durationMsOf, timeoutMsOf } from "./durations.ts";
 
 const SEND_BUFFER_BYTES = 268_435_456;

@@ -4,7 +4,7 @@
  * the delivery timeout.
  */
 
-import { Gate } from "../../core/work/gate.ts";
+import { Gate } from "../../common/core/work/gate.ts";
 import type { Duration, RecordToSend, SendOptions, Sent } from "./index.d.cts";
 import type { ClusterOptions } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
@@ -15,12 +15,12 @@ import type { ProducerRecord } from "../../client/producer/options.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import type { SendBuffer } from "../../client/producer/send_buffer.ts";
 import type { Delays } from "../../client/share/due_time.ts";
-import { assert } from "../../core/assert.ts";
-import { WarningLimiter } from "../../core/warning_limiter.ts";
-import { sum } from "../../core/collections/lists.ts";
-import { checkOptions, checkValue } from "../../core/input/options.ts";
-import { ANY, type Rule, TEXT } from "../../core/input/rules.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { assert } from "../../common/core/assert.ts";
+import { WarningLimiter } from "../../common/core/warning_limiter.ts";
+import { sum } from "../../common/core/collections/lists.ts";
+import { checkOptions, checkValue } from "../../common/core/input/options.ts";
+import { ANY, type Rule, TEXT } from "../../common/core/input/rules.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { RegistryOutage } from "../../stream/serdes/schemas.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
 import { SIGNAL } from "./calls.ts";

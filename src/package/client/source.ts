@@ -5,7 +5,7 @@
  * and the record stays a plain object for JSON, logs and comparisons. A `WeakMap` would double the cost of reading.
  */
 
-import type { RecordHeader } from "../../records/record.ts";
+import type { RecordHeader } from "../../common/records/record.ts";
 import type { Serdes } from "../../stream/serdes/serde.ts";
 
 /** A record as it is stored, and the formats with which it was read. */

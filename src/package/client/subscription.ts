@@ -6,12 +6,12 @@ import type { Position } from "../../client/consumer/positions.ts";
 import type { ChosenPartition } from "../../client/consumer/topics_reader.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
-import { Repeater } from "../../platform/time/repeater.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { checkValue } from "../../core/input/options.ts";
-import { TEXT } from "../../core/input/rules.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
-import { typeOf } from "../../schemas/typed.ts";
+import { Repeater } from "../../common/platform/time/repeater.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { checkValue } from "../../common/core/input/options.ts";
+import { TEXT } from "../../common/core/input/rules.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { typeOf } from "../../common/schemas/typed.ts";
 import { checkChosen, positionOf } from "./places.ts";
 
 /** How often a consumer looks for new topics and partitions, in milliseconds. */

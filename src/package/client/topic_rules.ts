@@ -8,8 +8,8 @@ import { statedPartitionerOf } from "../../client/key_placement.ts";
 import { PARTITIONER_NAMES } from "../../client/partitioner.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { partsWithSubject, type SchemaParts } from "../../client/topic_schemas.ts";
-import { UsageError } from "../../core/errors.ts";
-import { isPlainText } from "../../schemas/wire_format.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { isPlainText } from "../../common/schemas/wire_format.ts";
 import type { Encoding } from "./encoding.ts";
 
 interface Rules {

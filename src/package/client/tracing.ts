@@ -5,9 +5,9 @@
 
 import type { ReceivedRecord, Sent } from "./index.d.cts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { Rule } from "../../core/input/rules.ts";
-import { VERSION } from "../../core/version.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { Rule } from "../../common/core/input/rules.ts";
+import { VERSION } from "../../common/core/version.ts";
 import { bytesOfText } from "../../stream/serdes/small_bytes.ts";
 import { throwPublic } from "./calls.ts";
 

@@ -15,10 +15,10 @@ import {
   TransactionalProducer,
   type TransactionalProducerOptions,
 } from "../../client/transactions/transactional_producer.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { checkOptions, checkValue } from "../../core/input/options.ts";
-import { FUNCTION, TEXT } from "../../core/input/rules.ts";
-import { within } from "../../platform/time/within.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { checkOptions, checkValue } from "../../common/core/input/options.ts";
+import { FUNCTION, TEXT } from "../../common/core/input/rules.ts";
+import { within } from "../../common/platform/time/within.ts";
 import { orAborted, SIGNAL, throwPublic } from "./calls.ts";
 import { type ClusterIdentity, replacedError } from "./cluster_identity.ts";
 import { RecordConsumer } from "./consumer.ts";

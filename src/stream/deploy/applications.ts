@@ -3,9 +3,9 @@
  * The functions at the end build the records that deploy, pause or remove an application, or report its status.
  */
 
-import { encodeUtf8, textOf } from "../../core/bytes/bytes.ts";
-import { SENDER_HAS_PASSWORD, SENT_BY } from "../../protocol/records/stream_applications.ts";
-import type { RecordHeader } from "../../records/record.ts";
+import { encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
+import { SENDER_HAS_PASSWORD, SENT_BY } from "../../common/protocol/records/stream_applications.ts";
+import type { RecordHeader } from "../../common/records/record.ts";
 
 /** Maps flags of `sluice stream run` to their values. The flag names have no leading dashes. */
 export type ApplicationFlags = Readonly<Record<string, string>>;

@@ -7,11 +7,11 @@
 import type { Cluster } from "../../client/cluster.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { encodeUtf8 } from "../../core/bytes/bytes.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { backoffMs } from "../../platform/time/backoff.ts";
-import { within } from "../../platform/time/within.ts";
-import { APPLICATION_LOGS_TOPIC, APPLICATIONS_TOPIC } from "../../protocol/records/stream_applications.ts";
+import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { backoffMs } from "../../common/platform/time/backoff.ts";
+import { within } from "../../common/platform/time/within.ts";
+import { APPLICATION_LOGS_TOPIC, APPLICATIONS_TOPIC } from "../../common/protocol/records/stream_applications.ts";
 import { ApplicationSupervisor, type ApplicationSupervisorParts } from "./supervisor.ts";
 import { PrintedLines } from "./printed_lines.ts";
 import { type Application, type InstanceStatus, report } from "./applications.ts";

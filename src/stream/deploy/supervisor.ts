@@ -1,8 +1,8 @@
 /** Runs one deployed application on this broker under a supervisor, and reports its status. */
 
-import { messageOf } from "../../core/errors.ts";
-import type { Platform } from "../../platform/platform.ts";
-import { type ChildEnd, type SupervisedChild, Supervisor } from "../../platform/supervisor.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { Platform } from "../../common/platform/platform.ts";
+import { type ChildEnd, type SupervisedChild, Supervisor } from "../../common/platform/supervisor.ts";
 import type { Application, InstanceStatus } from "./applications.ts";
 
 /** The back-off before a restart, in milliseconds. */

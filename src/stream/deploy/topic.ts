@@ -8,7 +8,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { TopicFollower } from "../../client/consumer/topic_follower.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { storeRecords } from "../../client/producer/store_records.ts";
-import { APPLICATION_LOGS_TOPIC, APPLICATIONS_TOPIC } from "../../protocol/records/stream_applications.ts";
+import { APPLICATION_LOGS_TOPIC, APPLICATIONS_TOPIC } from "../../common/protocol/records/stream_applications.ts";
 import { type ApplicationRecord, Applications } from "./applications.ts";
 
 /** The maximum size of an application, in bytes of JavaScript. An application must fit in one record. */

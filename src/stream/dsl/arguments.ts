@@ -3,7 +3,7 @@
  * Applications run without a type check. index.ts installs the wrappers once, when it is loaded.
  */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { Branches } from "./branches.ts";
 import { CogroupedStream } from "./groups/cogrouped_stream.ts";
 import { GroupedStream } from "./groups/grouped_stream.ts";

@@ -1,6 +1,6 @@
 /** Splits a stream into several branches by predicates. */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { Node } from "../graph/node.ts";
 import { passing, splitting } from "../steps/stateless.ts";
 import { classes } from "./classes.ts";

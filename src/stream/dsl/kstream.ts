@@ -3,7 +3,7 @@
  * lists `roles`, the rules by which graph/proof checks whether its results are deterministic.
  */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { Node } from "../graph/node.ts";
 import { serdeAt } from "../serdes/schemas.ts";
 import { serdeAfter } from "../serdes/serde.ts";

@@ -3,7 +3,7 @@
  * add operators to the application's graph; tasks run them later.
  */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { settled } from "../promises.ts";
 import { innerOf, innerValueOf, serdeAfter } from "../serdes/serde.ts";
 import type { ForeignKeyJoin } from "../steps/joins/foreign_keys.ts";

@@ -2,9 +2,9 @@
  * Validates the options and arguments of stream operators at run time, because applications run without a type check.
  */
 
-import { UsageError } from "../../core/errors.ts";
-import { checkFields } from "../../core/input/options.ts";
-import { ANY, type Rule } from "../../core/input/rules.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { checkFields } from "../../common/core/input/options.ts";
+import { ANY, type Rule } from "../../common/core/input/rules.ts";
 
 export const SERDE_OPTIONS = ["key", "value"] as const;
 export const STORE_OPTIONS = [...SERDE_OPTIONS, "store"] as const;

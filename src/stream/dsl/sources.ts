@@ -1,7 +1,7 @@
 /** The sources of an application: the topics that it reads. */
 
 import { types } from "node:util";
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { TopicName } from "../graph/node.ts";
 import { type Application, currentApplication } from "../graph/application.ts";
 import { serdeAt } from "../serdes/schemas.ts";

@@ -1,6 +1,6 @@
 /** The options of `suppress`, which delays the changes of a table. */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { Suppressed } from "../steps/suppress.ts";
 import { checkArguments, checked } from "./options.ts";
 import { type Duration, msOf } from "./groups/windows.ts";

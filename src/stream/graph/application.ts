@@ -1,6 +1,6 @@
 /** Collects the streams, tables and operators that a user's stream application declares. */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { ApplicationSchemas } from "../serdes/schemas.ts";
 import type { GlobalTable } from "./topology.ts";

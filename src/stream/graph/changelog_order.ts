@@ -3,7 +3,7 @@
  * writes then repeats a result instead of losing it.
  */
 
-import { reachable } from "../../core/collections/reachable.ts";
+import { reachable } from "../../common/core/collections/reachable.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import { changedStores, nodesFrom } from "./flow.ts";
 import type { Topology } from "./topology.ts";

@@ -3,8 +3,8 @@
  * topics that the application writes and reads again. Used to plan record order, co-partitioning and stream time.
  */
 
-import { addTo } from "../../core/collections/lists.ts";
-import { reachable } from "../../core/collections/reachable.ts";
+import { addTo } from "../../common/core/collections/lists.ts";
+import { reachable } from "../../common/core/collections/reachable.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { Node } from "./node.ts";
 import { type Role, type Rule, RULES } from "./proof/rules.ts";

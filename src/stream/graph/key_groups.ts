@@ -1,6 +1,6 @@
 /** Finds the topics whose equal keys must be in the same partition, because one task has to get them all. */
 
-import { mergedLists } from "../../core/collections/lists.ts";
+import { mergedLists } from "../../common/core/collections/lists.ts";
 import { Flow } from "./flow.ts";
 import { joinedIn, repartitionOf, type Topology } from "./topology.ts";
 

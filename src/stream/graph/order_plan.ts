@@ -6,7 +6,7 @@
  */
 
 import { changedStores, Flow, nodesFrom } from "./flow.ts";
-import { reachable } from "../../core/collections/reachable.ts";
+import { reachable } from "../../common/core/collections/reachable.ts";
 import type { Node } from "./node.ts";
 import { internalTopics, type Subtopology, type Topology } from "./topology.ts";
 

@@ -3,7 +3,7 @@
  * version of an application finds it only if it sends the key to the same partition.
  */
 
-import { reachable } from "../../core/collections/reachable.ts";
+import { reachable } from "../../common/core/collections/reachable.ts";
 import { type AnySerde, formatOf, innerKeyOf, plainSerde } from "../serdes/serde.ts";
 import type { Node } from "./node.ts";
 import { topicOf } from "./topology.ts";

@@ -6,9 +6,9 @@
  * unless the user accepts them; its notes are warnings.
  */
 
-import { encodeUtf8 } from "../../core/bytes/bytes.ts";
-import { isSameList } from "../../core/collections/lists.ts";
-import { reachable } from "../../core/collections/reachable.ts";
+import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { isSameList } from "../../common/core/collections/lists.ts";
+import { reachable } from "../../common/core/collections/reachable.ts";
 import { murmur3 } from "../serdes/murmur3.ts";
 import { type AnySerde, formatOf, serdeNameOf } from "../serdes/serde.ts";
 import { changedStores } from "./flow.ts";

@@ -1,7 +1,7 @@
 /** Splits an application into subtopologies, which are connected to each other only through topics. */
 
-import { mergedLists } from "../../core/collections/lists.ts";
-import { UsageError } from "../../core/errors.ts";
+import { mergedLists } from "../../common/core/collections/lists.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { KeyForm } from "../serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { Application } from "./application.ts";

@@ -1,6 +1,6 @@
 /** The topology of a stream application, in the form that the runtime uses, and look-ups of its topics and serdes. */
 
-import { APPLICATION_TOPIC } from "../../core/topic_names.ts";
+import { APPLICATION_TOPIC } from "../../common/core/topic_names.ts";
 import type { KeyForm } from "../serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { ApplicationSchemas } from "../serdes/schemas.ts";

@@ -3,7 +3,7 @@
  * limits the stream time of the reading subtopology.
  */
 
-import { reachable } from "../../core/collections/reachable.ts";
+import { reachable } from "../../common/core/collections/reachable.ts";
 import { Flow, holdsBack } from "./flow.ts";
 import type { Node } from "./node.ts";
 import { type Subtopology, topicOf, type Topology } from "./topology.ts";

@@ -3,13 +3,13 @@
  * belongs to that application, so this code handles no signals and never exits.
  */
 
-import { type Caller, sayLine } from "../../access/caller.ts";
+import { type Caller, sayLine } from "../../tools/access/caller.ts";
 import { Cluster } from "../../client/cluster.ts";
 import { type PlacedRow, queryStore, type StoreQuery } from "../../client/stream_queries.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { currentPlatform, currentProcess } from "../../platform/adapters/current.ts";
-import { parseAddresses } from "../../platform/network/address.ts";
-import { within } from "../../platform/time/within.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { currentPlatform, currentProcess } from "../../common/platform/adapters/current.ts";
+import { parseAddresses } from "../../common/platform/network/address.ts";
+import { within } from "../../common/platform/time/within.ts";
 import { checked } from "../dsl/options.ts";
 import { type Duration, msOf } from "../dsl/groups/windows.ts";
 import type { Application } from "../graph/application.ts";
@@ -24,8 +24,8 @@ import type {
 } from "../service.ts";
 import { topologyOf } from "../graph/subtopologies.ts";
 import { storedText, valueOfStored } from "../serdes/values.ts";
-import { parseUrl } from "../../admin/schemas/registry_url.ts";
-import { warningLogger } from "../../access/loggers.ts";
+import { parseUrl } from "../../tools/admin/schemas/registry_url.ts";
+import { warningLogger } from "../../tools/access/loggers.ts";
 import { checkedApplicationId, type InstanceOptions, withInstance, withStreamConfig } from "./instance.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;

@@ -3,13 +3,13 @@
  * `start` of `sluice/stream`.
  */
 
-import type { Caller } from "../../access/caller.ts";
-import type { ConnectionOptions } from "../../access/options.ts";
+import type { Caller } from "../../tools/access/caller.ts";
+import type { ConnectionOptions } from "../../tools/access/options.ts";
 import { Cluster } from "../../client/cluster.ts";
-import { isStreamConfig, type StreamConfig, streamConfigOf } from "../../config/stream_config.ts";
-import { UsageError } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import { DiskError } from "../../platform/disk.ts";
+import { isStreamConfig, type StreamConfig, streamConfigOf } from "../../common/config/stream_config.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import { DiskError } from "../../common/platform/disk.ts";
 import { isApplicationName } from "../deploy/applications.ts";
 import { StreamInstance } from "../runtime/instance.ts";
 import type { StreamOptions } from "../runtime/options.ts";
@@ -17,9 +17,9 @@ import { StateDirectory } from "../runtime/state/state_directory.ts";
 import { checkedTopic } from "../steps/topics.ts";
 import { DEFAULT_LIMIT_BYTES } from "../stores/rows/memory.ts";
 import { hasStores, type Topology } from "../graph/topology.ts";
-import { clientSettings } from "../../access/settings.ts";
-import { withClientConfig, withCluster } from "../../access/connect.ts";
-import { stderrLogger } from "../../access/loggers.ts";
+import { clientSettings } from "../../tools/access/settings.ts";
+import { withClientConfig, withCluster } from "../../tools/access/connect.ts";
+import { stderrLogger } from "../../tools/access/loggers.ts";
 import { registryOf } from "./schemas.ts";
 
 /** Settings that override the application's configs. Durations are in milliseconds. */

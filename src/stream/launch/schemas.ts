@@ -1,16 +1,16 @@
 /** Gives stream applications access to the schema registry, and converts retriable failures to `RegistryOutage`. */
 
-import type { Caller } from "../../access/caller.ts";
+import type { Caller } from "../../tools/access/caller.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { CommandError, ExitCode } from "../../core/command_error.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { FoundSchema } from "../../registry/reading/found_schemas.ts";
-import { parserOf } from "../../schemas/parse.ts";
-import type { Schema } from "../../schemas/schema.ts";
+import { CommandError, ExitCode } from "../../common/core/command_error.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { FoundSchema } from "../../tools/registry/reading/found_schemas.ts";
+import { parserOf } from "../../common/schemas/parse.ts";
+import type { Schema } from "../../common/schemas/schema.ts";
 import { RegistryOutage, type SchemaRegistry } from "../serdes/schemas.ts";
 import type { SchemaText } from "../serdes/serde.ts";
-import type { RegistryOptions } from "../../access/schemas/registry.ts";
-import { openSchemasLazily } from "../../access/schemas/later_sources.ts";
+import type { RegistryOptions } from "../../tools/access/schemas/registry.ts";
+import { openSchemasLazily } from "../../tools/access/schemas/later_sources.ts";
 
 /** Returns the schema registry for a stream application. It connects only when the first record needs a schema. */
 export function registryOf(

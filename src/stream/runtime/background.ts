@@ -4,10 +4,10 @@
 
 import type { ClusterOptions } from "../../client/cluster.ts";
 import { isOutage } from "../../client/outlast.ts";
-import { messageOf } from "../../core/errors.ts";
-import type { Logger } from "../../core/logger.ts";
-import type { Timer } from "../../platform/platform.ts";
-import { Repeater } from "../../platform/time/repeater.ts";
+import { messageOf } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import type { Timer } from "../../common/platform/platform.ts";
+import { Repeater } from "../../common/platform/time/repeater.ts";
 
 /** Logs that an attempt has failed. An outage is no warning here, because the readers and writers report it. */
 export function logFailure(logger: Logger, what: string, error: unknown): void {

@@ -1,6 +1,6 @@
 /** Warns of a join with a table that drops nearly all records, which is rarely what its author wants. */
 
-import type { Logger } from "../../core/logger.ts";
+import type { Logger } from "../../common/core/logger.ts";
 import type { JoinCounts } from "../task/task_parts.ts";
 
 const MIN_RECORDS = 10;

@@ -5,9 +5,9 @@
 
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { Deque } from "../../core/collections/deque.ts";
-import { ZERO_UUID } from "../../core/bytes/uuid.ts";
-import { RecordCursor } from "../../records/record.ts";
+import { Deque } from "../../common/core/collections/deque.ts";
+import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { RecordCursor } from "../../common/records/record.ts";
 import type { SourceRecord } from "../records.ts";
 import { partOf } from "../serdes/small_bytes.ts";
 

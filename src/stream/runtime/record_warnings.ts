@@ -3,7 +3,7 @@
  * record.
  */
 
-import { WarningLimiter, type WarningLimiterParts } from "../../core/warning_limiter.ts";
+import { WarningLimiter, type WarningLimiterParts } from "../../common/core/warning_limiter.ts";
 import type { LateRecord, RecordProblem } from "../task/task_host.ts";
 
 const REMEDIES = {

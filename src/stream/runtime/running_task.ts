@@ -6,7 +6,7 @@
 
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
-import type { Clock } from "../../platform/platform.ts";
+import type { Clock } from "../../common/platform/platform.ts";
 import type { Task } from "../task/task.ts";
 import type { Mark } from "../task/task_parts.ts";
 import type { Subtopology } from "../graph/topology.ts";

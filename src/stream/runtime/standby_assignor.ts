@@ -14,8 +14,8 @@ import {
 import { NOBODY, Ownership } from "../../client/group/assignors/ownership.ts";
 import { balanceUnequal } from "../../client/group/assignors/sticky_balance.ts";
 import type { ToldTopology } from "../../client/group/told_topology.ts";
-import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
-import { addTo } from "../../core/collections/lists.ts";
+import { decodeUtf8, encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { addTo } from "../../common/core/collections/lists.ts";
 import { describeTopology } from "../graph/description.ts";
 import type { Topology } from "../graph/topology.ts";
 import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition_counts.ts";

@@ -9,9 +9,9 @@ import type { Assignments, Assignor, AssignorMember } from "../../client/group/a
 import { cooperativeStickyAssignor } from "../../client/group/assignors/cooperative_sticky.ts";
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import type { ToldTopology } from "../../client/group/told_topology.ts";
-import { addTo } from "../../core/collections/lists.ts";
+import { addTo } from "../../common/core/collections/lists.ts";
 import { murmur2 } from "../../client/murmur2.ts";
-import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { describeTopology } from "../graph/description.ts";
 import type { Subtopology, Topology } from "../graph/topology.ts";
 import { checkJoined, type PartitionCounts, taskCount } from "./topics/partition_counts.ts";

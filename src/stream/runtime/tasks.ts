@@ -10,7 +10,7 @@ import type { GroupConsumer } from "../../client/group/member/group_consumer.ts"
 import type { TopicPartitions } from "../../client/group/consumer_protocol.ts";
 import { flatten, keyOf } from "../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
-import { ErrorCode } from "../../protocol/error_codes.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { GlobalTables } from "../task/global_tables.ts";
 import type { Failure } from "../task/attempts.ts";
 import type { LateRecord } from "../task/task_host.ts";

@@ -1,6 +1,6 @@
 /** A registry in memory, with the schemas that a test gives. */
 
-import { messageOf, UsageError } from "../../core/errors.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
 import { parsedText, type SchemaRegistry } from "./schemas.ts";
 import { checkedSchemaText, type SchemaText } from "./serde.ts";
 

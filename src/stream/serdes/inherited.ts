@@ -6,8 +6,8 @@
 
 import { type AnySerde, serdeNameOf } from "./serde.ts";
 import { jsonOf, shownValue, sortedKey } from "./values.ts";
-import { UsageError } from "../../core/errors.ts";
-import { exactValueOf } from "../../schemas/json/values.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { exactValueOf } from "../../common/schemas/json/values.ts";
 
 const checked = new WeakSet<AnySerde>();
 

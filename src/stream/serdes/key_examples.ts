@@ -3,7 +3,7 @@
  * co-partitioning check compares these schemas, and joins use them to normalize their look-up keys.
  */
 
-import { schemaDataOf } from "../../schemas/wire_format.ts";
+import { schemaDataOf } from "../../common/schemas/wire_format.ts";
 import { readersOf, serdesOfSource, type Topology } from "../graph/topology.ts";
 import type { Header } from "../records.ts";
 import { blameRegistry, type KeyPrefix, prefixOf, readerSchemaOf, seeKey } from "./schemas.ts";

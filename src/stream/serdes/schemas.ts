@@ -6,13 +6,13 @@
  * choose its partition, which is called placing the key.
  */
 
-import { encodeUtf8 } from "../../core/bytes/bytes.ts";
-import { isSameList } from "../../core/collections/lists.ts";
-import { messageOf, UsageError } from "../../core/errors.ts";
-import { decodeValue } from "../../schemas/json_output.ts";
-import { parserOf } from "../../schemas/parse.ts";
-import type { OnRounding, Schema } from "../../schemas/schema.ts";
-import { AS_BASE64, isRecord, typeOf } from "../../schemas/typed.ts";
+import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { isSameList } from "../../common/core/collections/lists.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { decodeValue } from "../../common/schemas/json_output.ts";
+import { parserOf } from "../../common/schemas/parse.ts";
+import type { OnRounding, Schema } from "../../common/schemas/schema.ts";
+import { AS_BASE64, isRecord, typeOf } from "../../common/schemas/typed.ts";
 import {
   dataEncoderOf,
   type Encode,
@@ -21,7 +21,7 @@ import {
   schemaDataOf,
   type SchemaName,
   withId,
-} from "../../schemas/wire_format.ts";
+} from "../../common/schemas/wire_format.ts";
 import { TaskError } from "../task/task_error.ts";
 import { ReadKeys, type RoundTrip } from "./read_keys.ts";
 import { type AnySerde, jsonSerde, type SchemaChoice, type SchemaText, storedSerde } from "./serde.ts";

@@ -3,8 +3,8 @@
  * and the bytes that choose a key's partition.
  */
 
-import { UsageError } from "../../core/errors.ts";
-import { SCHEMA_TYPES } from "../../schemas/schema.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { SCHEMA_TYPES } from "../../common/schemas/schema.ts";
 import { checkArguments, checked } from "../dsl/options.ts";
 import type { KeyForm } from "./key_form.ts";
 import type { ReadKeys } from "./read_keys.ts";
@@ -18,9 +18,9 @@ import {
   textOfBytes,
 } from "./small_bytes.ts";
 import { forSchema, isJson, jsonOf, storedText, valueOfStored } from "./values.ts";
-import { typeOf } from "../../schemas/typed.ts";
-import { exactValueOf } from "../../schemas/json/values.ts";
-import { textOf } from "../../core/bytes/bytes.ts";
+import { typeOf } from "../../common/schemas/typed.ts";
+import { exactValueOf } from "../../common/schemas/json/values.ts";
+import { textOf } from "../../common/core/bytes/bytes.ts";
 
 /** Serializes and deserializes keys or values. It never receives null: missing keys and tombstones bypass the serde. */
 export interface Serde<T> {

@@ -12,9 +12,9 @@
 
 import { Buffer } from "node:buffer";
 import { inspect } from "node:util";
-import { UsageError } from "../../core/errors.ts";
-import { Decimal } from "../../schemas/decimal.ts";
-import { typeOf } from "../../schemas/typed.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { Decimal } from "../../common/schemas/decimal.ts";
+import { typeOf } from "../../common/schemas/typed.ts";
 import { refusePromise } from "../promises.ts";
 import { extraFieldOf, extrasOf } from "./built_ins.ts";
 

@@ -1,7 +1,7 @@
 /** The steps of aggregations, which combine all records of a key into one value. */
 
-import { UsageError } from "../../core/errors.ts";
-import { isSameList } from "../../core/collections/lists.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { isSameList } from "../../common/core/collections/lists.ts";
 import { changeStep } from "../dsl/parts.ts";
 import type { MakeStep } from "../graph/node.ts";
 import { NO_AGGREGATE, NULL_KEY } from "../task/record_problems.ts";

@@ -3,8 +3,8 @@
  * passed on in the order in which the records arrived.
  */
 
-import { Deque } from "../../core/collections/deque.ts";
-import { UsageError } from "../../core/errors.ts";
+import { Deque } from "../../common/core/collections/deque.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { type Duration, msOf } from "../dsl/groups/windows.ts";
 import type { MakeStep } from "../graph/node.ts";
 import { copyOfHeaders, type Header } from "../records.ts";

@@ -1,6 +1,6 @@
 /** Checks the pairs and lists that user functions return, such as those of `map` and `flatMap`. */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { settled } from "../promises.ts";
 import { shownValue } from "../serdes/values.ts";
 

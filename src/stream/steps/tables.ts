@@ -9,7 +9,7 @@ import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { VersionedStore } from "../stores/versioned_store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 
 type Versions = VersionedStore<unknown, unknown>;
 

@@ -1,13 +1,13 @@
 /** Steps that read and write topics. */
 
-import { UsageError } from "../../core/errors.ts";
-import { topicNameProblem } from "../../core/topic_names.ts";
-import { SCHEMA_HEADERS, TYPE_HEADERS } from "../../schemas/wire_format.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { topicNameProblem } from "../../common/core/topic_names.ts";
+import { SCHEMA_HEADERS, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
 import type { MakeStep, Node, Step, TopicName } from "../graph/node.ts";
 import type { SourceRecord } from "../records.ts";
 import { exactSerdeOf } from "../serdes/exact_serde.ts";
 import { isOfJson, jsonSerde, missingFor, type Serdes } from "../serdes/serde.ts";
-import { typeOf } from "../../schemas/typed.ts";
+import { typeOf } from "../../common/schemas/typed.ts";
 import { whenReady } from "./when_ready.ts";
 import { isJson } from "../serdes/values.ts";
 

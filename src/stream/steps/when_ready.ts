@@ -1,6 +1,6 @@
 /** Delays the records of a step until something that they need has been loaded, such as their schema. */
 
-import { Deque } from "../../core/collections/deque.ts";
+import { Deque } from "../../common/core/collections/deque.ts";
 import type { Step } from "../graph/node.ts";
 import type { Origin, TaskParts } from "../task/task_parts.ts";
 import { copyOfHeaders } from "../records.ts";

@@ -1,6 +1,6 @@
 /** Serializes a list of values, so that it fits into one store row or one record of an internal topic. */
 
-import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
+import { ByteReader, ByteWriter } from "../../common/core/bytes/bytes.ts";
 import type { Change } from "../graph/node.ts";
 import type { AnySerde, Serde } from "../serdes/serde.ts";
 

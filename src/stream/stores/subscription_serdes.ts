@@ -1,6 +1,6 @@
 /** The records that tasks of a foreign-key join send to each other. */
 
-import { ByteReader, ByteWriter } from "../../core/bytes/bytes.ts";
+import { ByteReader, ByteWriter } from "../../common/core/bytes/bytes.ts";
 import type { AnySerde, Serde } from "../serdes/serde.ts";
 import { bytesOfId, idOfBytes } from "./rows/key_codec.ts";
 import type { Subscriber } from "./subscription_store.ts";

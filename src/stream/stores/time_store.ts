@@ -4,7 +4,7 @@
  * written.
  */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { AnySerde } from "../serdes/serde.ts";
 import { type Cell, type Held, ValueCodec } from "./rows/cell.ts";
 import { bytesOfId, idOfBytes, KeyCodec } from "./rows/key_codec.ts";

@@ -1,6 +1,6 @@
 /** Tables that every instance has in full, shared by all tasks of a process. */
 
-import { UsageError } from "../../core/errors.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import type { SourceRecord } from "../records.ts";
 import { missingFor } from "../serdes/serde.ts";
 import { StateMemory } from "../stores/rows/memory.ts";

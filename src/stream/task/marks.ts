@@ -4,7 +4,7 @@
  * A few marks hold an offset instead of a time. The value -1 means that a mark is not set.
  */
 
-import { decodeUtf8, encodeUtf8 } from "../../core/bytes/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import type { Mark } from "./task_parts.ts";
 
 /** The maximum length of the metadata that brokers store with an offset (`offset.metadata.max.bytes`). */

@@ -6,9 +6,9 @@
  * join.
  */
 
-import { assert } from "../../core/assert.ts";
-import { toNumber } from "../../core/bytes/long.ts";
-import { UsageError } from "../../core/errors.ts";
+import { assert } from "../../common/core/assert.ts";
+import { toNumber } from "../../common/core/bytes/long.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { mayFailPartly } from "../graph/flow.ts";
 import type { TopicName } from "../graph/node.ts";
 import {

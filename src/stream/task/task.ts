@@ -3,7 +3,7 @@
  * time, and writes the output records to topics. The host commits when {@link Task.flush} has resolved.
  */
 
-import { toNumber } from "../../core/bytes/long.ts";
+import { toNumber } from "../../common/core/bytes/long.ts";
 import type { Subtopology, Topology } from "../graph/topology.ts";
 import { ownedRecord, type SourceRecord } from "../records.ts";
 import { RegistryOutage } from "../serdes/schemas.ts";

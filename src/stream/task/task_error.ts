@@ -1,6 +1,6 @@
 /** Errors that end the whole task. Unlike other errors, they never cause the current record to be skipped. */
 
-import { DatabaseError } from "../../platform/database.ts";
+import { DatabaseError } from "../../common/platform/database.ts";
 
 export class TaskError extends Error {
   override readonly name: string = "TaskError";

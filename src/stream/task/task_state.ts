@@ -3,8 +3,8 @@
  * from the changelogs instead of processing records.
  */
 
-import { messageOf, UsageError } from "../../core/errors.ts";
-import type { Database } from "../../platform/database.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import type { Database } from "../../common/platform/database.ts";
 import { KeyForm } from "../serdes/key_form.ts";
 import { Journal } from "./journal.ts";
 import { Marks } from "./marks.ts";

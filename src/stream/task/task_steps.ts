@@ -3,7 +3,7 @@
  * calls the next steps.
  */
 
-import { assert } from "../../core/assert.ts";
+import { assert } from "../../common/core/assert.ts";
 import type { Node, Step } from "../graph/node.ts";
 import { readersOf } from "../graph/topology.ts";
 import type { SourceRecord } from "../records.ts";

@@ -3,14 +3,14 @@
  * goes out at every version. The answers of Apache Kafka are in tests/golden/odd_requests.json.
  */
 
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
-import { errorInfo } from "../../../src/protocol/error_codes.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
+import { errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
 import { apiByKey } from "../all_apis.ts";
-import type { Api, Field, Fields } from "../../../src/protocol/schema.ts";
-import { inRange } from "../../../src/protocol/versions.ts";
+import type { Api, Field, Fields } from "../../../src/common/protocol/schema.ts";
+import { inRange } from "../../../src/common/protocol/versions.ts";
 import { createTopic, produceTo } from "../requests.ts";
 import { batch } from "../batches.ts";
 import { until } from "../eventually.ts";

@@ -3,9 +3,9 @@
  * answers of Apache Kafka are in tests/golden/config_values.json.
  */
 
-import type { Address } from "../../../src/platform/network/network.ts";
-import { errorInfo } from "../../../src/protocol/error_codes.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
+import { errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { createTopic } from "../requests.ts";
 import { WireClient } from "../wire.ts";
 

@@ -1,6 +1,6 @@
 /** Odd requests of and about members of the consumer protocol (KIP-848). */
 
-import { consumerGroupHeartbeat } from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
+import { consumerGroupHeartbeat } from "../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
 import { GroupMember } from "../group_member.ts";
 import type { OddCases, OddContext } from "./ask.ts";
 import { LONG } from "./names.ts";

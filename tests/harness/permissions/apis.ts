@@ -1,9 +1,9 @@
 /** All APIs, with Sluice's own. */
 
 import { apis } from "../all_apis.ts";
-import type { Api } from "../../../src/protocol/schema.ts";
+import type { Api } from "../../../src/common/protocol/schema.ts";
 
-const directory = new URL("../../../src/protocol/own/", import.meta.url);
+const directory = new URL("../../../src/common/protocol/own/", import.meta.url);
 const modules = await Promise.all(
   [...Deno.readDirSync(directory)].map(({ name }) => import(`${directory}${name}`)),
 );

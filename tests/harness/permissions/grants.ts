@@ -7,8 +7,8 @@ import {
   PatternType,
   PermissionType,
   ResourceType,
-} from "../../../src/security/acl/names.ts";
-import { type Permission, rightTo } from "../../../src/security/acl/permissions.ts";
+} from "../../../src/common/security/acl/names.ts";
+import { type Permission, rightTo } from "../../../src/common/security/acl/permissions.ts";
 
 /** A permission on one resource; without a name, on the cluster or on all resources of its type. */
 export type Grant = readonly [permission: Permission, name?: string];

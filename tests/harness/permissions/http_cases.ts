@@ -1,12 +1,12 @@
 /** The HTTP requests of `conditional_checks_test.ts`. */
 
-import { DeadLetterConfig } from "../../../src/core/dead_letters.ts";
+import { DeadLetterConfig } from "../../../src/common/core/dead_letters.ts";
 import {
   ClusterPermission,
   GroupPermission,
   TopicPermission,
   TransactionPermission,
-} from "../../../src/security/acl/permissions.ts";
+} from "../../../src/common/security/acl/permissions.ts";
 import { openTransaction } from "../open_transaction.ts";
 import { Rest } from "../rest.ts";
 import { type ConditionalCase, SECRET, USER } from "./grants.ts";

@@ -1,19 +1,19 @@
 /** The Kafka requests of `conditional_checks_test.ts`. */
 
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
-import { printExact } from "../../../src/core/text/exact_json.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { impersonate } from "../../../src/protocol/own/impersonate.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
+import { printExact } from "../../../src/common/core/text/exact_json.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { impersonate } from "../../../src/common/protocol/own/impersonate.ts";
 import {
   ClusterPermission,
   GroupPermission,
   TopicPermission,
   TransactionPermission,
-} from "../../../src/security/acl/permissions.ts";
-import { ConfigResourceType } from "../../../src/metadata/image.ts";
+} from "../../../src/common/security/acl/permissions.ts";
+import { ConfigResourceType } from "../../../src/common/metadata/image.ts";
 import { batch } from "../batches.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { alterClientQuotas } from "../../../src/protocol/messages/49_alter_client_quotas.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { alterClientQuotas } from "../../../src/common/protocol/messages/49_alter_client_quotas.ts";
 import { becomes } from "../eventually.ts";
 import { createTopic } from "../requests.ts";
 import { openTransaction } from "../open_transaction.ts";
@@ -23,7 +23,7 @@ import { WireClient } from "../wire.ts";
 import { allApis, DENIAL } from "./apis.ts";
 import { type ConditionalCase, type Grant, SECRET, USER } from "./grants.ts";
 import type { SecuredNodes } from "./secured_nodes.ts";
-import { APPLICATIONS_TOPIC } from "../../../src/protocol/records/stream_applications.ts";
+import { APPLICATIONS_TOPIC } from "../../../src/common/protocol/records/stream_applications.ts";
 
 type Cases = Record<string, ConditionalCase>;
 

@@ -1,6 +1,6 @@
 /** A node in this process with the users of the permission matrix. */
 
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import { temporaryDirectory } from "../broker.ts";
 import { startNodeOf, type TestNode } from "../node.ts";
 import { permissionsConfigs } from "../permissions_matrix.ts";

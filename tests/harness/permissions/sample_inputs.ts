@@ -1,7 +1,7 @@
 /** A valid input for each admin operation without a REST route, for a topic and a group that are called "sample". */
 
-import type { AnyOperation } from "../../../src/admin/operation.ts";
-import { isOptional, type Shape, struct } from "../../../src/admin/schema.ts";
+import type { AnyOperation } from "../../../src/tools/admin/operation.ts";
+import { isOptional, type Shape, struct } from "../../../src/tools/admin/schema.ts";
 
 /** The required fields of the operations that have no route. */
 const place = { topic: "sample", partition: 0 };

@@ -9,11 +9,11 @@ import {
   type Permission,
   TopicPermission,
   TransactionPermission,
-} from "../../../src/security/acl/permissions.ts";
+} from "../../../src/common/security/acl/permissions.ts";
 import {
   APPLICATION_LOGS_TOPIC,
   APPLICATIONS_TOPIC,
-} from "../../../src/protocol/records/stream_applications.ts";
+} from "../../../src/common/protocol/records/stream_applications.ts";
 import { deployment } from "../../../src/stream/deploy/applications.ts";
 import { storeApplications } from "../../../src/stream/deploy/topic.ts";
 import { openTransaction } from "../open_transaction.ts";

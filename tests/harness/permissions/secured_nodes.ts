@@ -4,8 +4,8 @@
  */
 
 import { addAcls, removeAcls } from "../../../src/client/admin/access/acls.ts";
-import { ANY_ACL } from "../../../src/admin/access/resource.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import { ANY_ACL } from "../../../src/tools/admin/access/resource.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { createApplicationTopics } from "../../../src/stream/deploy/topic.ts";
 import { bootstrapOf, LATE_RETENTION } from "../broker.ts";
 import { clientOf } from "../client.ts";
@@ -15,7 +15,7 @@ import { openTransaction } from "../open_transaction.ts";
 import { check } from "../requests.ts";
 import { Rest } from "../rest.ts";
 import { WireClient } from "../wire.ts";
-import { DiskError } from "../../../src/platform/disk.ts";
+import { DiskError } from "../../../src/common/platform/disk.ts";
 import { aclsOf, type Grant, SECRET, USER } from "./grants.ts";
 
 export { type Grant, SECRET, USER };

@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { formatProperties } from "../../../src/config/sources/properties_file.ts";
+import { formatProperties } from "../../../src/common/config/sources/properties_file.ts";
 import { type SecurityCase, securityCase } from "./mistakes.ts";
 
 /** The content of each file in base64, by name. */

@@ -2,14 +2,14 @@
 
 import { importPKCS8, SignJWT, UnsecuredJWT } from "jose";
 import { BrokerError } from "../../../src/client/errors.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { describeAcls } from "../../../src/protocol/messages/29_describe_acls.ts";
-import { createDelegationToken } from "../../../src/protocol/messages/38_create_delegation_token.ts";
-import type { ClientLogin } from "../../../src/security/sasl/client_login.ts";
-import { passwordLogin } from "../../../src/security/sasl/login_choice.ts";
-import { bearerLogin } from "../../../src/security/sasl/oauth/oauth_login.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { describeAcls } from "../../../src/common/protocol/messages/29_describe_acls.ts";
+import { createDelegationToken } from "../../../src/common/protocol/messages/38_create_delegation_token.ts";
+import type { ClientLogin } from "../../../src/common/security/sasl/client_login.ts";
+import { passwordLogin } from "../../../src/common/security/sasl/login_choice.ts";
+import { bearerLogin } from "../../../src/common/security/sasl/oauth/oauth_login.ts";
 import { logInWith } from "../secured.ts";
 import { WireClient } from "../wire.ts";
 import { passwordVariable } from "./deployment.ts";

@@ -3,20 +3,20 @@
  * Sluice must give the same ones.
  */
 
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
-import { describeGroups } from "../../../src/protocol/messages/15_describe_groups.ts";
-import { listGroups } from "../../../src/protocol/messages/16_list_groups.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { createPartitions } from "../../../src/protocol/messages/37_create_partitions.ts";
-import { deleteGroups } from "../../../src/protocol/messages/42_delete_groups.ts";
-import { offsetDelete } from "../../../src/protocol/messages/47_offset_delete.ts";
-import { consumerGroupHeartbeat } from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
-import { streamsGroupDescribe } from "../../../src/protocol/messages/89_streams_group_describe.ts";
-import { streamsGroupTopologyDescriptionUpdate } from "../../../src/protocol/messages/93_streams_group_topology_description_update.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
+import { describeGroups } from "../../../src/common/protocol/messages/15_describe_groups.ts";
+import { listGroups } from "../../../src/common/protocol/messages/16_list_groups.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { createPartitions } from "../../../src/common/protocol/messages/37_create_partitions.ts";
+import { deleteGroups } from "../../../src/common/protocol/messages/42_delete_groups.ts";
+import { offsetDelete } from "../../../src/common/protocol/messages/47_offset_delete.ts";
+import { consumerGroupHeartbeat } from "../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
+import { streamsGroupDescribe } from "../../../src/common/protocol/messages/89_streams_group_describe.ts";
+import { streamsGroupTopologyDescriptionUpdate } from "../../../src/common/protocol/messages/93_streams_group_topology_description_update.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
 import { until } from "../eventually.ts";
 import { createTopic, setConfigs, untilLed } from "../requests.ts";
 import type { WireClient } from "../wire.ts";

@@ -4,13 +4,13 @@ import type {
   InternalTopic,
   Subtopology,
   Topology,
-} from "../../../src/coordinator/group/streams/topology.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+} from "../../../src/engine/coordinator/group/streams/topology.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import {
   streamsGroupHeartbeat,
   type StreamsGroupHeartbeatRequest,
-} from "../../../src/protocol/messages/88_streams_group_heartbeat.ts";
-import type { Decoded } from "../../../src/protocol/schema.ts";
+} from "../../../src/common/protocol/messages/88_streams_group_heartbeat.ts";
+import type { Decoded } from "../../../src/common/protocol/schema.ts";
 import type { WireClient } from "../wire.ts";
 
 export type Fields = Partial<StreamsGroupHeartbeatRequest>;

@@ -1,4 +1,4 @@
-/** The operations of src/admin on Sluice, and the commands that follow from their declarations. */
+/** The operations of src/tools/admin on Sluice, and the commands that follow from their declarations. */
 
 import assert from "node:assert/strict";
 import { sharedBroker } from "../../harness/broker.ts";

@@ -4,11 +4,11 @@
  */
 
 import assert from "node:assert/strict";
-import { operations } from "../../../src/admin/operations.ts";
-import * as recordOperations from "../../../src/admin/records/operations.ts";
+import { operations } from "../../../src/tools/admin/operations.ts";
+import * as recordOperations from "../../../src/tools/admin/records/operations.ts";
 import { catalog } from "../../../src/cli/catalog.ts";
 import type { Group } from "../../../src/cli/command_tree.ts";
-import { routes } from "../../../src/http/rest/routes.ts";
+import { routes } from "../../../src/tools/http/rest/routes.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";

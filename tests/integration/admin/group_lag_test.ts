@@ -1,7 +1,7 @@
 /** Commands, REST, metrics and the dashboard give one lag, also for a member that commits nothing. */
 
 import assert from "node:assert/strict";
-import { totalLag } from "../../../src/core/lag.ts";
+import { totalLag } from "../../../src/common/core/lag.ts";
 import { batch } from "../../harness/batches.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
@@ -14,8 +14,8 @@ import { openTransaction } from "../../harness/open_transaction.ts";
 import { createTopic, tryProduce } from "../../harness/requests.ts";
 import { Rest } from "../../harness/rest.ts";
 import { WireClient } from "../../harness/wire.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -3,8 +3,8 @@
  */
 
 import assert from "node:assert/strict";
-import { alterTopic } from "../../../src/admin/topics/change.ts";
-import { changesIn } from "../../../src/admin/plan.ts";
+import { alterTopic } from "../../../src/tools/admin/topics/change.ts";
+import { changesIn } from "../../../src/tools/admin/plan.ts";
 import { stream, table } from "../../../src/stream/index.ts";
 import { sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { asUser, clientOf } from "../../harness/client.ts";

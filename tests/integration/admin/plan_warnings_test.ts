@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { main } from "../../../src/cli/main.ts";
 import { connect } from "../../../src/package/client/client.ts";
-import { currentPlatform } from "../../../src/platform/adapters/current.ts";
+import { currentPlatform } from "../../../src/common/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { commands, runCommand } from "../../harness/command.ts";

@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { addAcls } from "../../../src/admin/access/acls.ts";
-import { parseResource } from "../../../src/admin/access/resource.ts";
-import { carryOut } from "../../../src/admin/plan.ts";
-import { deleteTopic } from "../../../src/admin/topics/delete.ts";
+import { addAcls } from "../../../src/tools/admin/access/acls.ts";
+import { parseResource } from "../../../src/tools/admin/access/resource.ts";
+import { carryOut } from "../../../src/tools/admin/plan.ts";
+import { deleteTopic } from "../../../src/tools/admin/topics/delete.ts";
 import { Cluster } from "../../../src/client/cluster.ts";
 import { connect } from "../../../src/package/client/client.ts";
-import { createPartitions } from "../../../src/protocol/messages/37_create_partitions.ts";
-import { AclOperation } from "../../../src/security/acl/names.ts";
+import { createPartitions } from "../../../src/common/protocol/messages/37_create_partitions.ts";
+import { AclOperation } from "../../../src/common/security/acl/names.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands, runCommand } from "../../harness/command.ts";

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import * as tls from "node:tls";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { createAcls } from "../../../src/protocol/messages/30_create_acls.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { createAcls } from "../../../src/common/protocol/messages/30_create_acls.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import { batch } from "../../harness/batches.ts";
 import { programs } from "../../harness/runtimes.ts";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";

@@ -4,7 +4,7 @@ import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { createTopic, produceTo } from "../../harness/requests.ts";
 import { WireClient } from "../../harness/wire.ts";
-import { describeLogDirs } from "../../../src/protocol/messages/35_describe_log_dirs.ts";
+import { describeLogDirs } from "../../../src/common/protocol/messages/35_describe_log_dirs.ts";
 
 const shared = sharedBroker();
 

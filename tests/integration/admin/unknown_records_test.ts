@@ -1,10 +1,10 @@
 /** Records in `__consumer_offsets` of types that came after Kafka 4.4 stay as they are. */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
+import { ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
 import { batch } from "../../harness/batches.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";

@@ -1,7 +1,7 @@
 /** The input forms of `sluice produce`, patterns of topics, contexts, and files as people save them. */
 
 import assert from "node:assert/strict";
-import { loadConfig } from "../../../src/config/sources/load.ts";
+import { loadConfig } from "../../../src/common/config/sources/load.ts";
 import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 

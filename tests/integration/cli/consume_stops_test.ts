@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { LatestSelection } from "../../../src/cli/consume/latest_offsets.ts";
 import { LatestRanges } from "../../../src/cli/consume/latest_ranges.ts";
 import { TransactionalProducer } from "../../../src/client/transactions/transactional_producer.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands, launchCommand } from "../../harness/command.ts";

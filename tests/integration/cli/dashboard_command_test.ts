@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { jaasOfUser } from "../../../src/access/login.ts";
+import { jaasOfUser } from "../../../src/tools/access/login.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { runCommand } from "../../harness/command.ts";

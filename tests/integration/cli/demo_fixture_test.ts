@@ -1,7 +1,7 @@
 /** `sluice demo` as a test fixture for other languages. */
 
 import assert from "node:assert/strict";
-import { DemoCluster } from "../../../src/local_cluster/demo_cluster.ts";
+import { DemoCluster } from "../../../src/node/local_cluster/demo_cluster.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { testPlatform } from "../../harness/platform.ts";
 import { runSluice, spawnCommand } from "../../harness/sluice_command.ts";

@@ -6,9 +6,9 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { connect } from "../../../src/package/client/client.ts";
-import { Decimal } from "../../../src/schemas/decimal.ts";
+import { Decimal } from "../../../src/common/schemas/decimal.ts";
 import { start, stream, testStream } from "../../../src/stream/index.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { ChangeResult } from "../../../src/admin/change.ts";
+import type { ChangeResult } from "../../../src/tools/admin/change.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";

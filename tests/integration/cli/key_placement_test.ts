@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { keyHasherOf } from "../../../src/admin/records/key_hash.ts";
-import { keptPartitioner } from "../../../src/admin/topics/kept_partitioner.ts";
+import { keyHasherOf } from "../../../src/tools/admin/records/key_hash.ts";
+import { keptPartitioner } from "../../../src/tools/admin/topics/kept_partitioner.ts";
 import { main } from "../../../src/cli/main.ts";
 import { growTopic } from "../../../src/client/admin/topics.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands, runCommand } from "../../harness/command.ts";

@@ -1,8 +1,8 @@
 /** Input that cannot be applied as it is written: what the commands say, and what they leave. */
 
 import assert from "node:assert/strict";
-import { Field } from "../../../src/admin/cluster_file/field.ts";
-import { CommandError } from "../../../src/core/command_error.ts";
+import { Field } from "../../../src/tools/admin/cluster_file/field.ts";
+import { CommandError } from "../../../src/common/core/command_error.ts";
 import { commands } from "../../harness/command.ts";
 import { startRestNode } from "../../harness/rest.ts";
 

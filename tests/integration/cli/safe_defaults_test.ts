@@ -1,14 +1,14 @@
 /** Commands on the shortest path, where a warning or silence would hide lost, skipped or misplaced records. */
 
 import assert from "node:assert/strict";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
 import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands, launchCommand } from "../../harness/command.ts";
 import { Rest } from "../../harness/rest.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { Transaction } from "../../../src/client/transactions/transaction.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 
 const SMALL = { "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1 };

@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../simulator/prng.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { type CompressionName, compressionNames } from "../../../src/records/compression/codec.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { type CompressionName, compressionNames } from "../../../src/common/records/compression/codec.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch, recordsIn } from "../../harness/batches.ts";
 import { createTopic, freshTopic, produceTo } from "../../harness/requests.ts";

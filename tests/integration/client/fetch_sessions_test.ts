@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { Fetcher } from "../../../src/client/consumer/fetcher.ts";
-import { FINAL_EPOCH } from "../../../src/protocol/fetch_session.ts";
-import { fetch, type FetchRequest } from "../../../src/protocol/messages/01_fetch.ts";
+import { FINAL_EPOCH } from "../../../src/common/protocol/fetch_session.ts";
+import { fetch, type FetchRequest } from "../../../src/common/protocol/messages/01_fetch.ts";
 import { clientOf } from "../../harness/client.ts";
 import { createCompany, partitionsOf } from "../../harness/company.ts";
 import { until } from "../../harness/eventually.ts";

@@ -8,7 +8,7 @@ import type { Committer } from "../../../src/client/group/group_offsets.ts";
 import { GroupConsumer } from "../../../src/client/group/member/group_consumer.ts";
 import { faultOf } from "../../../src/client/transactions/faults.ts";
 import { TransactionalProducer } from "../../../src/client/transactions/transactional_producer.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { until } from "../../harness/eventually.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { main } from "../../../src/cli/main.ts";
-import { currentPlatform } from "../../../src/platform/adapters/current.ts";
+import { currentPlatform } from "../../../src/common/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes, until } from "../../harness/eventually.ts";

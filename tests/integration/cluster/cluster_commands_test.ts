@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { connect } from "../../../src/package/client/client.ts";
-import { listGroups } from "../../../src/admin/groups/describe.ts";
+import { listGroups } from "../../../src/tools/admin/groups/describe.ts";
 import { describeConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
 import { describeLogDirs } from "../../../src/client/admin/cluster.ts";
 import type { ClusterOverview } from "../../../src/client/admin/overview.ts";
@@ -14,9 +14,9 @@ import { eventually } from "../../harness/eventually.ts";
 import { startCluster, type TestCluster } from "../../harness/cluster.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { appendValues, untilValuesAre } from "../../harness/leader_records.ts";
-import { cancelReassignments, reassignPartitions } from "../../../src/admin/cluster/reassign.ts";
+import { cancelReassignments, reassignPartitions } from "../../../src/tools/admin/cluster/reassign.ts";
 import { clientOf } from "../../harness/client.ts";
-import { removeThrottles } from "../../../src/admin/cluster/throttles.ts";
+import { removeThrottles } from "../../../src/tools/admin/cluster/throttles.ts";
 
 function cluster(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
   Deno.test({ name: `cluster commands: ${name}`, fn, sanitizeOps: false, sanitizeResources: false });

@@ -1,10 +1,10 @@
 /** What replication promises to clients that look closely: acks, high watermarks, and where consumers may read. */
 
 import assert from "node:assert/strict";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { batch, valuesIn } from "../../harness/batches.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { type NodeCluster, startNodes } from "../../harness/node_cluster.ts";

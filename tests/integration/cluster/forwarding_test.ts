@@ -1,7 +1,7 @@
 /** Leaders forward batches to the followers that are in step, and the others fetch. */
 
 import assert from "node:assert/strict";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { batch } from "../../harness/batches.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { eventually } from "../../harness/eventually.ts";

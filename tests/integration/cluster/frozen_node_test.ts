@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import { describeQuorum } from "../../../src/client/admin/quorum.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
 import type { WireClient } from "../../harness/wire.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { startCluster, type TestCluster } from "../../harness/cluster.ts";

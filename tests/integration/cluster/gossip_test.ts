@@ -1,7 +1,7 @@
 /** Gossip between whole nodes over real sockets. */
 
 import assert from "node:assert/strict";
-import { nodeDatagrams } from "../../../src/platform/adapters/node/node_datagrams.ts";
+import { nodeDatagrams } from "../../../src/common/platform/adapters/node/node_datagrams.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { startNode, type TestNode } from "../../harness/node.ts";

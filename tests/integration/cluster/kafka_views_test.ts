@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { relative } from "node:path";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { alterReplicaLogDirs } from "../../../src/protocol/messages/34_alter_replica_log_dirs.ts";
-import { describeLogDirs } from "../../../src/protocol/messages/35_describe_log_dirs.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { alterReplicaLogDirs } from "../../../src/common/protocol/messages/34_alter_replica_log_dirs.ts";
+import { describeLogDirs } from "../../../src/common/protocol/messages/35_describe_log_dirs.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";

@@ -10,7 +10,7 @@ import { listTopics } from "../../../src/client/admin/topics.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { storeRecords } from "../../../src/client/producer/store_records.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 
 Deno.test("topic alter and a cluster file raise and lower the replication factor", async () => {
   await using nodes = await startNodes(3, { "default.replication.automatic": false });

@@ -12,13 +12,13 @@ import type { Cluster } from "../../../src/client/cluster.ts";
 import { fetchOnce } from "../../../src/client/consumer/fetch_once.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import type { ProducerOptions } from "../../../src/client/producer/options.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { removeThrottles } from "../../../src/admin/cluster/throttles.ts";
+import { removeThrottles } from "../../../src/tools/admin/cluster/throttles.ts";
 
 function cluster(name: string, fn: () => Promise<void>): void {
   Deno.test({ name: `replication: ${name}`, fn, sanitizeOps: false, sanitizeResources: false });

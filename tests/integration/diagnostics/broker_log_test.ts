@@ -2,17 +2,17 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { logKafkaClients } from "../../../src/http/listen.ts";
-import { http1 } from "../../../src/platform/adapters/http/http1_server.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { saslHandshake } from "../../../src/protocol/messages/17_sasl_handshake.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { addOffsetsToTxn } from "../../../src/protocol/messages/25_add_offsets_to_txn.ts";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { logKafkaClients } from "../../../src/tools/http/listen.ts";
+import { http1 } from "../../../src/common/platform/adapters/http/http1_server.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { saslHandshake } from "../../../src/common/protocol/messages/17_sasl_handshake.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { addOffsetsToTxn } from "../../../src/common/protocol/messages/25_add_offsets_to_txn.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
 import { batch } from "../../harness/batches.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { GroupMember, subscriptionTo } from "../../harness/group_member.ts";

@@ -1,7 +1,7 @@
 /** The log and `doctor` name a client that keeps many connections open. */
 
 import assert from "node:assert/strict";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
 import { WireClient } from "../../harness/wire.ts";
 import { loggedBroker } from "./logged_broker.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { batch } from "../../harness/batches.ts";
 import { createTopic, produceTo } from "../../harness/requests.ts";
 import type { WireClient } from "../../harness/wire.ts";

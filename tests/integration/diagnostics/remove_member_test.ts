@@ -1,8 +1,8 @@
 /** Members of every group type are removed by `sluice group remove-member` or by their timeout, and the log says so. */
 
 import assert from "node:assert/strict";
-import { consumerGroupHeartbeat } from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
-import { shareGroupHeartbeat } from "../../../src/protocol/messages/76_share_group_heartbeat.ts";
+import { consumerGroupHeartbeat } from "../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
+import { shareGroupHeartbeat } from "../../../src/common/protocol/messages/76_share_group_heartbeat.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { check, setConfigs } from "../../harness/requests.ts";
 import { StreamThread, topologyOf } from "../../harness/streams_groups/thread.ts";

@@ -1,25 +1,25 @@
 /** The consumer protocol (KIP-848) over the wire: what the configs do, and how groups change from one protocol to the other. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
-import { describeGroups } from "../../../src/protocol/messages/15_describe_groups.ts";
-import { listGroups } from "../../../src/protocol/messages/16_list_groups.ts";
-import { createAcls } from "../../../src/protocol/messages/30_create_acls.ts";
-import { deleteGroups } from "../../../src/protocol/messages/42_delete_groups.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
+import { describeGroups } from "../../../src/common/protocol/messages/15_describe_groups.ts";
+import { listGroups } from "../../../src/common/protocol/messages/16_list_groups.ts";
+import { createAcls } from "../../../src/common/protocol/messages/30_create_acls.ts";
+import { deleteGroups } from "../../../src/common/protocol/messages/42_delete_groups.ts";
 import {
   consumerGroupHeartbeat,
   type ConsumerGroupHeartbeatRequest,
-} from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
+} from "../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { GroupMember, subscriptionTo } from "../../harness/group_member.ts";
 import { startNode } from "../../harness/node.ts";
 import { createTopic, setConfigs } from "../../harness/requests.ts";
 import { WireClient } from "../../harness/wire.ts";
-import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/security/acl/names.ts";
+import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/common/security/acl/names.ts";
 
 const settings = {
   "group.consumer.min.session.timeout.ms": 100,

@@ -4,8 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { describeGroups } from "../../../src/protocol/messages/15_describe_groups.ts";
-import { deleteGroups } from "../../../src/protocol/messages/42_delete_groups.ts";
+import { describeGroups } from "../../../src/common/protocol/messages/15_describe_groups.ts";
+import { deleteGroups } from "../../../src/common/protocol/messages/42_delete_groups.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { GroupMember, nameOf, subscriptionTo } from "../../harness/group_member.ts";
 import { createTopic, freshTopic } from "../../harness/requests.ts";

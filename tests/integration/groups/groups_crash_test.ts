@@ -6,7 +6,7 @@
  */
 
 import assert from "node:assert/strict";
-import type { Address } from "../../../src/platform/network/network.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import { Prng } from "../../simulator/prng.ts";
 import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { GroupMember, nameOf } from "../../harness/group_member.ts";

@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
 import { describeGroups, GroupAdmin, listGroups } from "../../../src/client/group/group_admin.ts";
 import { mustSucceed } from "../../../src/client/errors.ts";
-import { consumerGroupHeartbeat } from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
-import { consumerGroupDescribe } from "../../../src/protocol/messages/69_consumer_group_describe.ts";
-import { shareGroupHeartbeat } from "../../../src/protocol/messages/76_share_group_heartbeat.ts";
-import { shareGroupDescribe } from "../../../src/protocol/messages/77_share_group_describe.ts";
-import { subscriptionsOf } from "../../../src/protocol/repeated_subscriptions.ts";
+import { consumerGroupHeartbeat } from "../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
+import { consumerGroupDescribe } from "../../../src/common/protocol/messages/69_consumer_group_describe.ts";
+import { shareGroupHeartbeat } from "../../../src/common/protocol/messages/76_share_group_heartbeat.ts";
+import { shareGroupDescribe } from "../../../src/common/protocol/messages/77_share_group_describe.ts";
+import { subscriptionsOf } from "../../../src/common/protocol/repeated_subscriptions.ts";
 import { clientOf } from "../../harness/client.ts";
 import { startNode } from "../../harness/node.ts";
 

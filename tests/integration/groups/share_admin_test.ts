@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { main } from "../../../src/cli/main.ts";
-import { toBase64 } from "../../../src/core/bytes/base64.ts";
+import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
 import { connect } from "../../../src/package/client/client.ts";
-import { currentPlatform } from "../../../src/platform/adapters/current.ts";
+import { currentPlatform } from "../../../src/common/platform/adapters/current.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";

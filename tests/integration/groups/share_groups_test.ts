@@ -4,20 +4,20 @@
  */
 
 import assert from "node:assert/strict";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { listGroups } from "../../../src/protocol/messages/16_list_groups.ts";
-import { createPartitions } from "../../../src/protocol/messages/37_create_partitions.ts";
-import { deleteGroups } from "../../../src/protocol/messages/42_delete_groups.ts";
-import { shareGroupDescribe } from "../../../src/protocol/messages/77_share_group_describe.ts";
-import { initializeShareGroupState } from "../../../src/protocol/messages/83_initialize_share_group_state.ts";
-import { readShareGroupState } from "../../../src/protocol/messages/84_read_share_group_state.ts";
-import { writeShareGroupState } from "../../../src/protocol/messages/85_write_share_group_state.ts";
-import { deleteShareGroupState } from "../../../src/protocol/messages/86_delete_share_group_state.ts";
-import { readShareGroupStateSummary } from "../../../src/protocol/messages/87_read_share_group_state_summary.ts";
-import { describeShareGroupOffsets } from "../../../src/protocol/messages/90_describe_share_group_offsets.ts";
-import { alterShareGroupOffsets } from "../../../src/protocol/messages/91_alter_share_group_offsets.ts";
-import { deleteShareGroupOffsets } from "../../../src/protocol/messages/92_delete_share_group_offsets.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { listGroups } from "../../../src/common/protocol/messages/16_list_groups.ts";
+import { createPartitions } from "../../../src/common/protocol/messages/37_create_partitions.ts";
+import { deleteGroups } from "../../../src/common/protocol/messages/42_delete_groups.ts";
+import { shareGroupDescribe } from "../../../src/common/protocol/messages/77_share_group_describe.ts";
+import { initializeShareGroupState } from "../../../src/common/protocol/messages/83_initialize_share_group_state.ts";
+import { readShareGroupState } from "../../../src/common/protocol/messages/84_read_share_group_state.ts";
+import { writeShareGroupState } from "../../../src/common/protocol/messages/85_write_share_group_state.ts";
+import { deleteShareGroupState } from "../../../src/common/protocol/messages/86_delete_share_group_state.ts";
+import { readShareGroupStateSummary } from "../../../src/common/protocol/messages/87_read_share_group_state_summary.ts";
+import { describeShareGroupOffsets } from "../../../src/common/protocol/messages/90_describe_share_group_offsets.ts";
+import { alterShareGroupOffsets } from "../../../src/common/protocol/messages/91_alter_share_group_offsets.ts";
+import { deleteShareGroupOffsets } from "../../../src/common/protocol/messages/92_delete_share_group_offsets.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { createTopic, freshTopic, setConfigs } from "../../harness/requests.ts";

@@ -1,10 +1,10 @@
 /** Share groups over restarts, and with the configs of the broker. */
 
 import assert from "node:assert/strict";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { updateFeatures } from "../../../src/protocol/messages/57_update_features.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { updateFeatures } from "../../../src/common/protocol/messages/57_update_features.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { createTopic, offsetOf, readAll, setConfigs } from "../../harness/requests.ts";

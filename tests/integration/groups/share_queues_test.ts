@@ -1,8 +1,8 @@
 /** What Sluice adds to share groups: back-off, due times, order by key and whole dead letters. */
 
 import assert from "node:assert/strict";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { initializeShareGroupState } from "../../../src/protocol/messages/83_initialize_share_group_state.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { initializeShareGroupState } from "../../../src/common/protocol/messages/83_initialize_share_group_state.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 import { createTopic, freshTopic, readAll, setConfigs } from "../../harness/requests.ts";

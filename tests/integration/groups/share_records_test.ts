@@ -4,8 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
 import { offsetsIn, valuesIn } from "../../harness/batches.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";

@@ -1,9 +1,9 @@
 /** Streams groups (KIP-1071) on the wire. Their rules under faults are tested in tests/unit/coordinator/group. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { updateFeatures } from "../../../src/protocol/messages/57_update_features.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { updateFeatures } from "../../../src/common/protocol/messages/57_update_features.ts";
 import { bootstrapOf, sharedBroker, startBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";

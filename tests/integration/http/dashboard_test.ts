@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Kafka, logLevel } from "kafkajs";
-import type { Past } from "../../../src/http/dashboard/snapshot.ts";
+import type { Past } from "../../../src/tools/http/dashboard/snapshot.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { patientKafkaJs } from "../../harness/patient_clients.ts";
 import { eventsOf, eventWhere, type ServerEvent } from "../../harness/events.ts";

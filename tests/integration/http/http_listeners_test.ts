@@ -1,7 +1,7 @@
 /** A node's HTTP side reaches other brokers as the brokers reach each other, whatever their clients are told. */
 
 import assert from "node:assert/strict";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";

@@ -1,13 +1,13 @@
 /** The requests that a node sends for its own history and time lags, and those of operations in a large cluster. */
 
 import assert from "node:assert/strict";
-import { moveBetweenDisks } from "../../../src/admin/cluster/disks.ts";
-import { describeGroup } from "../../../src/admin/groups/describe.ts";
+import { moveBetweenDisks } from "../../../src/tools/admin/cluster/disks.ts";
+import { describeGroup } from "../../../src/tools/admin/groups/describe.ts";
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { ChangeSampler } from "../../../src/http/dashboard/history/change_sampler.ts";
-import type { HttpContext } from "../../../src/http/context.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { ChangeSampler } from "../../../src/tools/http/dashboard/history/change_sampler.ts";
+import type { HttpContext } from "../../../src/tools/http/context.ts";
 import { NextTimestamps } from "../../../src/node/http/next_timestamps.ts";
 import { batch } from "../../harness/batches.ts";
 import { clientOf } from "../../harness/client.ts";

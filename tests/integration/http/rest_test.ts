@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
-import { routes } from "../../../src/http/rest/routes.ts";
-import { openApiOf } from "../../../src/http/rest/openapi.ts";
-import type { Route } from "../../../src/http/rest/route.ts";
+import { routes } from "../../../src/tools/http/rest/routes.ts";
+import { openApiOf } from "../../../src/tools/http/rest/openapi.ts";
+import type { Route } from "../../../src/tools/http/rest/route.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";

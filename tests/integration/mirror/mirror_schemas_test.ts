@@ -1,7 +1,7 @@
 /** Mirrors and exports of other vendors' schema registries. */
 
 import assert from "node:assert/strict";
-import { sendChange } from "../../../src/admin/mirrors/requests.ts";
+import { sendChange } from "../../../src/tools/admin/mirrors/requests.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { runCommand } from "../../harness/command.ts";

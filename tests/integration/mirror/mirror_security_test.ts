@@ -1,7 +1,7 @@
 /** What users with few permissions learn about a mirror, and where its credentials go. */
 
 import assert from "node:assert/strict";
-import { describeMirrors } from "../../../src/protocol/own/mirrors.ts";
+import { describeMirrors } from "../../../src/common/protocol/own/mirrors.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";

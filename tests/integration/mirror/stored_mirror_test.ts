@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { commandsFor, CONFIGS } from "../../harness/mirror_commands.ts";

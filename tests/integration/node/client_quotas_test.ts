@@ -1,12 +1,12 @@
 /** Quotas over the wire: the answer comes at once and says how long to wait, and the connection is silent (KIP-219). */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { describeClientQuotas } from "../../../src/protocol/messages/48_describe_client_quotas.ts";
-import { alterClientQuotas } from "../../../src/protocol/messages/49_alter_client_quotas.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { describeClientQuotas } from "../../../src/common/protocol/messages/48_describe_client_quotas.ts";
+import { alterClientQuotas } from "../../../src/common/protocol/messages/49_alter_client_quotas.ts";
 import { batch } from "../../harness/batches.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";

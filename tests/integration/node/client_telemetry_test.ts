@@ -1,10 +1,10 @@
 /** The metrics that clients report about themselves (KIP-714), on the wire. Real clients are in tests/interop. */
 
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { compress, compressionId } from "../../../src/records/compression/codec.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { compress, compressionId } from "../../../src/common/records/compression/codec.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";

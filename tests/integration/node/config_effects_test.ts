@@ -1,14 +1,14 @@
 /** Configs of one node that a client can see the effect of: another value is another answer. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { describeLogDirs } from "../../../src/protocol/messages/35_describe_log_dirs.ts";
-import { describeTopicPartitions } from "../../../src/protocol/messages/75_describe_topic_partitions.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { describeLogDirs } from "../../../src/common/protocol/messages/35_describe_log_dirs.ts";
+import { describeTopicPartitions } from "../../../src/common/protocol/messages/75_describe_topic_partitions.ts";
 import { batch } from "../../harness/batches.ts";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";

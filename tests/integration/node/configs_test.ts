@@ -1,12 +1,12 @@
 /** DescribeConfigs, AlterConfigs, IncrementalAlterConfigs, ListConfigResources: what is said, and that it acts. */
 
 import assert from "node:assert/strict";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { alterConfigs } from "../../../src/protocol/messages/33_alter_configs.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { listConfigResources } from "../../../src/protocol/messages/74_list_config_resources.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { alterConfigs } from "../../../src/common/protocol/messages/33_alter_configs.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { listConfigResources } from "../../../src/common/protocol/messages/74_list_config_resources.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";
 import { becomes } from "../../harness/eventually.ts";

@@ -1,9 +1,9 @@
 /** Configs that are changed while a broker runs take effect, or are refused (KIP-226). */
 
 import assert from "node:assert/strict";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { describeProducers } from "../../../src/protocol/messages/61_describe_producers.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { describeProducers } from "../../../src/common/protocol/messages/61_describe_producers.ts";
 import { batch } from "../../harness/batches.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { startNode, type TestNode } from "../../harness/node.ts";

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { becomes } from "../../harness/eventually.ts";

@@ -1,10 +1,10 @@
 /** Where a node listens, what it tells clients of it, and how many it takes. */
 
 import assert from "node:assert/strict";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { describeCluster } from "../../../src/protocol/messages/60_describe_cluster.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { describeCluster } from "../../../src/common/protocol/messages/60_describe_cluster.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import { batch } from "../../harness/batches.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";

@@ -1,20 +1,20 @@
 /** Requests about very many topics or partitions are answered in slices, as if they had been answered at once. */
 
 import assert from "node:assert/strict";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { addPartitionsToTxn } from "../../../src/protocol/messages/24_add_partitions_to_txn.ts";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
-import { describeLogDirs } from "../../../src/protocol/messages/35_describe_log_dirs.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { addPartitionsToTxn } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
+import { describeLogDirs } from "../../../src/common/protocol/messages/35_describe_log_dirs.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { batch, valuesIn } from "../../harness/batches.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";

@@ -67,7 +67,7 @@ Deno.test("a broker on the oldest supported Node.js version serves SASL, a trans
 Deno.test("on the oldest supported Node.js, whose zlib lacks zstd, zstd round-trips and rejects bombs and corrupt data", async () => {
   const folder = temporaryDirectory();
   Deno.writeTextFileSync(`${folder}/package.json`, '{ "type": "module" }');
-  await bundle({ zstd: entryOf("src/records/compression/zstd.ts") }, { folder });
+  await bundle({ zstd: entryOf("src/common/records/compression/zstd.ts") }, { folder });
   const script = `
     import { execFileSync } from "node:child_process";
     import { zstdCompress, zstdDecompress } from "${folder}/zstd.js";

@@ -7,7 +7,7 @@ import { clientOf } from "../../harness/client.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { programs } from "../../harness/runtimes.ts";
 import { patient, runSluice, sluiceProgram } from "../../harness/sluice_command.ts";
-import { updateFeatures } from "../../../src/protocol/messages/57_update_features.ts";
+import { updateFeatures } from "../../../src/common/protocol/messages/57_update_features.ts";
 import { commands } from "../../harness/command.ts";
 
 function commandsFor({ address }: BrokerProcess) {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { root, runProgram } from "../../../scripts/checks/check.ts";
 import { bunPath } from "../../../scripts/runtimes.ts";
-import { processorQuota } from "../../../src/platform/adapters/process/system_traits.ts";
+import { processorQuota } from "../../../src/common/platform/adapters/process/system_traits.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 
 async function inBun(code: string, variables: readonly string[] = []): Promise<string> {
@@ -14,9 +14,9 @@ async function inBun(code: string, variables: readonly string[] = []): Promise<s
 
 Deno.test("snappy and lz4 give the same bytes without SIMD, as on a CPU without AVX", async () => {
   const code = `
-    import { WASM_BASE64 } from "${root}src/records/compression/lz/lz77_wasm.ts";
-    import { lz4CompressBlock, lz4DecompressBlock } from "${root}src/records/compression/lz/lz77.ts";
-    import { snappyCompress, snappyDecompress } from "${root}src/records/compression/lz/snappy.ts";
+    import { WASM_BASE64 } from "${root}src/common/records/compression/lz/lz77_wasm.ts";
+    import { lz4CompressBlock, lz4DecompressBlock } from "${root}src/common/records/compression/lz/lz77.ts";
+    import { snappyCompress, snappyDecompress } from "${root}src/common/records/compression/lz/snappy.ts";
     const text = Array.from({ length: 1500 }, (_, at) => "abcdefghijklmnopqrstuvw".slice(0, at % 23).repeat(at % 5) + at);
     const data = Buffer.from(text.join());
     const [lz4, snappy] = [lz4CompressBlock(data, 0, data.length).slice(), snappyCompress(data)];
@@ -33,8 +33,8 @@ Deno.test("on macOS, the Bun build follows each disk sync with a full drive flus
   // F_GETFD stands for F_FULLFSYNC.
   const printed = await inBun(`
     import { fstatSync } from "node:fs";
-    import { driveFlush } from "${root}src/platform/adapters/bun/drive_flush.ts";
-    import { FsDisk } from "${root}src/platform/adapters/disk/fs_disk.ts";
+    import { driveFlush } from "${root}src/common/platform/adapters/bun/drive_flush.ts";
+    import { FsDisk } from "${root}src/common/platform/adapters/disk/fs_disk.ts";
     const flush = driveFlush({ library: "libc.so.6", command: 1 });
     const flushed = [];
     const disk = new FsDisk(null, null, async (descriptor) => {

@@ -1,9 +1,9 @@
 /** A broker and its commands behave alike on every runtime when resources run out and peers stall or leave. */
 
 import assert from "node:assert/strict";
-import { fetch as fetchApi } from "../../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
+import { fetch as fetchApi } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
 import { batch, valuesIn } from "../../harness/batches.ts";
 import { bootstrapOf, type BrokerProcess, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, until } from "../../harness/eventually.ts";

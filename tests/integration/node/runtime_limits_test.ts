@@ -1,9 +1,9 @@
 /** The limits of the manual's page "Limits" hold on every runtime, within bounded memory. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { batch } from "../../harness/batches.ts";
 import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { until } from "../../harness/eventually.ts";

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { BatchView } from "../../../src/records/batch.ts";
-import { compress, type CompressionName } from "../../../src/records/compression/codec.ts";
-import { xxh32 } from "../../../src/records/compression/lz/xxh32.ts";
-import { withPayload } from "../../../src/records/rewrite_batch.ts";
+import { BatchView } from "../../../src/common/records/batch.ts";
+import { compress, type CompressionName } from "../../../src/common/records/compression/codec.ts";
+import { xxh32 } from "../../../src/common/records/compression/lz/xxh32.ts";
+import { withPayload } from "../../../src/common/records/rewrite_batch.ts";
 import { batch } from "../../harness/batches.ts";
 import { startNode } from "../../harness/node.ts";
 import { createTopic, freshTopic, produceTo, tryFetch } from "../../harness/requests.ts";

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
 import { apiByKey } from "../../harness/all_apis.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { type GoldenExchange, goldenExchanges } from "../../harness/golden_frames.ts";

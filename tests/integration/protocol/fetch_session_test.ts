@@ -1,10 +1,10 @@
 /** Fetch sessions (KIP-227): a client names its partitions once and hears only of what changes. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch, valuesIn } from "../../harness/batches.ts";
 import { createTopic, freshTopic, produceTo } from "../../harness/requests.ts";

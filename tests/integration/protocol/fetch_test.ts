@@ -1,11 +1,11 @@
 /** Fetch as consumers rely on it: what is returned, how much, how long it waits, what is refused. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch, offsetsIn, recordsIn, valuesIn } from "../../harness/batches.ts";
 import { createTopic, freshTopic, offsetOf, produceTo, readAll, tryFetch } from "../../harness/requests.ts";

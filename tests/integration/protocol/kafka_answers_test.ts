@@ -5,13 +5,13 @@
  */
 
 import assert from "node:assert/strict";
-import { ByteReader } from "../../../src/core/bytes/bytes.ts";
-import { METADATA_TOPIC_ID, ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
+import { ByteReader } from "../../../src/common/core/bytes/bytes.ts";
+import { METADATA_TOPIC_ID, ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
 import { apiByKey } from "../../harness/all_apis.ts";
-import type { Api } from "../../../src/protocol/schema.ts";
+import type { Api } from "../../../src/common/protocol/schema.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";
 import { becomes } from "../../harness/eventually.ts";

@@ -1,17 +1,17 @@
 /** What Kafka 4.4 decides where a request could be taken in more than one way: null, nothing, twice, not there. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { deleteGroups } from "../../../src/protocol/messages/42_delete_groups.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { offsetDelete } from "../../../src/protocol/messages/47_offset_delete.ts";
-import { describeQuorum } from "../../../src/protocol/messages/55_describe_quorum.ts";
-import { describeTopicPartitions } from "../../../src/protocol/messages/75_describe_topic_partitions.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { deleteGroups } from "../../../src/common/protocol/messages/42_delete_groups.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { offsetDelete } from "../../../src/common/protocol/messages/47_offset_delete.ts";
+import { describeQuorum } from "../../../src/common/protocol/messages/55_describe_quorum.ts";
+import { describeTopicPartitions } from "../../../src/common/protocol/messages/75_describe_topic_partitions.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { createTopic, freshTopic } from "../../harness/requests.ts";

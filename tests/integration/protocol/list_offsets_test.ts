@@ -1,10 +1,10 @@
 /** ListOffsets and OffsetForLeaderEpoch: positions by time, by Kafka's special timestamps, by epoch. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
-import { offsetForLeaderEpoch } from "../../../src/protocol/messages/23_offset_for_leader_epoch.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
+import { offsetForLeaderEpoch } from "../../../src/common/protocol/messages/23_offset_for_leader_epoch.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";
 import { createTopic, freshTopic, produceTo } from "../../harness/requests.ts";

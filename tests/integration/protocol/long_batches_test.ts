@@ -1,9 +1,9 @@
 /** Batches that take long to decompress are judged, kept and answered like any other. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { ATTRIBUTES_AT, RECORDS_COUNT_AT, writeCrc } from "../../../src/records/batch.ts";
-import { compressionNames } from "../../../src/records/compression/codec.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { ATTRIBUTES_AT, RECORDS_COUNT_AT, writeCrc } from "../../../src/common/records/batch.ts";
+import { compressionNames } from "../../../src/common/records/compression/codec.ts";
 import { batch, recordsIn, type TestRecord } from "../../harness/batches.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import {

@@ -1,12 +1,12 @@
 /** Metadata, DescribeCluster and DescribeTopicPartitions: who is there, what topics there are, who leads them. */
 
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { describeCluster } from "../../../src/protocol/messages/60_describe_cluster.ts";
-import { describeTopicPartitions } from "../../../src/protocol/messages/75_describe_topic_partitions.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { describeCluster } from "../../../src/common/protocol/messages/60_describe_cluster.ts";
+import { describeTopicPartitions } from "../../../src/common/protocol/messages/75_describe_topic_partitions.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";
 import { createTopic, freshTopic, tryProduce } from "../../harness/requests.ts";

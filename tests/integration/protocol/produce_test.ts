@@ -1,11 +1,11 @@
 /** Produce as clients rely on it: acknowledgements, refusals, idempotence (KIP-98), limits. */
 
 import assert from "node:assert/strict";
-import { ATTRIBUTES_AT, CRC_AT, MAGIC_AT, writeCrc } from "../../../src/records/batch.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { describeProducers } from "../../../src/protocol/messages/61_describe_producers.ts";
+import { ATTRIBUTES_AT, CRC_AT, MAGIC_AT, writeCrc } from "../../../src/common/records/batch.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { describeProducers } from "../../../src/common/protocol/messages/61_describe_producers.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch, recordsIn, valuesIn } from "../../harness/batches.ts";
 import {

@@ -1,15 +1,15 @@
 /** The protocol itself: versions, pipelining, and what a client gets that speaks it wrongly. */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
+import { ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
 import { apiByKey } from "../../harness/all_apis.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { GroupMember } from "../../harness/group_member.ts";

@@ -1,12 +1,12 @@
 /** What implementers of Kafka's protocol tripped over before, one test each. */
 
 import assert from "node:assert/strict";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { createPartitions } from "../../../src/protocol/messages/37_create_partitions.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { createPartitions } from "../../../src/common/protocol/messages/37_create_partitions.ts";
 import { sharedBroker, startBroker } from "../../harness/broker.ts";
 import { batch, offsetsIn } from "../../harness/batches.ts";
 import { becomes } from "../../harness/eventually.ts";

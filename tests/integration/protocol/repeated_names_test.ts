@@ -1,15 +1,15 @@
 /** Whoever names the same thing again and again is told of it once, so that an answer cannot outgrow what there is. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { describeGroups } from "../../../src/protocol/messages/15_describe_groups.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { describeProducers } from "../../../src/protocol/messages/61_describe_producers.ts";
-import { describeTransactions } from "../../../src/protocol/messages/65_describe_transactions.ts";
-import { consumerGroupDescribe } from "../../../src/protocol/messages/69_consumer_group_describe.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { describeGroups } from "../../../src/common/protocol/messages/15_describe_groups.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { describeProducers } from "../../../src/common/protocol/messages/61_describe_producers.ts";
+import { describeTransactions } from "../../../src/common/protocol/messages/65_describe_transactions.ts";
+import { consumerGroupDescribe } from "../../../src/common/protocol/messages/69_consumer_group_describe.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { createTopic, freshTopic } from "../../harness/requests.ts";

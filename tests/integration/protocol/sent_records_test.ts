@@ -1,7 +1,7 @@
 /** What a leader thinks of the records in a batch whose checksum is right, as Kafka's LogValidator does. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import {
   BASE_OFFSET_AT,
   BATCH_HEADER_BYTES,
@@ -13,8 +13,8 @@ import {
   RECORDS_COUNT_AT,
   setMaxTimestamp,
   writeCrc,
-} from "../../../src/records/batch.ts";
-import { compress, type CompressionName, compressionNames } from "../../../src/records/compression/codec.ts";
+} from "../../../src/common/records/batch.ts";
+import { compress, type CompressionName, compressionNames } from "../../../src/common/records/compression/codec.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch, recordsIn, valuesIn } from "../../harness/batches.ts";
 import { offsetOf, produceTo, topicWith, tryFetch, tryProduce } from "../../harness/requests.ts";

@@ -1,15 +1,15 @@
 /** CreateTopics, CreatePartitions, DeleteTopics, DeleteRecords: what is accepted, refused, and what comes of it. */
 
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
-import { describeLogDirs } from "../../../src/protocol/messages/35_describe_log_dirs.ts";
-import { createPartitions } from "../../../src/protocol/messages/37_create_partitions.ts";
-import type { Encodable } from "../../../src/protocol/schema.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
+import { describeLogDirs } from "../../../src/common/protocol/messages/35_describe_log_dirs.ts";
+import { createPartitions } from "../../../src/common/protocol/messages/37_create_partitions.ts";
+import type { Encodable } from "../../../src/common/protocol/schema.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";
 import { becomes } from "../../harness/eventually.ts";

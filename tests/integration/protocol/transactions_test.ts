@@ -5,15 +5,15 @@
  */
 
 import assert from "node:assert/strict";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { addPartitionsToTxn } from "../../../src/protocol/messages/24_add_partitions_to_txn.ts";
-import { addOffsetsToTxn } from "../../../src/protocol/messages/25_add_offsets_to_txn.ts";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
-import { describeTransactions } from "../../../src/protocol/messages/65_describe_transactions.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { addPartitionsToTxn } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
+import { addOffsetsToTxn } from "../../../src/common/protocol/messages/25_add_offsets_to_txn.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
+import { describeTransactions } from "../../../src/common/protocol/messages/65_describe_transactions.ts";
 import { batch, valuesIn } from "../../harness/batches.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";

@@ -1,12 +1,12 @@
 /** What transactions leave in a log, and what consumers see of it (KIP-98, KIP-890, KIP-1228), over the wire. */
 
-import type { Long } from "../../../src/core/bytes/long.ts";
+import type { Long } from "../../../src/common/core/bytes/long.ts";
 import assert from "node:assert/strict";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { writeTxnMarkers } from "../../../src/protocol/messages/27_write_txn_markers.ts";
-import { describeProducers } from "../../../src/protocol/messages/61_describe_producers.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { writeTxnMarkers } from "../../../src/common/protocol/messages/27_write_txn_markers.ts";
+import { describeProducers } from "../../../src/common/protocol/messages/61_describe_producers.ts";
 import { batch } from "../../harness/batches.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { createTopic, freshTopic, type Place, tryFetch } from "../../harness/requests.ts";

@@ -1,13 +1,13 @@
 /** Offsets that are committed in transactions (KIP-98, KIP-447), over the wire. */
 
 import assert from "node:assert/strict";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { addOffsetsToTxn } from "../../../src/protocol/messages/25_add_offsets_to_txn.ts";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
-import { txnOffsetCommit } from "../../../src/protocol/messages/28_txn_offset_commit.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { addOffsetsToTxn } from "../../../src/common/protocol/messages/25_add_offsets_to_txn.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
+import { txnOffsetCommit } from "../../../src/common/protocol/messages/28_txn_offset_commit.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { createTopic, freshTopic } from "../../harness/requests.ts";

@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { carryOut, changesIn, type Plan, type Result } from "../../../src/admin/plan.ts";
-import { planDeletion, planLevel, planMode, planRegistration } from "../../../src/admin/schemas/change.ts";
-import type { ExportedSchema } from "../../../src/admin/schemas/export.ts";
-import { planImport } from "../../../src/admin/schemas/import.ts";
-import { type RegistryApi, settingPath, unlessMissing } from "../../../src/admin/schemas/registry_api.ts";
-import { versionsOf } from "../../../src/admin/schemas/versions.ts";
-import { RegistryClient } from "../../../src/access/schemas/registry_client.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
+import { carryOut, changesIn, type Plan, type Result } from "../../../src/tools/admin/plan.ts";
+import { planDeletion, planLevel, planMode, planRegistration } from "../../../src/tools/admin/schemas/change.ts";
+import type { ExportedSchema } from "../../../src/tools/admin/schemas/export.ts";
+import { planImport } from "../../../src/tools/admin/schemas/import.ts";
+import { type RegistryApi, settingPath, unlessMissing } from "../../../src/tools/admin/schemas/registry_api.ts";
+import { versionsOf } from "../../../src/tools/admin/schemas/versions.ts";
+import { RegistryClient } from "../../../src/tools/access/schemas/registry_client.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
 import { holds } from "../../harness/plan_properties.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";
 

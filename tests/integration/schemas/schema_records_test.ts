@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { toBase64 } from "../../../src/core/bytes/base64.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { parserOf } from "../../../src/schemas/parse.ts";
+import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { parserOf } from "../../../src/common/schemas/parse.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";

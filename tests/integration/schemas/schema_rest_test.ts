@@ -1,12 +1,12 @@
 /** Records that have schemas, over the REST interface: readable for those who may describe the subject. */
 
 import assert from "node:assert/strict";
-import { toBase64 } from "../../../src/core/bytes/base64.ts";
+import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { type RestNode, startRestNode } from "../../harness/rest.ts";
-import { guardedRegistry } from "../../../src/http/remote/guarded_registry.ts";
+import { guardedRegistry } from "../../../src/tools/http/remote/guarded_registry.ts";
 import { clientOf } from "../../harness/client.ts";
 
 const schemas = {

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { costlyRecords } from "../../../scripts/bench/limits/schema_offenders.ts";
-import { toBase64 } from "../../../src/core/bytes/base64.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { withId } from "../../../src/schemas/wire_format.ts";
+import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { withId } from "../../../src/common/schemas/wire_format.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";

@@ -1,11 +1,11 @@
 /** Topics that take only records whose schemas are registered, as Confluent's server and Redpanda offer it. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { compressionNames } from "../../../src/records/compression/codec.ts";
-import { parserOf } from "../../../src/schemas/parse.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { compressionNames } from "../../../src/common/records/compression/codec.ts";
+import { parserOf } from "../../../src/common/schemas/parse.ts";
 import { batch, type TestRecord } from "../../harness/batches.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
 import { createTopic, produceTo, setConfigs, tryProduce } from "../../harness/requests.ts";

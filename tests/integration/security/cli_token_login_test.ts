@@ -2,15 +2,15 @@
 
 import assert from "node:assert/strict";
 import { mskLogin, mskToken, settingsOfEnvironment } from "../../../src/client/msk/msk_login.ts";
-import { ClientConfig } from "../../../src/config/client_config.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { ClientConfig } from "../../../src/common/config/client_config.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { connect } from "../../../src/package/client/client.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { oauthBearerExchange } from "../../../src/security/sasl/oauth/oauth_bearer.ts";
-import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
-import { handler } from "../../../src/server/handlers.ts";
-import { Server } from "../../../src/server/server.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { oauthBearerExchange } from "../../../src/common/security/sasl/oauth/oauth_bearer.ts";
+import { handlerTable } from "../../../src/engine/server/shared_apis/api_versions.ts";
+import { handler } from "../../../src/engine/server/handlers.ts";
+import { Server } from "../../../src/engine/server/server.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { FakeProcess } from "../../unit/cli/fake_process.ts";

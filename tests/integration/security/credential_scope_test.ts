@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { jaasOfUser } from "../../../src/access/login.ts";
-import { contextFile } from "../../../src/access/context_files.ts";
-import { clientSettings } from "../../../src/access/settings.ts";
+import { jaasOfUser } from "../../../src/tools/access/login.ts";
+import { contextFile } from "../../../src/tools/access/context_files.ts";
+import { clientSettings } from "../../../src/tools/access/settings.ts";
 import { testPlatform } from "../../harness/platform.ts";
 import { FakeProcess } from "../../unit/cli/fake_process.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";

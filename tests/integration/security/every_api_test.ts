@@ -4,9 +4,9 @@
  */
 
 import assert from "node:assert/strict";
-import { printExact } from "../../../src/core/text/exact_json.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { forward } from "../../../src/protocol/own/forward.ts";
+import { printExact } from "../../../src/common/core/text/exact_json.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { forward } from "../../../src/common/protocol/own/forward.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { startMatrixNode } from "../../harness/permissions/matrix_node.ts";
 import { allApis, DENIAL } from "../../harness/permissions/apis.ts";

@@ -4,18 +4,18 @@
  */
 
 import assert from "node:assert/strict";
-import { operations } from "../../../src/admin/operations.ts";
+import { operations } from "../../../src/tools/admin/operations.ts";
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
-import { messageOf } from "../../../src/core/errors.ts";
-import { needsOf, nodeEndpoints } from "../../../src/http/login/needs.ts";
-import { registryRoutes } from "../../../src/http/registry/routes/routes.ts";
-import { MEMORY_HOST } from "../../../src/platform/network/compose_networks.ts";
-import { impersonate } from "../../../src/protocol/own/impersonate.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
+import { needsOf, nodeEndpoints } from "../../../src/tools/http/login/needs.ts";
+import { registryRoutes } from "../../../src/tools/http/registry/routes/routes.ts";
+import { MEMORY_HOST } from "../../../src/common/platform/network/compose_networks.ts";
+import { impersonate } from "../../../src/common/protocol/own/impersonate.ts";
 import {
   ClusterPermission,
   GroupPermission,
   TopicPermission,
-} from "../../../src/security/acl/permissions.ts";
+} from "../../../src/common/security/acl/permissions.ts";
 import { asUser, clientOf } from "../../harness/client.ts";
 import { EVERYTHING, grantText, SECRETS } from "../../harness/permissions/grants.ts";
 import { probe } from "../../harness/permissions/probe.ts";

@@ -1,18 +1,18 @@
 /** Work that a node does for a user has the permissions and quotas of that user. */
 
 import assert from "node:assert/strict";
-import { impersonate } from "../../../src/protocol/own/impersonate.ts";
-import { AclOperation, ResourceType } from "../../../src/security/acl/names.ts";
+import { impersonate } from "../../../src/common/protocol/own/impersonate.ts";
+import { AclOperation, ResourceType } from "../../../src/common/security/acl/names.ts";
 import {
   ClusterPermission,
   GroupPermission,
   rightTo,
   TopicPermission,
-} from "../../../src/security/acl/permissions.ts";
+} from "../../../src/common/security/acl/permissions.ts";
 import { asUser, clientOf, loginOf } from "../../harness/client.ts";
 import { type Grant, SECRET, startSecuredNodes, USER } from "../../harness/permissions/secured_nodes.ts";
-import { errorInfo } from "../../../src/protocol/error_codes.ts";
-import { listConnections } from "../../../src/protocol/own/list_connections.ts";
+import { errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { listConnections } from "../../../src/common/protocol/own/list_connections.ts";
 import { startNode } from "../../harness/node.ts";
 import { logInWith } from "../../harness/secured.ts";
 import { WireClient } from "../../harness/wire.ts";

@@ -1,16 +1,16 @@
 /** Without an authorizer any user may act as another, but the cluster still knows who has authenticated. */
 
 import assert from "node:assert/strict";
-import { listConnections } from "../../../src/admin/access/connections.ts";
-import { deleteUser } from "../../../src/admin/access/users.ts";
-import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
-import { codecOf } from "../../../src/protocol/codec.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { envelope } from "../../../src/protocol/messages/58_envelope.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { impersonate } from "../../../src/protocol/own/impersonate.ts";
-import { describeClient } from "../../../src/server/access/forwarded_client.ts";
+import { listConnections } from "../../../src/tools/admin/access/connections.ts";
+import { deleteUser } from "../../../src/tools/admin/access/users.ts";
+import { ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
+import { codecOf } from "../../../src/common/protocol/codec.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { envelope } from "../../../src/common/protocol/messages/58_envelope.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { impersonate } from "../../../src/common/protocol/own/impersonate.ts";
+import { describeClient } from "../../../src/engine/server/access/forwarded_client.ts";
 import { clientOf, loginOf } from "../../harness/client.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { startNode, type TestNode } from "../../harness/node.ts";

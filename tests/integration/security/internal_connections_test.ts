@@ -1,12 +1,12 @@
 /** Only the connections of nodes are internal. Nothing that an application can choose makes it one. */
 
 import assert from "node:assert/strict";
-import { addFault } from "../../../src/admin/test_controls/faults.ts";
+import { addFault } from "../../../src/tools/admin/test_controls/faults.ts";
 import type { Cluster } from "../../../src/client/cluster.ts";
-import type { NodeId } from "../../../src/core/ids.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
 import { clientOf, loginOf } from "../../harness/client.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";

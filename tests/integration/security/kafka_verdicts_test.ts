@@ -5,9 +5,9 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { loadConfig } from "../../../src/config/sources/load.ts";
-import { UsageError } from "../../../src/core/errors.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { loadConfig } from "../../../src/common/config/sources/load.ts";
+import { UsageError } from "../../../src/common/core/errors.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { Node } from "../../../src/node/node.ts";
 import files from "../../golden/security_files.json" with { type: "json" };
 import { temporaryDirectory } from "../../harness/broker.ts";

@@ -1,15 +1,15 @@
 /** A controller listener that nobody has configured is no way around the logins of the clients. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { nodeId } from "../../../src/core/ids.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { formatDirectory } from "../../../src/data_dir/format_mark.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { nodeId } from "../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { formatDirectory } from "../../../src/engine/data_dir/format_mark.ts";
 import { keepsControllerLocal } from "../../../src/node/listeners/local_controller.ts";
 import { findCluster } from "../../../src/node/membership/cluster_search.ts";
 import { planPorts } from "../../../src/node/plans/plan_ports.ts";
 import { Node } from "../../../src/node/node.ts";
-import { type Network, NetworkError } from "../../../src/platform/network/network.ts";
+import { type Network, NetworkError } from "../../../src/common/platform/network/network.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { testPlatform } from "../../harness/platform.ts";

@@ -1,9 +1,9 @@
 /** `--user` logs in at any cluster, whatever mechanism it offers. */
 
 import assert from "node:assert/strict";
-import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
-import { alterUserScramCredentials } from "../../../src/protocol/messages/51_alter_user_scram_credentials.ts";
-import { scramLogin } from "../../../src/security/sasl/client_login.ts";
+import { systemRandom } from "../../../src/common/platform/adapters/system_random.ts";
+import { alterUserScramCredentials } from "../../../src/common/protocol/messages/51_alter_user_scram_credentials.ts";
+import { scramLogin } from "../../../src/common/security/sasl/client_login.ts";
 import { bootstrapOf, startBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { runCommand } from "../../harness/command.ts";

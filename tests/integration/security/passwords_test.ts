@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { setCredential } from "../../../src/client/admin/access/users.ts";
-import { passwordLogin } from "../../../src/security/sasl/login_choice.ts";
-import { SCRAM_MECHANISMS } from "../../../src/security/sasl/scram/scram_keys.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
+import { passwordLogin } from "../../../src/common/security/sasl/login_choice.ts";
+import { SCRAM_MECHANISMS } from "../../../src/common/security/sasl/scram/scram_keys.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands, runCommand } from "../../harness/command.ts";

@@ -1,8 +1,8 @@
 /** `sluice acl` and `sluice quota` against a broker that asks for permissions. */
 
 import assert from "node:assert/strict";
-import { createAcls } from "../../../src/protocol/messages/30_create_acls.ts";
-import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/security/acl/names.ts";
+import { createAcls } from "../../../src/common/protocol/messages/30_create_acls.ts";
+import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/common/security/acl/names.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { commands } from "../../harness/command.ts";

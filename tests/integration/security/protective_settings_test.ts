@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { alterConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
-import type { Definition } from "../../../src/config/definition.ts";
-import { brokerTable } from "../../../src/config/table.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import type { Definition } from "../../../src/common/config/definition.ts";
+import { brokerTable } from "../../../src/common/config/table.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { clientOf, loginOf } from "../../harness/client.ts";

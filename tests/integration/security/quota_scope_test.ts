@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { createTopics, deleteTopics, growTopic } from "../../../src/client/admin/topics.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { alterClientQuotas } from "../../../src/protocol/messages/49_alter_client_quotas.ts";
-import { TopicPermission } from "../../../src/security/acl/permissions.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { alterClientQuotas } from "../../../src/common/protocol/messages/49_alter_client_quotas.ts";
+import { TopicPermission } from "../../../src/common/security/acl/permissions.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";

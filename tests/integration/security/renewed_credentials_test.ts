@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { accessOf } from "../../../src/access/access.ts";
-import { ClientConfig } from "../../../src/config/client_config.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { currentProcess } from "../../../src/platform/adapters/current.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { clientNetwork } from "../../../src/security/client_security.ts";
+import { accessOf } from "../../../src/tools/access/access.ts";
+import { ClientConfig } from "../../../src/common/config/client_config.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { currentProcess } from "../../../src/common/platform/adapters/current.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { clientNetwork } from "../../../src/common/security/client_security.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { clientOf } from "../../harness/client.ts";

@@ -1,11 +1,11 @@
 /** Logins over the wire, right and wrong: Kafka's errors, one line in the log, nobody else disturbed. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { saslHandshake } from "../../../src/protocol/messages/17_sasl_handshake.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { saslAuthenticate } from "../../../src/protocol/messages/36_sasl_authenticate.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { saslHandshake } from "../../../src/common/protocol/messages/17_sasl_handshake.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { saslAuthenticate } from "../../../src/common/protocol/messages/36_sasl_authenticate.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { Scrape } from "../../harness/metrics.ts";

@@ -1,13 +1,13 @@
 /** One user alone can fill each limit of a broker, other users are still served, and the operator sees who uses what. */
 
-import { produce as produceApi } from "../../../src/protocol/messages/00_produce.ts";
+import { produce as produceApi } from "../../../src/common/protocol/messages/00_produce.ts";
 import { batch } from "../../harness/batches.ts";
 import assert from "node:assert/strict";
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch as fetchApi } from "../../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { shareFetch } from "../../../src/protocol/messages/78_share_fetch.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch as fetchApi } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { shareFetch } from "../../../src/common/protocol/messages/78_share_fetch.ts";
 import { type BrokerOptions, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf, loginOf } from "../../harness/client.ts";
 import { commands } from "../../harness/command.ts";

@@ -7,9 +7,9 @@
 import assert from "node:assert/strict";
 import { catalog } from "../../../src/cli/catalog.ts";
 import type { Group } from "../../../src/cli/command_tree.ts";
-import { nodeEndpoints } from "../../../src/http/login/needs.ts";
-import { registryRoutes } from "../../../src/http/registry/routes/routes.ts";
-import { ResourceType } from "../../../src/security/acl/names.ts";
+import { nodeEndpoints } from "../../../src/tools/http/login/needs.ts";
+import { registryRoutes } from "../../../src/tools/http/registry/routes/routes.ts";
+import { ResourceType } from "../../../src/common/security/acl/names.ts";
 import { createApplicationTopics } from "../../../src/stream/deploy/topic.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { startNode } from "../../harness/node.ts";

@@ -1,7 +1,7 @@
 /** Topic policies as an operator and a team meet them: in commands, cluster files, REST and automatic creation. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { runCommand } from "../../harness/command.ts";
 import { startTeam } from "../../harness/permissions/team.ts";
 

@@ -1,13 +1,13 @@
 /** Deleting a user revokes its access: connections, delegation tokens and deployed applications. */
 
 import assert from "node:assert/strict";
-import { createDelegationToken } from "../../../src/admin/access/tokens.ts";
-import { createUser, deleteUser } from "../../../src/admin/access/users.ts";
-import { changeText } from "../../../src/admin/change.ts";
-import { listPrograms } from "../../../src/admin/applications.ts";
+import { createDelegationToken } from "../../../src/tools/admin/access/tokens.ts";
+import { createUser, deleteUser } from "../../../src/tools/admin/access/users.ts";
+import { changeText } from "../../../src/tools/admin/change.ts";
+import { listPrograms } from "../../../src/tools/admin/applications.ts";
 import { deleteCredential } from "../../../src/client/admin/access/users.ts";
 import type { Cluster } from "../../../src/client/cluster.ts";
-import { describeDelegationToken } from "../../../src/protocol/messages/41_describe_delegation_token.ts";
+import { describeDelegationToken } from "../../../src/common/protocol/messages/41_describe_delegation_token.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf, loginOf } from "../../harness/client.ts";
 import { eventually, until } from "../../harness/eventually.ts";

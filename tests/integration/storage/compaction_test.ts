@@ -1,8 +1,8 @@
 /** Compacted topics of a real broker: the last record of each key stays, also over restarts, and offsets do. */
 
 import assert from "node:assert/strict";
-import { decodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { decodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { batch } from "../../harness/batches.ts";
 import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";

@@ -1,7 +1,7 @@
 /** Replicas repair each other: an acknowledged record is served as long as one good copy of its batch exists. */
 
 import assert from "node:assert/strict";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
 import { startCluster, type TestCluster } from "../../harness/cluster.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import {

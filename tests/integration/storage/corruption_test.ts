@@ -1,7 +1,7 @@
 /** Corruption on a single node, where only a store may have a copy: it serves what it has, and names the rest. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf, type BrokerProcess, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";

@@ -10,8 +10,8 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../simulator/prng.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { createTopic } from "../../harness/requests.ts";
 import { sized, TEST_SEED } from "../../harness/sample.ts";

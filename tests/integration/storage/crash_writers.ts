@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../simulator/prng.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
 import { batch } from "../../harness/batches.ts";
 import { type Place, readAll, tryProduce } from "../../harness/requests.ts";
 import type { WireClient } from "../../harness/wire.ts";

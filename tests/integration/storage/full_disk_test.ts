@@ -4,8 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { startBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";

@@ -1,19 +1,19 @@
 // A data directory that Apache Kafka 4.4.0 wrote (tests/golden/kafka_data_dir) is taken over as it is: Kafka's own
 // reading of it (kafka_data_dir.jsonl) is what a client must find.
 
-import type { Long } from "../../../src/core/bytes/long.ts";
+import type { Long } from "../../../src/common/core/bytes/long.ts";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { fileURLToPath } from "node:url";
-import { LATEST_METADATA_VERSION, METADATA_VERSION } from "../../../src/metadata/features.ts";
-import { encodeMetadataRecord } from "../../../src/metadata/record_codec.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { batches, setBaseOffset, setPartitionLeaderEpoch } from "../../../src/records/batch.ts";
-import { type KafkaRecord, recordsOf } from "../../../src/records/record.ts";
+import { LATEST_METADATA_VERSION, METADATA_VERSION } from "../../../src/common/metadata/features.ts";
+import { encodeMetadataRecord } from "../../../src/common/metadata/record_codec.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { batches, setBaseOffset, setPartitionLeaderEpoch } from "../../../src/common/records/batch.ts";
+import { type KafkaRecord, recordsOf } from "../../../src/common/records/record.ts";
 import { batch } from "../../harness/batches.ts";
 import { BrokerProcess, StartFailure, temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";

@@ -1,10 +1,10 @@
 /** Deletion removes Sluice's own name of a file, and leaves the operator's other names intact. */
 
 import assert from "node:assert/strict";
-import { LogDisk } from "../../../src/log/files/log_disk.ts";
-import { createLogContext } from "../../../src/log/log_context.ts";
-import { PIECE_BYTES, removeDirectoryGradually } from "../../../src/log/retention/gradual_removal.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
+import { LogDisk } from "../../../src/engine/log/files/log_disk.ts";
+import { createLogContext } from "../../../src/engine/log/log_context.ts";
+import { PIECE_BYTES, removeDirectoryGradually } from "../../../src/engine/log/retention/gradual_removal.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
 
 for (const link of ["link", "symlink"] as const) {
   Deno.test(`removing a segment keeps the bytes of a copy that was made with ${link}`, async () => {

@@ -1,15 +1,15 @@
 /** A broker with several log directories says which replica is in which (KIP-858). */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import type { MetadataQuorum } from "../../../src/quorum/metadata_quorum.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import type { MetadataQuorum } from "../../../src/engine/quorum/metadata_quorum.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { Node } from "../../../src/node/node.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { alterReplicaLogDirs } from "../../../src/protocol/messages/34_alter_replica_log_dirs.ts";
-import { electLeaders } from "../../../src/protocol/messages/43_elect_leaders.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { alterReplicaLogDirs } from "../../../src/common/protocol/messages/34_alter_replica_log_dirs.ts";
+import { electLeaders } from "../../../src/common/protocol/messages/43_elect_leaders.ts";
 import { batch } from "../../harness/batches.ts";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";

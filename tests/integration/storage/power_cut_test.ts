@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";
 import { eventually, until } from "../../harness/eventually.ts";

@@ -1,14 +1,14 @@
 /** What a broker knows after it was stopped and started again: everything. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { createPartitions } from "../../../src/protocol/messages/37_create_partitions.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { createPartitions } from "../../../src/common/protocol/messages/37_create_partitions.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { batch } from "../../harness/batches.ts";
 import { createTopic, offsetOf, produceTo, readAll, tryFetch, tryProduce } from "../../harness/requests.ts";

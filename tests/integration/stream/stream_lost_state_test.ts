@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createTopics, deleteTopics, trimPartitions } from "../../../src/client/admin/topics.ts";
 import type { Cluster } from "../../../src/client/cluster.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
-import { type Logger, silentLogger } from "../../../src/core/logger.ts";
+import { type Logger, silentLogger } from "../../../src/common/core/logger.ts";
 import { stream } from "../../../src/stream/index.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { type LogFields, type Logger, silentLogger } from "../../../src/core/logger.ts";
+import { type LogFields, type Logger, silentLogger } from "../../../src/common/core/logger.ts";
 import { stream, table } from "../../../src/stream/index.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";

@@ -1,11 +1,11 @@
 /** `sluice cluster reset` empties a test broker, and running clients can continue. */
 
 import assert from "node:assert/strict";
-import { consumerGroupHeartbeat } from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
-import { addPartitionsToTxn } from "../../../src/protocol/messages/24_add_partitions_to_txn.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { shareGroupHeartbeat } from "../../../src/protocol/messages/76_share_group_heartbeat.ts";
-import { findSchema } from "../../../src/protocol/own/find_schema.ts";
+import { consumerGroupHeartbeat } from "../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
+import { addPartitionsToTxn } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { shareGroupHeartbeat } from "../../../src/common/protocol/messages/76_share_group_heartbeat.ts";
+import { findSchema } from "../../../src/common/protocol/own/find_schema.ts";
 import { batch } from "../../harness/batches.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";

@@ -1,12 +1,12 @@
 /** The test controls in a cluster of three brokers. */
 
 import assert from "node:assert/strict";
-import { cleanTopic } from "../../../src/admin/test_controls/clean_topic.ts";
-import { addFault, listFaults } from "../../../src/admin/test_controls/faults.ts";
-import { resetCluster } from "../../../src/admin/test_controls/reset_cluster.ts";
-import { createTopic } from "../../../src/admin/topics/change.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
+import { cleanTopic } from "../../../src/tools/admin/test_controls/clean_topic.ts";
+import { addFault, listFaults } from "../../../src/tools/admin/test_controls/faults.ts";
+import { resetCluster } from "../../../src/tools/admin/test_controls/reset_cluster.ts";
+import { createTopic } from "../../../src/tools/admin/topics/change.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
 import { batch } from "../../harness/batches.ts";
 import { eventually, until } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";

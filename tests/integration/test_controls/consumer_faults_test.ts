@@ -1,10 +1,10 @@
 /** Fault rules for the requests of consumers: fetches, metadata, offsets, groups and share groups. */
 
 import assert from "node:assert/strict";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { consumerGroupHeartbeat } from "../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { consumerGroupHeartbeat } from "../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
 import { batch } from "../../harness/batches.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { createTopic, freshTopic, produceTo, topicWith, tryFetch } from "../../harness/requests.ts";

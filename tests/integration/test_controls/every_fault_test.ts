@@ -1,12 +1,12 @@
 /** Every error of every API that a rule can name, with every version that clients can send. */
 
 import assert from "node:assert/strict";
-import { errorInfo } from "../../../src/protocol/error_codes.ts";
-import { errorsOf, FAULT_APIS } from "../../../src/protocol/fault_apis.ts";
+import { errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { errorsOf, FAULT_APIS } from "../../../src/common/protocol/fault_apis.ts";
 import { apiByKey } from "../../harness/all_apis.ts";
-import { alterFaults } from "../../../src/protocol/own/test_controls.ts";
-import { errorVisitorOf } from "../../../src/protocol/response_errors.ts";
-import type { Api } from "../../../src/protocol/schema.ts";
+import { alterFaults } from "../../../src/common/protocol/own/test_controls.ts";
+import { errorVisitorOf } from "../../../src/common/protocol/response_errors.ts";
+import type { Api } from "../../../src/common/protocol/schema.ts";
 import { batch } from "../../harness/batches.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { takeId } from "../../harness/open_transaction.ts";

@@ -1,8 +1,8 @@
 /** An injected error leaves the state that the real one implies, and never replaces a real refusal. */
 
 import assert from "node:assert/strict";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
 import { batch } from "../../harness/batches.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";

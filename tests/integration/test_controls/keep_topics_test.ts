@@ -10,7 +10,7 @@ import { produceTo, topicWith, tryFetch } from "../../harness/requests.ts";
 import { ACCEPT, newQueue, send, ShareMember } from "../../harness/share_member.ts";
 import { LONG_SESSION } from "../diagnostics/logged_broker.ts";
 import { errorName, testBroker } from "./test_broker.ts";
-import { batches } from "../../../src/records/batch.ts";
+import { batches } from "../../../src/common/records/batch.ts";
 import { bootstrapOf, startBroker } from "../../harness/broker.ts";
 import { WireClient } from "../../harness/wire.ts";
 

@@ -1,7 +1,7 @@
 /** Fault rules for Produce leave the log as the same fault of a real broker would. */
 
 import assert from "node:assert/strict";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
 import { batch } from "../../harness/batches.ts";
 import { createTopic, freshTopic, offsetOf, topicWith, tryProduce } from "../../harness/requests.ts";
 import type { WireClient } from "../../harness/wire.ts";

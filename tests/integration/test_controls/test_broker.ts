@@ -1,6 +1,6 @@
 /** A test broker for the tests of one file, with the commands that control it. */
 
-import { errorInfo } from "../../../src/protocol/error_codes.ts";
+import { errorInfo } from "../../../src/common/protocol/error_codes.ts";
 import { SHARE_CONFIGS } from "../../harness/share_member.ts";
 import { loggedBroker } from "../diagnostics/logged_broker.ts";
 

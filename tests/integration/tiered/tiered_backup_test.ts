@@ -1,10 +1,10 @@
 /** What goes to the store beside segments: enough to rebuild a cluster, and no secrets. */
 
 import assert from "node:assert/strict";
-import type { LeaderEpoch, Offset } from "../../../src/core/ids.ts";
-import { ConfigResourceType, configsOf, type MetadataImage } from "../../../src/metadata/image.ts";
-import { decodeSnapshot } from "../../../src/quorum/snapshots/snapshot_files.ts";
-import { imageOfSnapshot } from "../../../src/quorum/snapshots/snapshot_image.ts";
+import type { LeaderEpoch, Offset } from "../../../src/common/core/ids.ts";
+import { ConfigResourceType, configsOf, type MetadataImage } from "../../../src/common/metadata/image.ts";
+import { decodeSnapshot } from "../../../src/engine/quorum/snapshots/snapshot_files.ts";
+import { imageOfSnapshot } from "../../../src/engine/quorum/snapshots/snapshot_image.ts";
 import { eventually, until } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { createTopic, setConfigs } from "../../harness/requests.ts";

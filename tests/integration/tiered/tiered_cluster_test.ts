@@ -1,7 +1,7 @@
 /** Remote storage in a cluster: whoever leads finds what others have copied, and followers need no store. */
 
 import assert from "node:assert/strict";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 import { startNodes } from "../../harness/node_cluster.ts";

@@ -1,11 +1,11 @@
 /** What the configs of remote storage do. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { loadConfig } from "../../../src/config/sources/load.ts";
-import { storeSettings } from "../../../src/tier/cluster/store_settings.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { loadConfig } from "../../../src/common/config/sources/load.ts";
+import { storeSettings } from "../../../src/engine/tier/cluster/store_settings.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 import { offsetOf } from "../../harness/requests.ts";

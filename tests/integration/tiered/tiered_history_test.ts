@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { isTerm } from "../../../src/core/store_terms.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
+import { isTerm } from "../../../src/common/core/store_terms.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";

@@ -1,8 +1,8 @@
 /** A node for analyses: it only reads the remote storage of a cluster that goes on writing. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import { batch } from "../../harness/batches.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { mockBucket } from "../../harness/bucket_mock.ts";

@@ -1,8 +1,8 @@
 /** `sluice cluster recover --from`: a cluster of which nothing is left but its remote storage. */
 
 import assert from "node:assert/strict";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { writeTxnMarkers } from "../../../src/protocol/messages/27_write_txn_markers.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { writeTxnMarkers } from "../../../src/common/protocol/messages/27_write_txn_markers.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";

@@ -5,10 +5,10 @@
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { alterReplicaLogDirs } from "../../../src/protocol/messages/34_alter_replica_log_dirs.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { alterReplicaLogDirs } from "../../../src/common/protocol/messages/34_alter_replica_log_dirs.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { offsetOf, setConfigs, tryFetch } from "../../harness/requests.ts";

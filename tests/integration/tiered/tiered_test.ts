@@ -1,12 +1,12 @@
 /** Remote storage (KIP-405) over the wire: what clients see while most of a topic is only in a folder. */
 
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { writeTxnMarkers } from "../../../src/protocol/messages/27_write_txn_markers.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { writeTxnMarkers } from "../../../src/common/protocol/messages/27_write_txn_markers.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";

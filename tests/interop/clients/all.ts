@@ -1,7 +1,7 @@
 /** All the clients, and how the tests of a file share them. */
 
 import assert from "node:assert/strict";
-import type { Address } from "../../../src/platform/network/network.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import type { ClientKind, InteropClient } from "./client.ts";
 import { java } from "./java.ts";

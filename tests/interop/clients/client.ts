@@ -1,6 +1,6 @@
 /** What the interop tests want of a Kafka client, whatever it is written in. */
 
-import type { CompressionName } from "../../../src/records/compression/codec.ts";
+import type { CompressionName } from "../../../src/common/records/compression/codec.ts";
 import type { Requirement } from "../../harness/requires.ts";
 
 /** A record to produce. */

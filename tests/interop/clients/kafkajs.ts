@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { lz4Compress, lz4Decompress, snappyCompress, snappyDecompress } from "@platformatic/wasm-utils";
 import kafkajs, { type Admin, type IHeaders, type Producer } from "kafkajs";
-import { type CompressionName, compressionNames } from "../../../src/records/compression/codec.ts";
+import { type CompressionName, compressionNames } from "../../../src/common/records/compression/codec.ts";
 import type {
   AdminOperations,
   ClientKind,

@@ -11,7 +11,7 @@ import {
   type RecordsBatch,
 } from "@platformatic/kafka";
 import { patientPlatformatic } from "../../harness/patient_clients.ts";
-import { compressionNames } from "../../../src/records/compression/codec.ts";
+import { compressionNames } from "../../../src/common/records/compression/codec.ts";
 import type {
   AdminOperations,
   ClientKind,

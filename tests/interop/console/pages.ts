@@ -5,9 +5,9 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { pageAt, PAGES } from "../../../src/http/dashboard/client/state/pages.ts";
-import { hrefOf, parseRoute } from "../../../src/http/dashboard/client/state/route.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import { pageAt, PAGES } from "../../../src/tools/http/dashboard/client/state/pages.ts";
+import { hrefOf, parseRoute } from "../../../src/tools/http/dashboard/client/state/route.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import type { TestBrowser, WatchedPage, Window } from "../../harness/browser.ts";
 import { clientOf } from "../../harness/client.ts";
 import { fitsAndEscapes, isSound, passesAxe, worksByKeyboard } from "../../harness/page_checks.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Request } from "playwright-core";
-import { type PageName, PAGES } from "../../../src/http/dashboard/client/state/pages.ts";
+import { type PageName, PAGES } from "../../../src/tools/http/dashboard/client/state/pages.ts";
 import { createApplicationTopics } from "../../../src/stream/deploy/topic.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../../harness/browser.ts";
 import { until } from "../../harness/eventually.ts";

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { Cluster } from "../../../src/client/cluster.ts";
 import { GroupConsumer } from "../../../src/client/group/member/group_consumer.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { createTopic, freshTopic } from "../../harness/requests.ts";
 import { requires } from "../../harness/requires.ts";

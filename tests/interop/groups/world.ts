@@ -5,11 +5,11 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../simulator/prng.ts";
-import { decodeGroupRecord } from "../../../src/broker/groups/group_records.ts";
+import { decodeGroupRecord } from "../../../src/engine/broker/groups/group_records.ts";
 import { decodeAssignment } from "../../../src/client/group/consumer_protocol.ts";
-import { describeGroups } from "../../../src/protocol/messages/15_describe_groups.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { consumerGroupDescribe } from "../../../src/protocol/messages/69_consumer_group_describe.ts";
+import { describeGroups } from "../../../src/common/protocol/messages/15_describe_groups.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { consumerGroupDescribe } from "../../../src/common/protocol/messages/69_consumer_group_describe.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf, type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { createTopic, offsetOf, produceTo, readAll } from "../../harness/requests.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { smallBroker, startRealKafka } from "../../../scripts/golden/real_kafka.ts";
-import { parseAddresses } from "../../../src/platform/network/address.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import { parseAddresses } from "../../../src/common/platform/network/address.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";

@@ -3,7 +3,7 @@
 import { smallBroker } from "../../../scripts/golden/real_kafka.ts";
 import { freePort, untilListening } from "../../../scripts/testing/free_ports.ts";
 import { mavenClassPath, smallJvm } from "../../../scripts/testing/java.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { commandsFor } from "../../harness/mirror_commands.ts";

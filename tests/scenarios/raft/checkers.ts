@@ -4,7 +4,7 @@
  * replicas do, it throws at the first violation.
  */
 
-import type { ReplicaKey } from "../../../src/raft/types.ts";
+import type { ReplicaKey } from "../../../src/engine/raft/types.ts";
 import type { Entry } from "./sim_disk.ts";
 
 /** A property that does not hold. */

@@ -1,6 +1,6 @@
 /** Virtual time: things that happen later, in order. */
 
-import { Heap } from "../../../src/core/collections/heap.ts";
+import { Heap } from "../../../src/common/core/collections/heap.ts";
 
 interface Task {
   readonly atMs: number;

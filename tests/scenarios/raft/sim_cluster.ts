@@ -3,12 +3,12 @@
  * coming, then everything is repaired and the cluster must get going again. A seed tells the whole story.
  */
 
-import { type NodeId, nodeId, type Uuid } from "../../../src/core/ids.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
+import { type NodeId, nodeId, type Uuid } from "../../../src/common/core/ids.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import { Prng } from "../../simulator/prng.ts";
-import type { RaftRequest, UpgradeKRaftVersionRequest } from "../../../src/raft/messages.ts";
-import type { Raft } from "../../../src/raft/raft.ts";
-import type { RaftConfig, Voter } from "../../../src/raft/types.ts";
+import type { RaftRequest, UpgradeKRaftVersionRequest } from "../../../src/engine/raft/messages.ts";
+import type { Raft } from "../../../src/engine/raft/raft.ts";
+import type { RaftConfig, Voter } from "../../../src/engine/raft/types.ts";
 import { Checkers, Violation } from "./checkers.ts";
 import { Schedule } from "./schedule.ts";
 import { SimNetwork } from "./sim_network.ts";

@@ -3,9 +3,9 @@
  * the newest snapshot. What a sync covers is fixed when it begins.
  */
 
-import { type LeaderEpoch, type Offset, offset } from "../../../src/core/ids.ts";
-import type { ControlRecord } from "../../../src/raft/effects.ts";
-import { INITIAL_QUORUM_STATE } from "../../../src/raft/types.ts";
+import { type LeaderEpoch, type Offset, offset } from "../../../src/common/core/ids.ts";
+import type { ControlRecord } from "../../../src/engine/raft/effects.ts";
+import { INITIAL_QUORUM_STATE } from "../../../src/engine/raft/types.ts";
 import type {
   EpochStart,
   KRaftVersionAt,
@@ -14,7 +14,7 @@ import type {
   QuorumState,
   Voter,
   VotersAt,
-} from "../../../src/raft/types.ts";
+} from "../../../src/engine/raft/types.ts";
 import type { Prng } from "../../simulator/prng.ts";
 
 export interface Entry {

@@ -1,18 +1,18 @@
 /** A driver for the real raft core over a simulated disk and network: slow, and able to die at any moment. */
 
-import type { NodeId, Uuid } from "../../../src/core/ids.ts";
-import { leaderEpoch, offset } from "../../../src/core/ids.ts";
+import type { NodeId, Uuid } from "../../../src/common/core/ids.ts";
+import { leaderEpoch, offset } from "../../../src/common/core/ids.ts";
 import type { Prng } from "../../simulator/prng.ts";
-import type { ControlRecord, Effect, EffectOf } from "../../../src/raft/effects.ts";
-import type { RaftEvent } from "../../../src/raft/events.ts";
+import type { ControlRecord, Effect, EffectOf } from "../../../src/engine/raft/effects.ts";
+import type { RaftEvent } from "../../../src/engine/raft/events.ts";
 import type {
   RaftReply,
   RaftRequest,
   RaftResponse,
   UpgradeKRaftVersionRequest,
-} from "../../../src/raft/messages.ts";
-import { Raft } from "../../../src/raft/raft.ts";
-import type { Endpoint, RaftConfig, ReplicaKey } from "../../../src/raft/types.ts";
+} from "../../../src/engine/raft/messages.ts";
+import { Raft } from "../../../src/engine/raft/raft.ts";
+import type { Endpoint, RaftConfig, ReplicaKey } from "../../../src/engine/raft/types.ts";
 import type { Checkers } from "./checkers.ts";
 import type { Schedule } from "./schedule.ts";
 import { controlRecords, type Entry, SimDisk, type Snapshot } from "./sim_disk.ts";

@@ -1,9 +1,9 @@
 /** A key that was deleted stays deleted on replicas that were away, restored or corrupt. */
 
 import assert from "node:assert/strict";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { BatchView, setBaseOffset } from "../../../src/records/batch.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { BatchView, setBaseOffset } from "../../../src/common/records/batch.ts";
 import { unlikeTables } from "../../simulator/checks/table_likeness.ts";
 import { place } from "../../simulator/disk/copies.ts";
 import type { Directory } from "../../simulator/disk/directory.ts";

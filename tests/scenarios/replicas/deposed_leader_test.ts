@@ -1,8 +1,8 @@
 /** A leader that does not know of its successor yet must not make consumers reset their offsets. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
 import { BOTH, StagedCluster } from "../staged_cluster.ts";
 import { fill } from "../two_replicas.ts";
 

@@ -1,8 +1,8 @@
 /** A leader that stops or is moved away gives up no record that its successor lacks. */
 
 import assert from "node:assert/strict";
-import { reportedMissing } from "../../../src/broker/repair/corrupt_replicas.ts";
-import { alterPartitionReassignments } from "../../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { reportedMissing } from "../../../src/engine/broker/repair/corrupt_replicas.ts";
+import { alterPartitionReassignments } from "../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { batch } from "../../harness/batches.ts";
 import { place } from "../../simulator/disk/copies.ts";
 import { BOTH, SMALL_SEGMENTS, StagedCluster, tableOf } from "../staged_cluster.ts";

@@ -1,12 +1,12 @@
 /** Replicas get lost segments back from each other, or name the loss. */
 
 import assert from "node:assert/strict";
-import { reportedMissing } from "../../../src/broker/repair/corrupt_replicas.ts";
-import { DiskError } from "../../../src/platform/disk.ts";
-import { BatchView } from "../../../src/records/batch.ts";
-import { emptyBatchOf } from "../../../src/records/batch_builder.ts";
+import { reportedMissing } from "../../../src/engine/broker/repair/corrupt_replicas.ts";
+import { DiskError } from "../../../src/common/platform/disk.ts";
+import { BatchView } from "../../../src/common/records/batch.ts";
+import { emptyBatchOf } from "../../../src/common/records/batch_builder.ts";
 import { batch } from "../../harness/batches.ts";
-import { setPartitionLeaderEpoch } from "../../../src/records/batch.ts";
+import { setPartitionLeaderEpoch } from "../../../src/common/records/batch.ts";
 import { place } from "../../simulator/disk/copies.ts";
 import type { Directory } from "../../simulator/disk/directory.ts";
 import { segmentFiles } from "../../simulator/disk/segment_files.ts";

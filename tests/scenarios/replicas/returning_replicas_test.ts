@@ -1,10 +1,10 @@
 /** Replicas that return, whole or as older copies, end up with the same records as the others. */
 
 import assert from "node:assert/strict";
-import { reportedMissing } from "../../../src/broker/repair/corrupt_replicas.ts";
-import { describeLogDirs } from "../../../src/protocol/messages/35_describe_log_dirs.ts";
-import { electLeaders } from "../../../src/protocol/messages/43_elect_leaders.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { reportedMissing } from "../../../src/engine/broker/repair/corrupt_replicas.ts";
+import { describeLogDirs } from "../../../src/common/protocol/messages/35_describe_log_dirs.ts";
+import { electLeaders } from "../../../src/common/protocol/messages/43_elect_leaders.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { batch } from "../../harness/batches.ts";
 import { fileOf, place } from "../../simulator/disk/copies.ts";
 import type { Directory } from "../../simulator/disk/directory.ts";

@@ -1,8 +1,8 @@
 /** Steps that the scenarios of this folder share. */
 
 import assert from "node:assert/strict";
-import { reportedMissing } from "../../../src/broker/repair/corrupt_replicas.ts";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
+import { reportedMissing } from "../../../src/engine/broker/repair/corrupt_replicas.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
 import { place } from "../../simulator/disk/copies.ts";
 import type { Directory } from "../../simulator/disk/directory.ts";
 import { segmentFiles } from "../../simulator/disk/segment_files.ts";

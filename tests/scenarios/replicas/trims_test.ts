@@ -1,8 +1,8 @@
 /** Trimmed records stay deleted on every replica, and a trim deletes no others. */
 
 import assert from "node:assert/strict";
-import { electLeaders } from "../../../src/protocol/messages/43_elect_leaders.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { electLeaders } from "../../../src/common/protocol/messages/43_elect_leaders.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { batch } from "../../harness/batches.ts";
 import { place } from "../../simulator/disk/copies.ts";
 import { SMALL_SEGMENTS, StagedCluster } from "../staged_cluster.ts";

@@ -1,15 +1,15 @@
 /** An unclean election loses only what follows the point where the logs diverge, and is named. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { addPartitionsToTxn } from "../../../src/protocol/messages/24_add_partitions_to_txn.ts";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { BatchView } from "../../../src/records/batch.ts";
-import { emptyBatchOf } from "../../../src/records/batch_builder.ts";
-import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { addPartitionsToTxn } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { BatchView } from "../../../src/common/records/batch.ts";
+import { emptyBatchOf } from "../../../src/common/records/batch_builder.ts";
+import { txnMarkerBatch } from "../../../src/common/records/txn_marker.ts";
 import { batch } from "../../harness/batches.ts";
 import { unlikeTables } from "../../simulator/checks/table_likeness.ts";
 import { place } from "../../simulator/disk/copies.ts";

@@ -4,7 +4,7 @@ import { alterConfigs, ResourceType } from "../../../src/client/admin/configs.ts
 import { abortTransaction } from "../../../src/client/admin/transactions.ts";
 import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
 import { ShareWorker } from "../../../src/client/share/worker.ts";
-import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
+import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
 import { Side } from "../../simulator/mirror/mirror_lab.ts";
 import type { TripCounter } from "./trip_counter.ts";
 

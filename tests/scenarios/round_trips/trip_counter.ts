@@ -1,11 +1,11 @@
 /** Counts the sequential round trips of commands and admin operations, which run far from a simulated cluster. */
 
 import assert from "node:assert/strict";
-import { operations } from "../../../src/admin/operations.ts";
+import { operations } from "../../../src/tools/admin/operations.ts";
 import { Cluster } from "../../../src/client/cluster.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import type { Platform } from "../../../src/platform/platform.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import type { Platform } from "../../../src/common/platform/platform.ts";
 import { soundLink } from "../../simulator/network/link.ts";
 import { simulateCommand } from "../simulated_command.ts";
 import { BOTH, StagedCluster } from "../staged_cluster.ts";

@@ -1,9 +1,9 @@
 /** Starts a cluster with corrupt files, and judges what it serves. */
 
 import assert from "node:assert/strict";
-import { type MissingRecords, reportedMissing } from "../../../src/broker/repair/corrupt_replicas.ts";
-import { parentOf } from "../../../src/log/files/paths.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
+import { type MissingRecords, reportedMissing } from "../../../src/engine/broker/repair/corrupt_replicas.ts";
+import { parentOf } from "../../../src/engine/log/files/paths.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
 import { fileOf, place } from "../../simulator/disk/copies.ts";
 import type { FileContent } from "../../simulator/disk/file_content.ts";
 import { type StagedCluster, tableOf } from "../staged_cluster.ts";

@@ -5,9 +5,9 @@
  */
 
 import assert from "node:assert/strict";
-import { messageOf } from "../../../src/core/errors.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { parentOf } from "../../../src/log/files/paths.ts";
+import { parentOf } from "../../../src/engine/log/files/paths.ts";
 import { damages, samplesOf } from "./corruptions.ts";
 import { type Changes, outcomeOf, OUTCOMES } from "./outcome.ts";
 import { TOPICS, type UsedDisks, useDisks } from "./used_disks.ts";

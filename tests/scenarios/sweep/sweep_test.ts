@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { messageOf } from "../../../src/core/errors.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
 import { Prng } from "../../simulator/prng.ts";
 import { IS_LONG, isSampled } from "../../harness/sample.ts";
 import { damages, kindOf, samplesOf } from "./corruptions.ts";

@@ -1,7 +1,7 @@
 /** The disks of a cluster that has done a bit of everything, so that they have every kind of file. */
 
 import assert from "node:assert/strict";
-import { deleteRecords } from "../../../src/protocol/messages/21_delete_records.ts";
+import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
 import type { Directory } from "../../simulator/disk/directory.ts";
 import { BOTH, type Served, SMALL_SEGMENTS, StagedCluster } from "../staged_cluster.ts";
 

@@ -3,7 +3,7 @@
  * and planned operations. It ends with paused processes or starved CPUs.
  */
 
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import type { Prng } from "../prng.ts";
 import { replicasByName, unlevelReplicas } from "../checks/replica_likeness.ts";
 import { tableOf } from "../checks/table_likeness.ts";

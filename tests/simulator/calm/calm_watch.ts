@@ -1,9 +1,9 @@
 /** Checks that a cluster in which nothing fails is left in peace. */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
-import { isPlanned } from "../../../src/broker/replica/role.ts";
-import type { MetadataChange } from "../../../src/metadata/change.ts";
-import type { MetadataImage, PartitionImage } from "../../../src/metadata/image.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
+import { isPlanned } from "../../../src/engine/broker/replica/role.ts";
+import type { MetadataChange } from "../../../src/common/metadata/change.ts";
+import type { MetadataImage, PartitionImage } from "../../../src/common/metadata/image.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { World } from "../world.ts";
 

@@ -1,13 +1,13 @@
 /** The work of an operator on an ordinary day. Each operation ends when the cluster is whole again. */
 
 import type { Prng } from "../prng.ts";
-import type { PartitionImage } from "../../../src/metadata/image.ts";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { electLeaders } from "../../../src/protocol/messages/43_elect_leaders.ts";
-import { alterPartitionReassignments } from "../../../src/protocol/messages/45_alter_partition_reassignments.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import type { Api, Decoded, Encodable } from "../../../src/protocol/schema.ts";
+import type { PartitionImage } from "../../../src/common/metadata/image.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { electLeaders } from "../../../src/common/protocol/messages/43_elect_leaders.ts";
+import { alterPartitionReassignments } from "../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import type { Api, Decoded, Encodable } from "../../../src/common/protocol/schema.ts";
 import type { ClientOptions } from "../clients/client_context.ts";
 import { Session } from "../clients/session.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
@@ -16,7 +16,7 @@ import type { CalmWatch } from "./calm_watch.ts";
 import { starve } from "./starvation.ts";
 import { readmitNode, removeNode } from "../../../src/client/admin/brokers.ts";
 import { clientCluster } from "../clients/streams/client_cluster.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import type { Boot } from "../machine.ts";
 
 export const operationNames = [

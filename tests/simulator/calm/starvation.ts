@@ -1,6 +1,6 @@
 /** Busy CPUs: each process runs for a moment, and then waits for the operating system to schedule it again. */
 
-import { sum } from "../../../src/core/collections/lists.ts";
+import { sum } from "../../../src/common/core/collections/lists.ts";
 import type { Prng } from "../prng.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 import type { Machine } from "../machine.ts";

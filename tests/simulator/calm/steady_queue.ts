@@ -1,11 +1,11 @@
 /** A service that sends jobs at a steady rate, and its workers. On a calm day each job runs exactly once. */
 
 import type { Prng } from "../prng.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import type { ClientAccess } from "../../../src/package/client/access.ts";
 import { connectWith } from "../../../src/package/client/client.ts";
 import type { Client } from "../../../src/package/client/index.d.cts";
-import type { Timers } from "../../../src/platform/platform.ts";
+import type { Timers } from "../../../src/common/platform/platform.ts";
 import type { ClientContext } from "../clients/client_context.ts";
 import { clusterOptions } from "../clients/streams/client_cluster.ts";
 

@@ -1,6 +1,6 @@
 /** Writes to one partition at a steady rate without waiting for replicas, like a producer with `acks=1`. */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
 import type { Prng } from "../prng.ts";
 import { batch } from "../../harness/batches.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";

@@ -9,7 +9,7 @@ import { Fetcher } from "../../../src/client/consumer/fetcher.ts";
 import { mustSucceed } from "../../../src/client/errors.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import type { Prng } from "../prng.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import type { ClientContext } from "../clients/client_context.ts";
 import { clientCluster, clusterOptions } from "../clients/streams/client_cluster.ts";
 import type { SimNode } from "../cluster/sim_node.ts";

@@ -3,8 +3,8 @@
  * wait, timer, file or connection is left when all clients are gone.
  */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
-import type { Uuid } from "../../../src/core/ids.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
+import type { Uuid } from "../../../src/common/core/ids.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { Directory } from "../disk/directory.ts";
 import type { Life } from "../life.ts";

@@ -1,8 +1,8 @@
 /** Checks the files of a stopped node: every segment must contain complete, valid batches without gaps. */
 
-import { decodeCheckpoint } from "../../../src/log/files/checkpoint_file.ts";
-import { LOG_START_OFFSET_CHECKPOINT, SPLIT_MARKER } from "../../../src/log/files/file_names.ts";
-import { BatchCursor, verifyBatch } from "../../../src/records/batch.ts";
+import { decodeCheckpoint } from "../../../src/engine/log/files/checkpoint_file.ts";
+import { LOG_START_OFFSET_CHECKPOINT, SPLIT_MARKER } from "../../../src/engine/log/files/file_names.ts";
+import { BatchCursor, verifyBatch } from "../../../src/common/records/batch.ts";
 import type { FileContent } from "../disk/file_content.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 import type { World } from "../world.ts";

@@ -1,9 +1,9 @@
 /** Checks all nodes regularly, and whenever their metadata change. */
 
 import type { WatchedParts } from "../../../src/node/node.ts";
-import type { Partition } from "../../../src/broker/replica/partition.ts";
-import type { MetadataChange } from "../../../src/metadata/change.ts";
-import { METADATA_LOG } from "../../../src/quorum/files/metadata_log.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
+import type { MetadataChange } from "../../../src/common/metadata/change.ts";
+import { METADATA_LOG } from "../../../src/engine/quorum/files/metadata_log.ts";
 import type { ClientContext } from "../clients/client_context.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { Directory } from "../disk/directory.ts";

@@ -3,8 +3,8 @@
  * bytes, except for deleted records. Reads the files of the simulated disks, not the memory of processes.
  */
 
-import { LOG_SUFFIX, offsetName, offsetOfName } from "../../../src/log/files/file_names.ts";
-import { BatchCursor } from "../../../src/records/batch.ts";
+import { LOG_SUFFIX, offsetName, offsetOfName } from "../../../src/engine/log/files/file_names.ts";
+import { BatchCursor } from "../../../src/common/records/batch.ts";
 import type { Directory } from "../disk/directory.ts";
 import { FileContent } from "../disk/file_content.ts";
 import type { Findings } from "../findings.ts";

@@ -1,8 +1,8 @@
 /** Watches the calls by which a replica gives records up. */
 
-import { commonEnd, historyOf } from "../../../src/broker/repair/other_replicas.ts";
-import type { Partition } from "../../../src/broker/replica/partition.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
+import { commonEnd, historyOf } from "../../../src/engine/broker/repair/other_replicas.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 import type { Findings } from "../findings.ts";

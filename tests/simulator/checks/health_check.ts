@@ -4,7 +4,7 @@
  */
 
 import { NodeHealth } from "../../../src/node/http/health.ts";
-import type { NodeId } from "../../../src/core/ids.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 import type { World } from "../world.ts";

@@ -1,6 +1,6 @@
 /** Compares data of different nodes, most of which is the same. */
 
-import { PersistentMap } from "../../../src/metadata/persistent_map.ts";
+import { PersistentMap } from "../../../src/common/metadata/persistent_map.ts";
 
 /**
  * Whether two values are equal, in the same order: numbers, strings, arrays, maps and plain objects of these. Other

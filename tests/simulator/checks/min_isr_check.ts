@@ -4,7 +4,7 @@
  * Also, a leader that recovers its lost log tail from another replica adopts that replica's high watermark.
  */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
 import type { Findings } from "../findings.ts";
 
 /** The last observed state of a leader with too few in-sync replicas. */

@@ -1,7 +1,7 @@
 /** Compares the replicas of each partition after all faults have ended: then they must be equal. */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
-import type { EpochEntry } from "../../../src/log/files/leader_epoch_cache.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
+import type { EpochEntry } from "../../../src/engine/log/files/leader_epoch_cache.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 

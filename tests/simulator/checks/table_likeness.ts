@@ -1,10 +1,10 @@
 /** Compares what a reader of committed records would make of each replica of a compacted log. */
 
-import type { Long } from "../../../src/core/bytes/long.ts";
-import { LOG_SUFFIX, SWAP_SUFFIX } from "../../../src/log/files/file_names.ts";
-import { BatchCursor } from "../../../src/records/batch.ts";
-import { readControlKey } from "../../../src/records/control_record.ts";
-import { RecordCursor } from "../../../src/records/record.ts";
+import type { Long } from "../../../src/common/core/bytes/long.ts";
+import { LOG_SUFFIX, SWAP_SUFFIX } from "../../../src/engine/log/files/file_names.ts";
+import { BatchCursor } from "../../../src/common/records/batch.ts";
+import { readControlKey } from "../../../src/common/records/control_record.ts";
+import { RecordCursor } from "../../../src/common/records/record.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { Directory } from "../disk/directory.ts";
 import { type SegmentFile, segmentFiles } from "../disk/segment_files.ts";

@@ -1,7 +1,7 @@
 /** Checks that no broker copies its new replicas faster than `rebalance.throttle.bytes.per.second` allows. */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
-import { sum } from "../../../src/core/collections/lists.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
+import { sum } from "../../../src/common/core/collections/lists.ts";
 import type { SimNode } from "../cluster/sim_node.ts";
 import type { World } from "../world.ts";
 

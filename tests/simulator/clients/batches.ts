@@ -1,9 +1,9 @@
 /** Encodes the values of a simulation as record batches, and decodes them. */
 
-import { decodeUtf8, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { batches, type BatchView, verifyBatch } from "../../../src/records/batch.ts";
-import { BatchBuilder, type BatchOptions } from "../../../src/records/batch_builder.ts";
-import { type RecordHeader, recordsOf } from "../../../src/records/record.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { batches, type BatchView, verifyBatch } from "../../../src/common/records/batch.ts";
+import { BatchBuilder, type BatchOptions } from "../../../src/common/records/batch_builder.ts";
+import { type RecordHeader, recordsOf } from "../../../src/common/records/record.ts";
 import type { ReadRecord } from "../model/partition_history.ts";
 import { isTombstone, keyOfName, nameOfBytes, nameOfValue } from "../model/record_values.ts";
 

@@ -1,8 +1,8 @@
 /** The state that all clients of a simulation share. */
 
 import type { Prng } from "../prng.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
-import type { Platform } from "../../../src/platform/platform.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
+import type { Platform } from "../../../src/common/platform/platform.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { CommittedOffsets } from "../model/committed_offsets.ts";
 import { GroupAssignments } from "../model/group_assignments.ts";

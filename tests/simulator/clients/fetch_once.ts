@@ -1,7 +1,7 @@
 /** One fetch from several partitions of a topic, as consumers send it: one request for each node involved. */
 
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
 import type { ReadRecord } from "../model/partition_history.ts";
 import type { Asked, FetchPlace, PartitionReader } from "./partition_reader.ts";
 import { IncrementalFetch } from "./incremental_fetch.ts";

@@ -3,9 +3,9 @@
  * without an acknowledgement: each record must be in the log once and in order (KIP-98).
  */
 
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
 import type { Moment, PartitionHistory } from "../model/partition_history.ts";
 import { makeValue, nameOfValue } from "../model/record_values.ts";
 import type { KnownTopic } from "../model/topic_catalog.ts";

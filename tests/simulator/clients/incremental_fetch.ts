@@ -3,7 +3,7 @@
  * have changed, and responses only the partitions with new data.
  */
 
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import type { KnownTopic } from "../model/topic_catalog.ts";
 
 /** The fetch parameters of one partition. */

@@ -1,9 +1,9 @@
 /** A user whom an ACL excludes from a group. Every broker must enforce the ACL, whatever happens to the cluster. */
 
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { createAcls } from "../../../src/protocol/messages/30_create_acls.ts";
-import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/security/acl/names.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { createAcls } from "../../../src/common/protocol/messages/30_create_acls.ts";
+import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/common/security/acl/names.ts";
 import type { ClientOptions } from "./client_context.ts";
 import { Session } from "./session.ts";
 import { SessionClient } from "./client.ts";

@@ -1,10 +1,10 @@
 /** Reads one partition from an offset on, and compares every response with what is known. */
 
 import type { ClientConnection } from "../../../src/client/connection/connection.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import type { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import type { Decoded } from "../../../src/protocol/schema.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import type { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import type { Decoded } from "../../../src/common/protocol/schema.ts";
 import type {
   BoundFloors,
   Bounds,

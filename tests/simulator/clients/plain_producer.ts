@@ -1,8 +1,8 @@
 /** Produces with acks 0, 1 and all, and never sends anything twice. */
 
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import type { Decoded } from "../../../src/protocol/schema.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import type { Decoded } from "../../../src/common/protocol/schema.ts";
 import type { Moment, PartitionHistory } from "../model/partition_history.ts";
 import { makeValue, nameOfValue } from "../model/record_values.ts";
 import type { KnownTopic } from "../model/topic_catalog.ts";

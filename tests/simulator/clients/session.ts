@@ -4,17 +4,17 @@
  */
 
 import { ClientConnection, type SendOptions } from "../../../src/client/connection/connection.ts";
-import { DecodeError, messageOf } from "../../../src/core/errors.ts";
+import { DecodeError, messageOf } from "../../../src/common/core/errors.ts";
 import type { Prng } from "../prng.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { formatAddress, isSameAddress } from "../../../src/platform/network/address.ts";
-import { type Address, NetworkError } from "../../../src/platform/network/network.ts";
-import type { Platform } from "../../../src/platform/platform.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import type { Api, Decoded, Encodable } from "../../../src/protocol/schema.ts";
-import type { ClientLogin } from "../../../src/security/sasl/client_login.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { formatAddress, isSameAddress } from "../../../src/common/platform/network/address.ts";
+import { type Address, NetworkError } from "../../../src/common/platform/network/network.ts";
+import type { Platform } from "../../../src/common/platform/platform.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import type { Api, Decoded, Encodable } from "../../../src/common/protocol/schema.ts";
+import type { ClientLogin } from "../../../src/common/security/sasl/client_login.ts";
 import { loginOf, type SimUser } from "../cluster/cluster_logins.ts";
 import type { KnownTopic } from "../model/topic_catalog.ts";
 import type { ClientContext, ClientOptions } from "./client_context.ts";

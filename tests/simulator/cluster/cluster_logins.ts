@@ -3,7 +3,7 @@
  * SCRAM salts passwords on threads that a simulation cannot repeat.
  */
 
-import { type ClientLogin, plainLogin } from "../../../src/security/sasl/client_login.ts";
+import { type ClientLogin, plainLogin } from "../../../src/common/security/sasl/client_login.ts";
 
 /** The users: nodes, which may do everything; clients; and a user whom an ACL excludes. */
 export type SimUser = "node" | "client" | "outsider";

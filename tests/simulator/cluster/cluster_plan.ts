@@ -1,7 +1,7 @@
 /** The structure of a simulated cluster, and its guarantees for clients; both follow from the seed. */
 
 import type { Prng } from "../prng.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 
 /** The roles of a node, as `process.roles` has them. */
 export type NodeRole = "broker" | "controller";

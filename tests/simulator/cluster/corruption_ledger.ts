@@ -1,7 +1,7 @@
 /** The corruption that faults have done to the files of replicas, until the nodes have repaired it. */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
-import { LOG_SUFFIX } from "../../../src/log/files/file_names.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
+import { LOG_SUFFIX } from "../../../src/engine/log/files/file_names.ts";
 import type { FileContent } from "../disk/file_content.ts";
 import type { SimNode } from "./sim_node.ts";
 

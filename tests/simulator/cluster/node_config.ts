@@ -4,7 +4,7 @@
  */
 
 import type { Safeguards } from "../clients/client_context.ts";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import type { Prng } from "../prng.ts";
 import { loginSettings } from "./cluster_logins.ts";
 import { type ClusterPlan, clusterSettings, type NodePlan } from "./cluster_plan.ts";

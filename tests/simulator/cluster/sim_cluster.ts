@@ -1,14 +1,14 @@
 /** All nodes of a simulated cluster, and their history. */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
-import { partitionForName } from "../../../src/core/bytes/java_hash.ts";
-import type { NodeId, Uuid } from "../../../src/core/ids.ts";
-import { isInternalTopic, OFFSETS_TOPIC } from "../../../src/core/topic_names.ts";
-import { type MetadataImage, type PartitionImage, topicConfigs } from "../../../src/metadata/image.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
+import { partitionForName } from "../../../src/common/core/bytes/java_hash.ts";
+import type { NodeId, Uuid } from "../../../src/common/core/ids.ts";
+import { isInternalTopic, OFFSETS_TOPIC } from "../../../src/common/core/topic_names.ts";
+import { type MetadataImage, type PartitionImage, topicConfigs } from "../../../src/common/metadata/image.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import type { Moment } from "../model/partition_history.ts";
-import type { Voter } from "../../../src/raft/types.ts";
-import { RUNNING_MARKER } from "../../../src/log/files/file_names.ts";
+import type { Voter } from "../../../src/engine/raft/types.ts";
+import { RUNNING_MARKER } from "../../../src/engine/log/files/file_names.ts";
 import { FileContent } from "../disk/file_content.ts";
 import type { Death } from "../life.ts";
 import type { Link } from "../network/link.ts";

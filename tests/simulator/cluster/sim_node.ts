@@ -1,20 +1,20 @@
 /** A node of a simulated cluster: the production node on a simulated machine, which crashes and comes back. */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
 import { UnreachableError } from "../../../src/client/errors.ts";
-import type { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { messageOf } from "../../../src/core/errors.ts";
-import type { LogFields } from "../../../src/core/logger.ts";
-import { formatDirectory, hasMetadata } from "../../../src/data_dir/format_mark.ts";
-import { parsePartitionDirectoryName } from "../../../src/log/files/file_names.ts";
-import { type MetadataImage, topicConfigs } from "../../../src/metadata/image.ts";
-import { MirrorService } from "../../../src/mirror/mirror_service.ts";
+import type { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
+import type { LogFields } from "../../../src/common/core/logger.ts";
+import { formatDirectory, hasMetadata } from "../../../src/engine/data_dir/format_mark.ts";
+import { parsePartitionDirectoryName } from "../../../src/engine/log/files/file_names.ts";
+import { type MetadataImage, topicConfigs } from "../../../src/common/metadata/image.ts";
+import { MirrorService } from "../../../src/node/mirror/mirror_service.ts";
 import { Node, type NodeOptions, type WatchedParts } from "../../../src/node/node.ts";
 import { RemoteStorage } from "../../../src/node/remote_storage.ts";
-import { type Disk, DiskError } from "../../../src/platform/disk.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
-import { quorumVoters } from "../../../src/quorum/raft_config.ts";
-import type { TierTimes } from "../../../src/tier/tier_times.ts";
+import { type Disk, DiskError } from "../../../src/common/platform/disk.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
+import { quorumVoters } from "../../../src/engine/quorum/raft_config.ts";
+import type { TierTimes } from "../../../src/engine/tier/tier_times.ts";
 import { brokerAddress, type NodePlan } from "./cluster_plan.ts";
 import type { Death, Life } from "../life.ts";
 import type { Machine } from "../machine.ts";

@@ -3,7 +3,7 @@
  * directory makes them durable. A power cut keeps any prefix of the unsynced changes.
  */
 
-import { compareTexts } from "../../../src/core/collections/lists.ts";
+import { compareTexts } from "../../../src/common/core/collections/lists.ts";
 import { FileContent, type Luck } from "./file_content.ts";
 
 /** A file or a directory, whatever its names are. */

@@ -1,6 +1,6 @@
 /** The disk of a machine: its content survives the end of processes, and partly a power cut. */
 
-import { DiskError } from "../../../src/platform/disk.ts";
+import { DiskError } from "../../../src/common/platform/disk.ts";
 import type { Life } from "../life.ts";
 import { changeNames, Directory, type Entry } from "./directory.ts";
 import { FileContent, type Luck } from "./file_content.ts";

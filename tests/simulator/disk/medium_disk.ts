@@ -11,8 +11,8 @@ import {
   type DiskFile,
   type DiskSpace,
   type OpenOptions,
-} from "../../../src/platform/disk.ts";
-import { WritesInTurn } from "../../../src/platform/writes_in_turn.ts";
+} from "../../../src/common/platform/disk.ts";
+import { WritesInTurn } from "../../../src/common/platform/writes_in_turn.ts";
 import type { Life } from "../life.ts";
 import { changeNames, Directory, type Entry } from "./directory.ts";
 import type { DiskAction, DiskFaults } from "./disk_faults.ts";

@@ -1,7 +1,7 @@
 /** Reads the segments in the directory of a log on a simulated disk, without the help of a process. */
 
-import { LOG_SUFFIX, offsetOfName } from "../../../src/log/files/file_names.ts";
-import { BatchCursor, verifyBatch } from "../../../src/records/batch.ts";
+import { LOG_SUFFIX, offsetOfName } from "../../../src/engine/log/files/file_names.ts";
+import { BatchCursor, verifyBatch } from "../../../src/common/records/batch.ts";
 import type { Directory } from "./directory.ts";
 import { FileContent } from "./file_content.ts";
 

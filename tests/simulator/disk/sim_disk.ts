@@ -1,6 +1,6 @@
 /** The disk of a simulated process: its operations take virtual time, and the seed makes some of them fail. */
 
-import { DiskError } from "../../../src/platform/disk.ts";
+import { DiskError } from "../../../src/common/platform/disk.ts";
 import { never } from "../life.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { DiskAction } from "./disk_faults.ts";

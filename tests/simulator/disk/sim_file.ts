@@ -1,7 +1,7 @@
 /** An open file of a simulated process. */
 
-import { assert } from "../../../src/core/assert.ts";
-import { DiskError, type DiskFile } from "../../../src/platform/disk.ts";
+import { assert } from "../../../src/common/core/assert.ts";
+import { DiskError, type DiskFile } from "../../../src/common/platform/disk.ts";
 import type { FileContent } from "./file_content.ts";
 import type { MediumDisk } from "./medium_disk.ts";
 

@@ -3,11 +3,11 @@
  * partition may be hit, as long as a good copy of each batch is left on another one.
  */
 
-import type { Partition } from "../../../src/broker/replica/partition.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
 import type { Prng } from "../prng.ts";
-import { CLEAN_SHUTDOWN_MARKER, INVENTORY, LOG_SUFFIX } from "../../../src/log/files/file_names.ts";
-import { baseName, parentOf } from "../../../src/log/files/paths.ts";
-import { BATCH_HEADER_BYTES, LOG_OVERHEAD_BYTES, MAGIC_AT } from "../../../src/records/batch.ts";
+import { CLEAN_SHUTDOWN_MARKER, INVENTORY, LOG_SUFFIX } from "../../../src/engine/log/files/file_names.ts";
+import { baseName, parentOf } from "../../../src/engine/log/files/paths.ts";
+import { BATCH_HEADER_BYTES, LOG_OVERHEAD_BYTES, MAGIC_AT } from "../../../src/common/records/batch.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { Directory } from "../disk/directory.ts";
 import { FileContent } from "../disk/file_content.ts";

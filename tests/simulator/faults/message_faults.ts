@@ -1,9 +1,9 @@
 /** Faults that are triggered by a message: delayed messages, and voters that end right after their vote. */
 
-import { SHUTDOWN_TIMEOUT_MS } from "../../../src/broker/controller_link/lifecycle.ts";
+import { SHUTDOWN_TIMEOUT_MS } from "../../../src/engine/broker/controller_link/lifecycle.ts";
 import type { Prng } from "../prng.ts";
-import type { AlterPartitionRequest } from "../../../src/protocol/messages/56_alter_partition.ts";
-import type { BrokerHeartbeatRequest } from "../../../src/protocol/messages/63_broker_heartbeat.ts";
+import type { AlterPartitionRequest } from "../../../src/common/protocol/messages/56_alter_partition.ts";
+import type { BrokerHeartbeatRequest } from "../../../src/common/protocol/messages/63_broker_heartbeat.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { soundLink } from "../network/link.ts";
 import type { ConnectionPair } from "../network/connection_pair.ts";

@@ -1,8 +1,8 @@
 /** Objects disappear from the store. One good copy of each batch is left, in the store or on the disks. */
 
 import type { Prng } from "../prng.ts";
-import { claimKey } from "../../../src/tier/history/claim.ts";
-import { fieldsOfId, newObjectId } from "../../../src/tier/history/history.ts";
+import { claimKey } from "../../../src/engine/tier/history/claim.ts";
+import { fieldsOfId, newObjectId } from "../../../src/engine/tier/history/history.ts";
 import {
   baseOffsetOf,
   idOfKey,
@@ -11,8 +11,8 @@ import {
   MANIFEST,
   partitionPrefix,
   SUMMARY,
-} from "../../../src/tier/catalogue/object_keys.ts";
-import { SEGMENT_PARTS } from "../../../src/tier/catalogue/partition_objects.ts";
+} from "../../../src/engine/tier/catalogue/object_keys.ts";
+import { SEGMENT_PARTS } from "../../../src/engine/tier/catalogue/partition_objects.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { Bucket } from "../store/bucket.ts";
 import { tieredPartitions } from "../store/stranger_segments.ts";

@@ -1,11 +1,11 @@
 /** Restored copies: the disk of one node, and the store's objects from the period that a restore has discarded. */
 
 import type { Prng } from "../prng.ts";
-import { storeUseOf } from "../../../src/metadata/store_use.ts";
-import { METADATA_LOG } from "../../../src/quorum/files/metadata_log.ts";
-import { claimKey, encodeClaim } from "../../../src/tier/history/claim.ts";
-import { newObjectId } from "../../../src/tier/history/history.ts";
-import { startKey } from "../../../src/tier/catalogue/object_keys.ts";
+import { storeUseOf } from "../../../src/common/metadata/store_use.ts";
+import { METADATA_LOG } from "../../../src/engine/quorum/files/metadata_log.ts";
+import { claimKey, encodeClaim } from "../../../src/engine/tier/history/claim.ts";
+import { newObjectId } from "../../../src/engine/tier/history/history.ts";
+import { startKey } from "../../../src/engine/tier/catalogue/object_keys.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import { copyOf, place } from "../disk/copies.ts";
 import { Directory } from "../disk/directory.ts";

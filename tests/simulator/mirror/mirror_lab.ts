@@ -1,25 +1,25 @@
 /** Two simulated clusters in one world, with a client for each. */
 
 import assert from "node:assert/strict";
-import { createMirror } from "../../../src/admin/mirrors/change.ts";
-import { describeMirror, type MirrorStatus } from "../../../src/admin/mirrors/status.ts";
-import type { GivenInput } from "../../../src/admin/operation.ts";
+import { createMirror } from "../../../src/tools/admin/mirrors/change.ts";
+import { describeMirror, type MirrorStatus } from "../../../src/tools/admin/mirrors/status.ts";
+import type { GivenInput } from "../../../src/tools/admin/operation.ts";
 import { createMissingTopics } from "../../../src/client/admin/topics.ts";
 import { Cluster } from "../../../src/client/cluster.ts";
 import { fetchOnce } from "../../../src/client/consumer/fetch_once.ts";
 import { startingPoints } from "../../../src/client/consumer/positions.ts";
 import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
-import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
-import { leaveGroup } from "../../../src/protocol/messages/13_leave_group.ts";
+import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
+import { leaveGroup } from "../../../src/common/protocol/messages/13_leave_group.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
 import type { TopicPartition } from "../../../src/client/leaders.ts";
 import type { Isolation } from "../../../src/client/offsets.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { storeRecords } from "../../../src/client/producer/store_records.ts";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { encodeUtf8, textOf } from "../../../src/core/bytes/utf8.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { formatAddress } from "../../../src/platform/network/address.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { encodeUtf8, textOf } from "../../../src/common/core/bytes/utf8.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { formatAddress } from "../../../src/common/platform/network/address.ts";
 import { type ClusterPlan, clusterSettings, type NodePlan } from "../cluster/cluster_plan.ts";
 import { SimCluster } from "../cluster/sim_cluster.ts";
 import { SimNode } from "../cluster/sim_node.ts";

@@ -5,8 +5,8 @@
  */
 
 import assert from "node:assert/strict";
-import { promoteMirror } from "../../../src/admin/mirrors/promote.ts";
-import { verifyMirror } from "../../../src/admin/mirrors/verify.ts";
+import { promoteMirror } from "../../../src/tools/admin/mirrors/promote.ts";
+import { verifyMirror } from "../../../src/tools/admin/mirrors/verify.ts";
 import { trimPartitions } from "../../../src/client/admin/topics.ts";
 import { Cluster } from "../../../src/client/cluster.ts";
 import { keyOf } from "../../../src/client/group/topic_partitions.ts";
@@ -15,7 +15,7 @@ import { findOffsets, LATEST } from "../../../src/client/offsets.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { storeRecords } from "../../../src/client/producer/store_records.ts";
 import { TransactionalProducer } from "../../../src/client/transactions/transactional_producer.ts";
-import { messageOf } from "../../../src/core/errors.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
 import { Prng } from "../prng.ts";
 import type { Host } from "../scheduler.ts";
 import { MIRROR, MirrorLab, type ReadRecord, recordOf, TRANSACTIONS } from "./mirror_lab.ts";

@@ -1,20 +1,20 @@
 /** Makes a simulated source behave like other vendors' brokers, by changing the frames that mirrors receive. */
 
-import type { MirrorBroker } from "../../../src/broker/mirror_host.ts";
-import { ByteReader, ByteWriter, concatenate } from "../../../src/core/bytes/bytes.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import type { MirrorNode } from "../../../src/mirror/context.ts";
-import { MirrorService } from "../../../src/mirror/mirror_service.ts";
-import { type Connection, type Network, NetworkError } from "../../../src/platform/network/network.ts";
-import type { Timers } from "../../../src/platform/platform.ts";
-import { codecOf } from "../../../src/protocol/codec.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import type { Api, Decoded } from "../../../src/protocol/schema.ts";
-import { BatchCursor } from "../../../src/records/batch.ts";
+import type { MirrorBroker } from "../../../src/engine/broker/mirror_host.ts";
+import { ByteReader, ByteWriter, concatenate } from "../../../src/common/core/bytes/bytes.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import type { MirrorNode } from "../../../src/node/mirror/context.ts";
+import { MirrorService } from "../../../src/node/mirror/mirror_service.ts";
+import { type Connection, type Network, NetworkError } from "../../../src/common/platform/network/network.ts";
+import type { Timers } from "../../../src/common/platform/platform.ts";
+import { codecOf } from "../../../src/common/protocol/codec.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import type { Api, Decoded } from "../../../src/common/protocol/schema.ts";
+import { BatchCursor } from "../../../src/common/records/batch.ts";
 import { FrameSplitter } from "../network/frame_splitter.ts";
 
 /** The throttle time, and the time that a fetch without records waits. */

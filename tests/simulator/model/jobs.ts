@@ -3,7 +3,7 @@
  * so most rules compare leader epochs.
  */
 
-import { addTo } from "../../../src/core/collections/lists.ts";
+import { addTo } from "../../../src/common/core/collections/lists.ts";
 import type { Findings } from "../findings.ts";
 
 /** The value of a record. */

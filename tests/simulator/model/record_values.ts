@@ -3,7 +3,7 @@
  * records have none (tombstones): their names are in a header.
  */
 
-import { decodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { decodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import type { Prng } from "../prng.ts";
 
 /** A value: the producer's name, an increasing number, and padding derived from both. */

@@ -1,7 +1,7 @@
 /** A connection between two processes: its two ends, what is between them, and everything that can end it. */
 
-import { formatAddress } from "../../../src/platform/network/address.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import { formatAddress } from "../../../src/common/platform/network/address.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import type { Death, Life } from "../life.ts";
 import type { Fabric } from "./fabric.ts";
 import { Flow } from "./flow.ts";

@@ -1,8 +1,8 @@
 /** The network between all machines of a simulation. */
 
 import type { Prng } from "../prng.ts";
-import { formatAddress } from "../../../src/platform/network/address.ts";
-import type { Address } from "../../../src/platform/network/network.ts";
+import { formatAddress } from "../../../src/common/platform/network/address.ts";
+import type { Address } from "../../../src/common/platform/network/network.ts";
 import type { Death, Life } from "../life.ts";
 import type { Scheduler } from "../scheduler.ts";
 import { Link } from "./link.ts";

@@ -3,9 +3,9 @@
  * unread are limited, so that a slow reader slows its writer.
  */
 
-import { concatenate } from "../../../src/core/bytes/bytes.ts";
-import { extendCrc32c } from "../../../src/records/checksums/crc32c.ts";
-import { Deque } from "../../../src/core/collections/deque.ts";
+import { concatenate } from "../../../src/common/core/bytes/bytes.ts";
+import { extendCrc32c } from "../../../src/common/records/checksums/crc32c.ts";
+import { Deque } from "../../../src/common/core/collections/deque.ts";
 import type { ScheduledEvent, Scheduler } from "../scheduler.ts";
 import { copyOf } from "../byte_copies.ts";
 import { GIVE_UP_US, type Link } from "./link.ts";

@@ -1,13 +1,13 @@
 /** One end of a connection between two processes. */
 
-import { assert } from "../../../src/core/assert.ts";
+import { assert } from "../../../src/common/core/assert.ts";
 import {
   type Address,
   type Connection,
   type FileRange,
   NetworkError,
   type NetworkErrorCode,
-} from "../../../src/platform/network/network.ts";
+} from "../../../src/common/platform/network/network.ts";
 import { readSent } from "../disk/sim_file.ts";
 import { type Life, never } from "../life.ts";
 import type { Scheduler } from "../scheduler.ts";

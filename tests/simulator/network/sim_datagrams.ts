@@ -1,8 +1,8 @@
 /** Datagrams as one process sees them: they use the same links as connections, and some are lost. */
 
-import type { Datagrams, DatagramSocket } from "../../../src/platform/network/datagrams.ts";
-import { formatAddress } from "../../../src/platform/network/address.ts";
-import { type Address, NetworkError } from "../../../src/platform/network/network.ts";
+import type { Datagrams, DatagramSocket } from "../../../src/common/platform/network/datagrams.ts";
+import { formatAddress } from "../../../src/common/platform/network/address.ts";
+import { type Address, NetworkError } from "../../../src/common/platform/network/network.ts";
 import type { Life } from "../life.ts";
 import { Sockets } from "./sockets.ts";
 import { copyOf } from "../byte_copies.ts";

@@ -1,7 +1,7 @@
 /** A listening socket of a simulated process. */
 
-import { AcceptQueue } from "../../../src/platform/network/accept_queue.ts";
-import type { Address, Connection, Listener } from "../../../src/platform/network/network.ts";
+import { AcceptQueue } from "../../../src/common/platform/network/accept_queue.ts";
+import type { Address, Connection, Listener } from "../../../src/common/platform/network/network.ts";
 import { type Life, never } from "../life.ts";
 import type { Scheduler } from "../scheduler.ts";
 

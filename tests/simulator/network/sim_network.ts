@@ -1,13 +1,13 @@
 /** The network as one process sees it. */
 
-import { formatAddress } from "../../../src/platform/network/address.ts";
+import { formatAddress } from "../../../src/common/platform/network/address.ts";
 import {
   type Address,
   type Connection,
   type Listener,
   type Network,
   NetworkError,
-} from "../../../src/platform/network/network.ts";
+} from "../../../src/common/platform/network/network.ts";
 import { never } from "../life.ts";
 import { GIVE_UP_US } from "./link.ts";
 import { SimListener } from "./sim_listener.ts";

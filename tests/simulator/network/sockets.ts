@@ -1,6 +1,6 @@
 /** The sockets of one process, of whatever kind: the network they are in, and the addresses that they may have. */
 
-import { type Address, NetworkError } from "../../../src/platform/network/network.ts";
+import { type Address, NetworkError } from "../../../src/common/platform/network/network.ts";
 import type { Life } from "../life.ts";
 import type { Fabric, HostState } from "./fabric.ts";
 

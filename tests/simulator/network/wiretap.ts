@@ -1,19 +1,19 @@
 /** Observes the requests of nodes to controllers as they are sent: a node must be able to keep the promises in them. */
 
-import { ByteReader } from "../../../src/core/bytes/bytes.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { fetch, type FetchRequest } from "../../../src/protocol/messages/01_fetch.ts";
-import { vote, type VoteRequest } from "../../../src/protocol/messages/52_vote.ts";
+import { ByteReader } from "../../../src/common/core/bytes/bytes.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { fetch, type FetchRequest } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { vote, type VoteRequest } from "../../../src/common/protocol/messages/52_vote.ts";
 import {
   alterPartition,
   type AlterPartitionRequest,
-} from "../../../src/protocol/messages/56_alter_partition.ts";
+} from "../../../src/common/protocol/messages/56_alter_partition.ts";
 import {
   brokerHeartbeat,
   type BrokerHeartbeatRequest,
-} from "../../../src/protocol/messages/63_broker_heartbeat.ts";
-import type { Api, Decoded } from "../../../src/protocol/schema.ts";
+} from "../../../src/common/protocol/messages/63_broker_heartbeat.ts";
+import type { Api, Decoded } from "../../../src/common/protocol/schema.ts";
 import { FrameSplitter } from "./frame_splitter.ts";
 import type { ConnectionPair } from "./connection_pair.ts";
 

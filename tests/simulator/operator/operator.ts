@@ -3,9 +3,9 @@
  * the advice of refusals and of `doctor`. A message without advice that works is a finding.
  */
 
-import type { MetadataImage } from "../../../src/metadata/image.ts";
-import { COMMIT_MARK } from "../../../src/quorum/files/commit_mark.ts";
-import { METADATA_LOG } from "../../../src/quorum/files/metadata_log.ts";
+import type { MetadataImage } from "../../../src/common/metadata/image.ts";
+import { COMMIT_MARK } from "../../../src/engine/quorum/files/commit_mark.ts";
+import { METADATA_LOG } from "../../../src/engine/quorum/files/metadata_log.ts";
 import { type CommandResult, runCommand } from "../command.ts";
 import { place } from "../disk/copies.ts";
 import type { Directory } from "../disk/directory.ts";

@@ -1,8 +1,8 @@
 /** A machine with a Sluice service, as an operator sees it: a command line, a disk, and what its log says at an exit. */
 
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import { UnreachableError } from "../../../src/client/errors.ts";
-import { messageOf, UsageError } from "../../../src/core/errors.ts";
+import { messageOf, UsageError } from "../../../src/common/core/errors.ts";
 import { Node, type WatchedParts } from "../../../src/node/node.ts";
 import { BROKER_PORT, CONTROLLER_PORT } from "../cluster/cluster_plan.ts";
 import { copyOf } from "../disk/copies.ts";

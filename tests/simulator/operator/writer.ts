@@ -1,11 +1,11 @@
 /** The load of an operator's run: one record after the other with `acks=all`, through any node that responds. */
 
 import { Cluster } from "../../../src/client/cluster.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { parsePeerAddress } from "../../../src/platform/network/address.ts";
-import type { Platform } from "../../../src/platform/platform.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { parsePeerAddress } from "../../../src/common/platform/network/address.ts";
+import type { Platform } from "../../../src/common/platform/platform.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
 import { batch } from "../../harness/batches.ts";
 import type { Prng } from "../prng.ts";
 

@@ -1,19 +1,19 @@
 /** Valid segments with records that no client of the simulation has written. */
 
-import { concatenate, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import type { NodeId } from "../../../src/core/ids.ts";
+import { concatenate, encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
 import type { Prng } from "../prng.ts";
-import { BatchView } from "../../../src/records/batch.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
-import { newObjectId } from "../../../src/tier/history/history.ts";
+import { BatchView } from "../../../src/common/records/batch.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
+import { newObjectId } from "../../../src/engine/tier/history/history.ts";
 import {
   INDEXES,
   LOG,
   MANIFEST,
   segmentKey,
   type TieredPartition,
-} from "../../../src/tier/catalogue/object_keys.ts";
-import { encodeManifest } from "../../../src/tier/catalogue/segment_manifest.ts";
+} from "../../../src/engine/tier/catalogue/object_keys.ts";
+import { encodeManifest } from "../../../src/engine/tier/catalogue/segment_manifest.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
 import type { Bucket } from "./bucket.ts";
 

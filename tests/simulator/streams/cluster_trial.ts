@@ -1,6 +1,6 @@
 /** Runs a trial with the real runtime and a real node, under virtual time. */
 
-import { messageOf } from "../../../src/core/errors.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
 import { Prng } from "../prng.ts";
 import { orderNotes } from "../../../src/stream/graph/proof/notes.ts";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";

@@ -1,6 +1,6 @@
 /** A trial whose input is out of order in time. Any two ways to run it must agree, unless one of them warns. */
 
-import { messageOf } from "../../../src/core/errors.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
 import { Prng } from "../prng.ts";
 import { BEGINNING_MS } from "../machine_time.ts";
 import type { Host } from "../scheduler.ts";

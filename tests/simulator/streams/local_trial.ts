@@ -1,8 +1,8 @@
 /** Runs a trial without a broker, as `testStream` and `sluice stream test` do. */
 
 import { isDeepStrictEqual } from "node:util";
-import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
-import { addTo } from "../../../src/core/collections/lists.ts";
+import { encodeUtf8, textOf } from "../../../src/common/core/bytes/bytes.ts";
+import { addTo } from "../../../src/common/core/collections/lists.ts";
 import { declared } from "../../../src/stream/graph/application.ts";
 import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
 import type { Topology } from "../../../src/stream/graph/topology.ts";

@@ -7,10 +7,10 @@ import { CoordinatorClient } from "../../../src/client/group/coordinator_client.
 import { fetchOffsets } from "../../../src/client/group/group_offsets.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { storeRecords } from "../../../src/client/producer/store_records.ts";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { messageOf } from "../../../src/core/errors.ts";
-import { type LogFields, type Logger, silentLogger } from "../../../src/core/logger.ts";
-import type { Platform } from "../../../src/platform/platform.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
+import { type LogFields, type Logger, silentLogger } from "../../../src/common/core/logger.ts";
+import type { Platform } from "../../../src/common/platform/platform.ts";
 import type { Topology } from "../../../src/stream/graph/topology.ts";
 import { ownedRecord, type SinkRecord, type SourceRecord } from "../../../src/stream/records.ts";
 import { StreamInstance } from "../../../src/stream/runtime/instance.ts";

@@ -4,7 +4,7 @@ import type { Cluster } from "../../../src/client/cluster.ts";
 import { GroupConsumer } from "../../../src/client/group/member/group_consumer.ts";
 import type { GroupConsumerOptions } from "../../../src/client/group/member/options.ts";
 import { ShareWorker } from "../../../src/client/share/worker.ts";
-import { textOf } from "../../../src/core/bytes/utf8.ts";
+import { textOf } from "../../../src/common/core/bytes/utf8.ts";
 
 interface Instance {
   readonly ended: Promise<void>;

@@ -1,12 +1,12 @@
 /** Episodes of the simulated year in which the last use of a committed offset is not its commit. */
 
 import assert from "node:assert/strict";
-import { createMirror, pauseMirror } from "../../../src/admin/mirrors/change.ts";
-import { deleteMirror, promoteMirror } from "../../../src/admin/mirrors/promote.ts";
-import { waitForGroup } from "../../../src/admin/test_controls/wait_for_group.ts";
+import { createMirror, pauseMirror } from "../../../src/tools/admin/mirrors/change.ts";
+import { deleteMirror, promoteMirror } from "../../../src/tools/admin/mirrors/promote.ts";
+import { waitForGroup } from "../../../src/tools/admin/test_controls/wait_for_group.ts";
 import { Cluster } from "../../../src/client/cluster.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
-import { formatAddress } from "../../../src/platform/network/address.ts";
+import { formatAddress } from "../../../src/common/platform/network/address.ts";
 import type { Side } from "../mirror/mirror_lab.ts";
 import { consumerOf } from "./applications.ts";
 

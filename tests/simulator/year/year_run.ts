@@ -7,15 +7,15 @@
  */
 
 import assert from "node:assert/strict";
-import { waitForGroup } from "../../../src/admin/test_controls/wait_for_group.ts";
+import { waitForGroup } from "../../../src/tools/admin/test_controls/wait_for_group.ts";
 import { createMissingTopics } from "../../../src/client/admin/topics.ts";
 import { Cluster } from "../../../src/client/cluster.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { storeRecords } from "../../../src/client/producer/store_records.ts";
 import { TransactionalProducer } from "../../../src/client/transactions/transactional_producer.ts";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { type ClusterPlan, clusterSettings } from "../cluster/cluster_plan.ts";
 import { SimCluster } from "../cluster/sim_cluster.ts";
 import { SimNode } from "../cluster/sim_node.ts";

@@ -6,19 +6,19 @@
  * `deno run -A tests/transcripts/group/against_kafka.ts [name.txt...]`
  */
 
-import type { GroupRequest, GroupResponse } from "../../../src/coordinator/group/types.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { deleteGroups } from "../../../src/protocol/messages/42_delete_groups.ts";
-import { describeGroups } from "../../../src/protocol/messages/15_describe_groups.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { heartbeat } from "../../../src/protocol/messages/12_heartbeat.ts";
-import { joinGroup } from "../../../src/protocol/messages/11_join_group.ts";
-import { leaveGroup } from "../../../src/protocol/messages/13_leave_group.ts";
-import { offsetCommit } from "../../../src/protocol/messages/08_offset_commit.ts";
-import { offsetDelete } from "../../../src/protocol/messages/47_offset_delete.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
-import { syncGroup } from "../../../src/protocol/messages/14_sync_group.ts";
-import type { Api } from "../../../src/protocol/schema.ts";
+import type { GroupRequest, GroupResponse } from "../../../src/engine/coordinator/group/types.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteGroups } from "../../../src/common/protocol/messages/42_delete_groups.ts";
+import { describeGroups } from "../../../src/common/protocol/messages/15_describe_groups.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { heartbeat } from "../../../src/common/protocol/messages/12_heartbeat.ts";
+import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
+import { leaveGroup } from "../../../src/common/protocol/messages/13_leave_group.ts";
+import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetDelete } from "../../../src/common/protocol/messages/47_offset_delete.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { syncGroup } from "../../../src/common/protocol/messages/14_sync_group.ts";
+import type { Api } from "../../../src/common/protocol/schema.ts";
 import { type JavaTools, prepareJava } from "../../../scripts/golden/java.ts";
 import { startRealKafka } from "../../../scripts/golden/real_kafka.ts";
 import { ShardDriver } from "../../unit/coordinator/group/driver.ts";

@@ -1,14 +1,14 @@
 /** Writes what came out of a step as the lines of a transcript. */
 
-import { errorInfo } from "../../../src/protocol/error_codes.ts";
-import { subscribedTopicsOf } from "../../../src/coordinator/group/classic/subscription.ts";
+import { errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { subscribedTopicsOf } from "../../../src/engine/coordinator/group/classic/subscription.ts";
 import type {
   Effects,
   GroupRecord,
   GroupRequest,
   GroupResponse,
   Reply,
-} from "../../../src/coordinator/group/types.ts";
+} from "../../../src/engine/coordinator/group/types.ts";
 import { START_WALL_MS } from "../../unit/coordinator/group/driver.ts";
 
 /** What a token stands for. */

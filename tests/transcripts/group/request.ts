@@ -1,8 +1,8 @@
 /** Makes the requests of a transcript from its commands; see runner.ts for the language. */
 
-import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import type { GroupRequest, GroupRequestContext } from "../../../src/coordinator/group/types.ts";
+import { ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import type { GroupRequest, GroupRequestContext } from "../../../src/engine/coordinator/group/types.ts";
 import type { Args } from "../commands.ts";
 
 const utf8 = new TextEncoder();

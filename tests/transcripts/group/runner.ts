@@ -21,10 +21,10 @@
  * marked with the time in milliseconds since the start once it has moved.
  */
 
-import { GroupShard } from "../../../src/coordinator/group/group_shard.ts";
-import type { GroupRequest } from "../../../src/coordinator/group/types.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { ErrorCode, type ErrorName } from "../../../src/protocol/error_codes.ts";
+import { GroupShard } from "../../../src/engine/coordinator/group/group_shard.ts";
+import type { GroupRequest } from "../../../src/engine/coordinator/group/types.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode, type ErrorName } from "../../../src/common/protocol/error_codes.ts";
 import { ShardDriver } from "../../unit/coordinator/group/driver.ts";
 import { formatEffects } from "./format.ts";
 import { type Args, type Command, runBlocks } from "../commands.ts";

@@ -1,8 +1,8 @@
 /** Effects as the lines of a transcript. */
 
-import type { ControlRecord, Effect } from "../../../src/raft/effects.ts";
-import type { RaftReply, RaftRequest } from "../../../src/raft/messages.ts";
-import type { OffsetAndEpoch, ReplicaKey } from "../../../src/raft/types.ts";
+import type { ControlRecord, Effect } from "../../../src/engine/raft/effects.ts";
+import type { RaftReply, RaftRequest } from "../../../src/engine/raft/messages.ts";
+import type { OffsetAndEpoch, ReplicaKey } from "../../../src/engine/raft/types.ts";
 
 const id = (value: number) => value < 0 ? "none" : String(value);
 const at = ({ offset, epoch }: OffsetAndEpoch) => `${offset} of epoch ${epoch}`;

@@ -3,13 +3,13 @@
  * and never fail; `hold flushes` makes one slow.
  */
 
-import { nodeId, offset, type Uuid } from "../../../src/core/ids.ts";
-import type { Effect } from "../../../src/raft/effects.ts";
-import type { RaftEvent } from "../../../src/raft/events.ts";
-import type { RaftReply, RaftRequest, RaftResponse } from "../../../src/raft/messages.ts";
-import { Raft } from "../../../src/raft/raft.ts";
+import { nodeId, offset, type Uuid } from "../../../src/common/core/ids.ts";
+import type { Effect } from "../../../src/engine/raft/effects.ts";
+import type { RaftEvent } from "../../../src/engine/raft/events.ts";
+import type { RaftReply, RaftRequest, RaftResponse } from "../../../src/engine/raft/messages.ts";
+import { Raft } from "../../../src/engine/raft/raft.ts";
 import { DEFAULT_TIMEOUTS } from "../../harness/raft_timeouts.ts";
-import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../../../src/raft/types.ts";
+import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../../../src/engine/raft/types.ts";
 import { controlRecords, type Entry, SimDisk, type Snapshot } from "../../scenarios/raft/sim_disk.ts";
 import { effectText } from "./effect_text.ts";
 

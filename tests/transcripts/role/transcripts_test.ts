@@ -6,9 +6,9 @@
  * log proven|unproven|short; time MS; cut; pause; truncated; took-over; checked [IDS]; ahead ID; asks EPOCH; handed-over; close.
  */
 
-import { FIRST_ROLE, type Role, type RoleEvent, stepRole } from "../../../src/broker/replica/role.ts";
-import { nodeId } from "../../../src/core/ids.ts";
-import type { PartitionImage } from "../../../src/metadata/image.ts";
+import { FIRST_ROLE, type Role, type RoleEvent, stepRole } from "../../../src/engine/broker/replica/role.ts";
+import { nodeId } from "../../../src/common/core/ids.ts";
+import type { PartitionImage } from "../../../src/common/metadata/image.ts";
 import { stateOf } from "../../harness/replica.ts";
 import { testTranscripts } from "../transcript_files.ts";
 

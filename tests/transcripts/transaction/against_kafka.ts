@@ -6,13 +6,13 @@
  * `deno run -A tests/transcripts/transaction/against_kafka.ts [name.txt...]`
  */
 
-import type { TransactionRequest, TransactionResponse } from "../../../src/coordinator/transaction/types.ts";
-import { ErrorCode, errorInfo } from "../../../src/protocol/error_codes.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { addPartitionsToTxn } from "../../../src/protocol/messages/24_add_partitions_to_txn.ts";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
+import type { TransactionRequest, TransactionResponse } from "../../../src/engine/coordinator/transaction/types.ts";
+import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { addPartitionsToTxn } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
 import { type JavaTools, prepareJava } from "../../../scripts/golden/java.ts";
 import { startRealKafka } from "../../../scripts/golden/real_kafka.ts";
 import { busyCodes } from "../../harness/requests.ts";

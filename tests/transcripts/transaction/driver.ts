@@ -1,6 +1,6 @@
 /** Drives a transaction shard in tests: virtual time, a log in memory, markers that are written at once unless told. */
 
-import { TransactionShard } from "../../../src/coordinator/transaction/transaction_shard.ts";
+import { TransactionShard } from "../../../src/engine/coordinator/transaction/transaction_shard.ts";
 import type {
   Markers,
   TransactionAppend,
@@ -8,7 +8,7 @@ import type {
   TransactionEffects,
   TransactionEvent,
   TransactionRecord,
-} from "../../../src/coordinator/transaction/types.ts";
+} from "../../../src/engine/coordinator/transaction/types.ts";
 
 const defaultTransactionConfig: TransactionConfig = {
   maxTimeoutMs: 900_000,

@@ -19,16 +19,16 @@
  * since the start once it has moved.
  */
 
-import type { TopicPartition, TopicPartitions } from "../../../src/coordinator/transaction/partition_set.ts";
-import { created } from "../../../src/coordinator/transaction/transitions.ts";
+import type { TopicPartition, TopicPartitions } from "../../../src/engine/coordinator/transaction/partition_set.ts";
+import { created } from "../../../src/engine/coordinator/transaction/transitions.ts";
 import type {
   Producer,
   TransactionEffects,
   TransactionRequest,
   TransactionResponse,
   TransactionState,
-} from "../../../src/coordinator/transaction/types.ts";
-import { ErrorCode, errorInfo, type ErrorName } from "../../../src/protocol/error_codes.ts";
+} from "../../../src/engine/coordinator/transaction/types.ts";
+import { ErrorCode, errorInfo, type ErrorName } from "../../../src/common/protocol/error_codes.ts";
 import { type Args, type Command, runBlocks } from "../commands.ts";
 import { START_WALL_MS, TransactionDriver } from "./driver.ts";
 

@@ -1,18 +1,18 @@
 /** A client connects as its inputs say, or not at all, and a password is sent in clear text only on request. */
 
 import assert from "node:assert/strict";
-import { accessOf } from "../../../src/access/access.ts";
-import type { Caller } from "../../../src/access/caller.ts";
-import { jaasOfUser } from "../../../src/access/login.ts";
-import type { AccessOptions } from "../../../src/access/options.ts";
-import { brokerSettings } from "../../../src/access/settings.ts";
+import { accessOf } from "../../../src/tools/access/access.ts";
+import type { Caller } from "../../../src/tools/access/caller.ts";
+import { jaasOfUser } from "../../../src/tools/access/login.ts";
+import type { AccessOptions } from "../../../src/tools/access/options.ts";
+import { brokerSettings } from "../../../src/tools/access/settings.ts";
 import { applicationEnvironment } from "../../../src/cli/shared/applications/environment.ts";
-import { ClientConfig } from "../../../src/config/client_config.ts";
-import { parseYamlConfig } from "../../../src/config/sources/yaml_file.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { messageOf, UsageError } from "../../../src/core/errors.ts";
-import { planConnection } from "../../../src/security/connection_plan.ts";
-import { scramLogin } from "../../../src/security/sasl/client_login.ts";
+import { ClientConfig } from "../../../src/common/config/client_config.ts";
+import { parseYamlConfig } from "../../../src/common/config/sources/yaml_file.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { messageOf, UsageError } from "../../../src/common/core/errors.ts";
+import { planConnection } from "../../../src/common/security/connection_plan.ts";
+import { scramLogin } from "../../../src/common/security/sasl/client_login.ts";
 import { FakeProcess, platformWith, runProgram } from "../cli/fake_process.ts";
 
 const JAAS = `sasl.jaas.config=${jaasOfUser("app", "secret")}`;

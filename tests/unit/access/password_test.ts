@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { jaasOfUser, jaasWithPassword } from "../../../src/access/login.ts";
-import type { AccessOptions } from "../../../src/access/options.ts";
-import { ClientConfig } from "../../../src/config/client_config.ts";
-import { readPassword } from "../../../src/access/password.ts";
+import { jaasOfUser, jaasWithPassword } from "../../../src/tools/access/login.ts";
+import type { AccessOptions } from "../../../src/tools/access/options.ts";
+import { ClientConfig } from "../../../src/common/config/client_config.ts";
+import { readPassword } from "../../../src/tools/access/password.ts";
 import { FakeProcess, platformWith } from "../cli/fake_process.ts";
 
 /** The passwords that one command reads from the same standard input. */

@@ -1,12 +1,12 @@
 /** Requests to a schema registry, which may be any server. */
 
 import assert from "node:assert/strict";
-import { RegistryClient } from "../../../src/access/schemas/registry_client.ts";
-import { CommandError } from "../../../src/core/command_error.ts";
-import type { Platform } from "../../../src/platform/platform.ts";
+import { RegistryClient } from "../../../src/tools/access/schemas/registry_client.ts";
+import { CommandError } from "../../../src/common/core/command_error.ts";
+import type { Platform } from "../../../src/common/platform/platform.ts";
 import { runningTime } from "../../harness/running_time.ts";
-import { basicAuthOf } from "../../../src/admin/schemas/http_registry.ts";
-import { ClientConfig } from "../../../src/config/client_config.ts";
+import { basicAuthOf } from "../../../src/tools/admin/schemas/http_registry.ts";
+import { ClientConfig } from "../../../src/common/config/client_config.ts";
 
 function clientOf(response: Response): RegistryClient {
   const platform = { timers: runningTime, http: { fetch: () => Promise.resolve(response) } };

@@ -1,7 +1,7 @@
 /** Where the registry of a cluster's own nodes is. */
 
 import assert from "node:assert/strict";
-import { httpPlace } from "../../../src/access/schemas/registry.ts";
+import { httpPlace } from "../../../src/tools/access/schemas/registry.ts";
 
 Deno.test("the registry address uses the broker's host for a wildcard http.listen, and is absent if a remote broker listens on loopback", () => {
   const near = { host: "127.0.0.1", port: 9092 };

@@ -1,8 +1,8 @@
 /** What empties a broker, and what to say when nothing can. */
 
 import assert from "node:assert/strict";
-import { drainMoves } from "../../../src/admin/cluster/drain.ts";
-import { OperationError } from "../../../src/admin/errors.ts";
+import { drainMoves } from "../../../src/tools/admin/cluster/drain.ts";
+import { OperationError } from "../../../src/tools/admin/errors.ts";
 
 function facts(
   brokers: readonly number[],

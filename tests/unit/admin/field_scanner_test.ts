@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { FieldScanner, NEEDS_PARSING } from "../../../src/admin/records/field_scanner.ts";
-import { Scope } from "../../../src/admin/records/filter_values.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { FieldScanner, NEEDS_PARSING } from "../../../src/tools/admin/records/field_scanner.ts";
+import { Scope } from "../../../src/tools/admin/records/filter_values.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 
 const { object } = fc.letrec<{ value: string; object: string }>((tie) => ({
   value: fc.oneof(

@@ -1,11 +1,11 @@
 /** The filter language: it agrees with JavaScript, reaches nothing but the record, and has a bounded cost. */
 
 import assert from "node:assert/strict";
-import { parseFilter } from "../../../src/admin/records/filter.ts";
-import { Scope } from "../../../src/admin/records/filter_values.ts";
-import { recordFilter } from "../../../src/admin/records/search_terms.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import type { ReadableRecord } from "../../../src/registry/reading/readable_records.ts";
+import { parseFilter } from "../../../src/tools/admin/records/filter.ts";
+import { Scope } from "../../../src/tools/admin/records/filter_values.ts";
+import { recordFilter } from "../../../src/tools/admin/records/search_terms.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import type { ReadableRecord } from "../../../src/tools/registry/reading/readable_records.ts";
 
 function recordOf(key: string | null, value: string | null): ReadableRecord {
   const headers = [{ key: "trace-id", value: encodeUtf8("old") }, {

@@ -1,15 +1,15 @@
 /** Which findings a group gets, and which of them `doctor` reports. */
 
 import assert from "node:assert/strict";
-import type { GroupFacts, GroupFinding } from "../../../src/admin/groups/diagnosis/facts.ts";
-import { fetchFindings } from "../../../src/admin/groups/diagnosis/fetches.ts";
-import { memberFindings } from "../../../src/admin/groups/diagnosis/members.ts";
-import { offsetFindings } from "../../../src/admin/groups/diagnosis/offsets.ts";
-import { progressFindings } from "../../../src/admin/groups/diagnosis/progress.ts";
-import { subscriptionFindings } from "../../../src/admin/groups/diagnosis/subscriptions.ts";
-import { transactionFindings } from "../../../src/admin/groups/diagnosis/transactions.ts";
+import type { GroupFacts, GroupFinding } from "../../../src/tools/admin/groups/diagnosis/facts.ts";
+import { fetchFindings } from "../../../src/tools/admin/groups/diagnosis/fetches.ts";
+import { memberFindings } from "../../../src/tools/admin/groups/diagnosis/members.ts";
+import { offsetFindings } from "../../../src/tools/admin/groups/diagnosis/offsets.ts";
+import { progressFindings } from "../../../src/tools/admin/groups/diagnosis/progress.ts";
+import { subscriptionFindings } from "../../../src/tools/admin/groups/diagnosis/subscriptions.ts";
+import { transactionFindings } from "../../../src/tools/admin/groups/diagnosis/transactions.ts";
 import type { PartitionLag } from "../../../src/client/group/lag.ts";
-import type { GroupActivity } from "../../../src/protocol/own/group_activity.ts";
+import type { GroupActivity } from "../../../src/common/protocol/own/group_activity.ts";
 
 /** The kinds of findings. Those that `doctor` omits are in parentheses. */
 const kindsOf = (findings: Iterable<GroupFinding>) =>

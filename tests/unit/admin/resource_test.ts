@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { parseResource, resourceText } from "../../../src/admin/access/resource.ts";
-import { PatternType, ResourceType } from "../../../src/security/acl/names.ts";
+import { parseResource, resourceText } from "../../../src/tools/admin/access/resource.ts";
+import { PatternType, ResourceType } from "../../../src/common/security/acl/names.ts";
 
 const { LITERAL, PREFIXED } = PatternType;
 const { TOPIC, TRANSACTIONAL_ID, USER } = ResourceType;

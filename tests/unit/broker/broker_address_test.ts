@@ -1,12 +1,12 @@
 /** Where clients of this process reach the other brokers. */
 
 import assert from "node:assert/strict";
-import { brokerAddress } from "../../../src/broker/broker_address.ts";
-import { MetadataCache } from "../../../src/broker/metadata/metadata_cache.ts";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { nodeId } from "../../../src/core/ids.ts";
-import type { BrokerImage } from "../../../src/metadata/image.ts";
-import type { RequestContext } from "../../../src/server/handlers.ts";
+import { brokerAddress } from "../../../src/engine/broker/broker_address.ts";
+import { MetadataCache } from "../../../src/engine/broker/metadata/metadata_cache.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { nodeId } from "../../../src/common/core/ids.ts";
+import type { BrokerImage } from "../../../src/common/metadata/image.ts";
+import type { RequestContext } from "../../../src/engine/server/handlers.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 Deno.test("an in-memory client reaches other brokers on inter.broker.listener.name, in any letter case", () => {

@@ -1,10 +1,10 @@
 /** Which replica's batches may fill a gap, and when records count as lost. */
 
 import assert from "node:assert/strict";
-import { findCopy } from "../../../src/broker/repair/copy_source.ts";
-import { commonEnd, type ReplicaResponse } from "../../../src/broker/repair/other_replicas.ts";
-import { type LeaderEpoch, nodeId } from "../../../src/core/ids.ts";
-import { placeholderFor } from "../../../src/log/corruption/placeholder.ts";
+import { findCopy } from "../../../src/engine/broker/repair/copy_source.ts";
+import { commonEnd, type ReplicaResponse } from "../../../src/engine/broker/repair/other_replicas.ts";
+import { type LeaderEpoch, nodeId } from "../../../src/common/core/ids.ts";
+import { placeholderFor } from "../../../src/engine/log/corruption/placeholder.ts";
 import { batchAt } from "../../harness/log_world.ts";
 import { replicaOn, stateOf } from "../../harness/replica.ts";
 

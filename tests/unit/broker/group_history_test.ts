@@ -1,8 +1,8 @@
 /** The memory limits of a broker's recent group events. */
 
 import assert from "node:assert/strict";
-import { GroupHistory } from "../../../src/broker/groups/group_history.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { GroupHistory } from "../../../src/engine/broker/groups/group_history.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 
 const newHistory = (sources: Partial<ConstructorParameters<typeof GroupHistory>[1]> = {}) =>
   new GroupHistory({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, {

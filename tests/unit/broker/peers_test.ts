@@ -1,16 +1,16 @@
 /** How a broker asks others whose connections have ended. */
 
 import assert from "node:assert/strict";
-import { Peers } from "../../../src/broker/peers.ts";
-import type { NodeId } from "../../../src/core/ids.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { unregisterBroker } from "../../../src/protocol/messages/64_unregister_broker.ts";
-import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
-import { handler } from "../../../src/server/handlers.ts";
-import { Server } from "../../../src/server/server.ts";
+import { Peers } from "../../../src/engine/broker/peers.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../../src/common/platform/network/memory_network.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { unregisterBroker } from "../../../src/common/protocol/messages/64_unregister_broker.ts";
+import { handlerTable } from "../../../src/engine/server/shared_apis/api_versions.ts";
+import { handler } from "../../../src/engine/server/handlers.ts";
+import { Server } from "../../../src/engine/server/server.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 import { NO_JITTER } from "../../harness/no_jitter.ts";
 

@@ -1,8 +1,8 @@
 /** The limits of the index of consumer connections never change its result silently. */
 
 import assert from "node:assert/strict";
-import type { Fetch } from "../../../src/broker/fetch/round.ts";
-import { ReaderIndex } from "../../../src/broker/groups/reader_index.ts";
+import type { Fetch } from "../../../src/engine/broker/fetch/round.ts";
+import { ReaderIndex } from "../../../src/engine/broker/groups/reader_index.ts";
 
 function newIndex() {
   const index = new ReaderIndex({ monotonicMs: () => 10, wallMs: () => 10 });

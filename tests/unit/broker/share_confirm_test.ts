@@ -1,11 +1,11 @@
 /** Which acknowledgements a response of a share session waits for. */
 
 import assert from "node:assert/strict";
-import { NO_ERROR } from "../../../src/broker/shares/led_share.ts";
-import type { AcknowledgeResult, ShareSession } from "../../../src/broker/shares/sessions.ts";
-import { confirm, failure } from "../../../src/broker/shares/share_requests.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+import { NO_ERROR } from "../../../src/engine/broker/shares/led_share.ts";
+import type { AcknowledgeResult, ShareSession } from "../../../src/engine/broker/shares/sessions.ts";
+import { confirm, failure } from "../../../src/engine/broker/shares/share_requests.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 
 const resultOf = (index: number, error = NO_ERROR): AcknowledgeResult => ({
   topicId: ZERO_UUID,

@@ -4,13 +4,13 @@ import assert from "node:assert/strict";
 import {
   TransactionCoordinator,
   type TransactionCoordinatorParts,
-} from "../../../src/broker/transactions/transaction_coordinator.ts";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { TRANSACTIONS_TOPIC } from "../../../src/core/topic_names.ts";
-import type { MetadataChange } from "../../../src/metadata/change.ts";
-import { systemClock, systemTimers } from "../../../src/platform/adapters/system_time.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
+} from "../../../src/engine/broker/transactions/transaction_coordinator.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { TRANSACTIONS_TOPIC } from "../../../src/common/core/topic_names.ts";
+import type { MetadataChange } from "../../../src/common/metadata/change.ts";
+import { systemClock, systemTimers } from "../../../src/common/platform/adapters/system_time.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { until } from "../../harness/eventually.ts";
 import { replicaOn, stateOf } from "../../harness/replica.ts";
 

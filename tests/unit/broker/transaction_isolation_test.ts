@@ -1,14 +1,14 @@
 /** On the broker of their coordinator, transactions that are asked for or ended in one turn do not wait for each other. */
 
 import assert from "node:assert/strict";
-import { MarkerSender, type MarkerSenderParts } from "../../../src/broker/transactions/marker_sender.ts";
-import { Verifier, type VerifierParts } from "../../../src/broker/transactions/verifier.ts";
-import { nodeId } from "../../../src/core/ids.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { systemClock, systemTimers } from "../../../src/platform/adapters/system_time.ts";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import type { AddPartitionsToTxnRequest } from "../../../src/protocol/messages/24_add_partitions_to_txn.ts";
-import type { WriteTxnMarkersRequest } from "../../../src/protocol/messages/27_write_txn_markers.ts";
+import { MarkerSender, type MarkerSenderParts } from "../../../src/engine/broker/transactions/marker_sender.ts";
+import { Verifier, type VerifierParts } from "../../../src/engine/broker/transactions/verifier.ts";
+import { nodeId } from "../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { systemClock, systemTimers } from "../../../src/common/platform/adapters/system_time.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import type { AddPartitionsToTxnRequest } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
+import type { WriteTxnMarkersRequest } from "../../../src/common/protocol/messages/27_write_txn_markers.ts";
 
 const parts = { nodeId: nodeId(1), clock: systemClock, timers: systemTimers, logger: silentLogger };
 const never = new Promise<never>(() => {});

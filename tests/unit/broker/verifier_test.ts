@@ -1,12 +1,12 @@
 /** Who may write for a transaction is asked again while the transaction before it ends (KIP-890). */
 
 import assert from "node:assert/strict";
-import { Verifier, type VerifierParts } from "../../../src/broker/transactions/verifier.ts";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { nodeId } from "../../../src/core/ids.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import type { AddPartitionsToTxnRequest } from "../../../src/protocol/messages/24_add_partitions_to_txn.ts";
+import { Verifier, type VerifierParts } from "../../../src/engine/broker/transactions/verifier.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { nodeId } from "../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import type { AddPartitionsToTxnRequest } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 Deno.test("verification retries every add.partitions.to.txn.retry.backoff.ms until add.partitions.to.txn.retry.backoff.max.ms passes", async () => {

@@ -1,7 +1,7 @@
 /** `sluice topic analyze`. */
 
 import assert from "node:assert/strict";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
 import { FakeCluster } from "../client/fake_cluster.ts";
 import { runAgainst } from "./fake_process.ts";
 

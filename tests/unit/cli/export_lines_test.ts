@@ -2,17 +2,17 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { BINARY_PLACEHOLDERS } from "../../../src/admin/records/binary_placeholders.ts";
-import type { KeyHasher } from "../../../src/admin/records/key_hash.ts";
-import { recordFields } from "../../../src/admin/records/record_fields.ts";
+import { BINARY_PLACEHOLDERS } from "../../../src/tools/admin/records/binary_placeholders.ts";
+import type { KeyHasher } from "../../../src/tools/admin/records/key_hash.ts";
+import { recordFields } from "../../../src/tools/admin/records/record_fields.ts";
 import { ExportReader } from "../../../src/cli/shared/records/export_reader.ts";
 import { recordPrinter } from "../../../src/cli/shared/records/format.ts";
 import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
-import { ByteWriter, encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
-import { printExact } from "../../../src/core/text/exact_json.ts";
-import { visible } from "../../../src/core/text/visible.ts";
-import type { ReadableRecord } from "../../../src/registry/reading/readable_records.ts";
+import { ByteWriter, encodeUtf8, textOf } from "../../../src/common/core/bytes/bytes.ts";
+import { printExact } from "../../../src/common/core/text/exact_json.ts";
+import { visible } from "../../../src/common/core/text/visible.ts";
+import type { ReadableRecord } from "../../../src/tools/registry/reading/readable_records.ts";
 
 const text = fc.oneof(
   { arbitrary: fc.string({ unit: fc.constantFrom(...'ab<{ "\\/\n\té😀') }), weight: 10 },

@@ -2,17 +2,17 @@
 
 import { resolve } from "node:path";
 import { main } from "../../../src/cli/main.ts";
-import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
-import type { Disk } from "../../../src/platform/disk.ts";
-import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
-import type { Network } from "../../../src/platform/network/network.ts";
-import type { Platform } from "../../../src/platform/platform.ts";
+import { systemRandom } from "../../../src/common/platform/adapters/system_random.ts";
+import type { Disk } from "../../../src/common/platform/disk.ts";
+import { MemoryNetwork } from "../../../src/common/platform/network/memory_network.ts";
+import type { Network } from "../../../src/common/platform/network/network.ts";
+import type { Platform } from "../../../src/common/platform/platform.ts";
 import {
   BrokenPipeError,
   type OutputStream,
   type Process,
   type Signal,
-} from "../../../src/platform/process.ts";
+} from "../../../src/common/platform/process.ts";
 import { runningTime } from "../../harness/running_time.ts";
 import type { FakeCluster } from "../client/fake_cluster.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { LatestOffsetFinder } from "../../../src/cli/consume/latest_offsets.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 
 const forSlowRequests = {
   topic: () => Promise.resolve({ partitions: [{}] }),

@@ -5,8 +5,8 @@ import { catalog } from "../../../src/cli/catalog.ts";
 import { type Leaf, route } from "../../../src/cli/command_tree.ts";
 import { translated } from "../../../src/cli/other_tools.ts";
 import { syntaxOf } from "../../../src/cli/shared/parser_docs.ts";
-import { VERSION } from "../../../src/core/version.ts";
-import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
+import { VERSION } from "../../../src/common/core/version.ts";
+import { MemoryNetwork } from "../../../src/common/platform/network/memory_network.ts";
 import { leavesOf, sluiceCommandsIn } from "./command_lines.ts";
 import { runProgram } from "./fake_process.ts";
 

@@ -7,7 +7,7 @@ import type { Command } from "../../../src/cli/command.ts";
 import { type Leaf, route } from "../../../src/cli/command_tree.ts";
 import { parseOptions } from "../../../src/cli/parse.ts";
 import { docsOf } from "../../../src/cli/shared/parser_docs.ts";
-import { UsageError } from "../../../src/core/errors.ts";
+import { UsageError } from "../../../src/common/core/errors.ts";
 import { leavesOf, sluiceCommandsIn } from "./command_lines.ts";
 
 const MALFORMED = ["orders:", "a:0,", "a:2-0", "=", "1x"];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Reassignment } from "../../../src/admin/cluster/status.ts";
+import type { Reassignment } from "../../../src/tools/admin/cluster/status.ts";
 import { Stalls } from "../../../src/cli/shared/moves/stalls.ts";
 
 const moves = (...bytes: number[]) =>

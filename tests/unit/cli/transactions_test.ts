@@ -1,11 +1,11 @@
 /** The commands and the dashboard's sample of transactions, while a transaction coordinator is offline. */
 
 import assert from "node:assert/strict";
-import { openTransactions } from "../../../src/admin/open_transactions.ts";
-import { TRANSACTIONS_TOPIC } from "../../../src/core/topic_names.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { describeProducers } from "../../../src/protocol/messages/61_describe_producers.ts";
-import { listTransactions } from "../../../src/protocol/messages/66_list_transactions.ts";
+import { openTransactions } from "../../../src/tools/admin/open_transactions.ts";
+import { TRANSACTIONS_TOPIC } from "../../../src/common/core/topic_names.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { describeProducers } from "../../../src/common/protocol/messages/61_describe_producers.ts";
+import { listTransactions } from "../../../src/common/protocol/messages/66_list_transactions.ts";
 import { FakeCluster } from "../client/fake_cluster.ts";
 import { runAgainst } from "./fake_process.ts";
 

@@ -3,25 +3,25 @@
  * sequences of idempotent producers as Kafka does (KIP-98), and fail when a test tells them to.
  */
 
-import type { Long } from "../../../src/core/bytes/long.ts";
-import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import type { Long } from "../../../src/common/core/bytes/long.ts";
+import { ByteReader, ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { Cluster, type ClusterOptions } from "../../../src/client/cluster.ts";
-import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
-import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
-import type { Address, Connection, Listener } from "../../../src/platform/network/network.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { listOffsets } from "../../../src/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import type { Api, Decoded, Encodable } from "../../../src/protocol/schema.ts";
-import { BatchView, setBaseOffset, verifyBatch } from "../../../src/records/batch.ts";
-import { recordsOf } from "../../../src/records/record.ts";
+import { systemRandom } from "../../../src/common/platform/adapters/system_random.ts";
+import { MemoryNetwork } from "../../../src/common/platform/network/memory_network.ts";
+import type { Address, Connection, Listener } from "../../../src/common/platform/network/network.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import type { Api, Decoded, Encodable } from "../../../src/common/protocol/schema.ts";
+import { BatchView, setBaseOffset, verifyBatch } from "../../../src/common/records/batch.ts";
+import { recordsOf } from "../../../src/common/records/record.ts";
 import { runningTime } from "../../harness/running_time.ts";
 
 /** What a broker does with a request instead of answering it. */

@@ -1,12 +1,12 @@
 /** A coordinator of transactions for the fake brokers: it takes every partition unless a test says otherwise. */
 
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { findCoordinator } from "../../../src/protocol/messages/10_find_coordinator.ts";
-import { initProducerId } from "../../../src/protocol/messages/22_init_producer_id.ts";
-import { addPartitionsToTxn } from "../../../src/protocol/messages/24_add_partitions_to_txn.ts";
-import { addOffsetsToTxn } from "../../../src/protocol/messages/25_add_offsets_to_txn.ts";
-import { endTxn } from "../../../src/protocol/messages/26_end_txn.ts";
-import { txnOffsetCommit } from "../../../src/protocol/messages/28_txn_offset_commit.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { addPartitionsToTxn } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
+import { addOffsetsToTxn } from "../../../src/common/protocol/messages/25_add_offsets_to_txn.ts";
+import { endTxn } from "../../../src/common/protocol/messages/26_end_txn.ts";
+import { txnOffsetCommit } from "../../../src/common/protocol/messages/28_txn_offset_commit.ts";
 import type { FakeCluster } from "./fake_cluster.ts";
 
 export class FakeTransactions {

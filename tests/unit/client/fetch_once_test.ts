@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { fetchOnce } from "../../../src/client/consumer/fetch_once.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
 import { FakeCluster } from "./fake_cluster.ts";
 
 Deno.test("a fetch includes the known leader epoch, so that a former leader refuses it (KIP-320)", async () => {

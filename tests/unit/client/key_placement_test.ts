@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { fitted, provenPartitioner } from "../../../src/client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 
 function placedBy(name: PartitionerName, count: number, size: number, prefix = "k") {
   return Array.from({ length: size }, (_, n) => {

@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { listTransactions as list } from "../../../src/client/admin/transactions.ts";
 import { BrokerError } from "../../../src/client/errors.ts";
 import { listGroups as groups } from "../../../src/client/group/group_admin.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { listGroups } from "../../../src/protocol/messages/16_list_groups.ts";
-import { listTransactions } from "../../../src/protocol/messages/66_list_transactions.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { listGroups } from "../../../src/common/protocol/messages/16_list_groups.ts";
+import { listTransactions } from "../../../src/common/protocol/messages/66_list_transactions.ts";
 import { FakeCluster } from "./fake_cluster.ts";
 
 const transactionStates = [{ transactionalId: "app", producerId: 7, transactionState: "Ongoing" }];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { murmur2 } from "../../../src/client/murmur2.ts";
 import { partitionOfKey, StickyPartitioner } from "../../../src/client/partitioner.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../../simulator/prng.ts";
 
 Deno.test("murmur2 returns the expected hashes for Apache Kafka's test vectors", () => {

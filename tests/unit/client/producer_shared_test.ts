@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { BrokerError } from "../../../src/client/errors.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import type { ProducerOptions, RecordResult } from "../../../src/client/producer/options.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import type { BatchView } from "../../../src/records/batch.ts";
-import { RecordCursor } from "../../../src/records/record.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import type { BatchView } from "../../../src/common/records/batch.ts";
+import { RecordCursor } from "../../../src/common/records/record.ts";
 import { FakeCluster } from "./fake_cluster.ts";
 
 interface World {

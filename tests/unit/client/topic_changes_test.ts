@@ -1,14 +1,14 @@
 /** Writes while a topic is deleted, is created again, or gets another leader. */
 
 import assert from "node:assert/strict";
-import { sendAtomically } from "../../../src/admin/records/send.ts";
+import { sendAtomically } from "../../../src/tools/admin/records/send.ts";
 import type { ClusterOptions } from "../../../src/client/cluster.ts";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { addPartitionsToTxn } from "../../../src/protocol/messages/24_add_partitions_to_txn.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { addPartitionsToTxn } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
 import { FakeCluster } from "./fake_cluster.ts";
 import { FakeTransactions } from "./fake_transactions.ts";
 

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { BrokerError } from "../../../src/client/errors.ts";
 import { Transaction } from "../../../src/client/transactions/transaction.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
 import { FakeCluster } from "./fake_cluster.ts";
 import { FakeTransactions } from "./fake_transactions.ts";
 

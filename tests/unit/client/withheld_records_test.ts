@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { Cluster } from "../../../src/client/cluster.ts";
 import { withTails } from "../../../src/client/consumer/tail.ts";
 import { TopicFollower } from "../../../src/client/consumer/topic_follower.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
 import { committedRecords } from "../../../src/stream/runtime/state/state_checks.ts";
 import { FakeCluster } from "./fake_cluster.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 
 Deno.test("group.initial.rebalance.delay.ms defaults to 0 on a single node and to Kafka's 3 s in a cluster", () => {
   assert.equal(new BrokerConfig().get("group.initial.rebalance.delay.ms"), 0);

@@ -1,7 +1,7 @@
 /** Subscriptions to client metrics (KIP-714): a Kafka that is started on the directory refuses what it would not take. */
 
 import assert from "node:assert/strict";
-import { validateClientMetricsSettings } from "../../../src/config/changes/alter.ts";
+import { validateClientMetricsSettings } from "../../../src/common/config/changes/alter.ts";
 
 const problemOf = (name: string, text: string) => validateClientMetricsSettings(new Map([[name, text]]));
 

@@ -1,8 +1,8 @@
 // Compares the table with what Apache Kafka 4.4 says about its own configs (tests/golden/kafka_configs.json).
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import type { Definition } from "../../../src/config/definition.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import type { Definition } from "../../../src/common/config/definition.ts";
 import {
   type ConfigRow,
   ConfigSource,
@@ -11,16 +11,16 @@ import {
   describeClusterDefaults,
   describeGroup,
   describeTopic,
-} from "../../../src/config/changes/describe.ts";
-import { parseHumanValue } from "../../../src/config/sources/human_values.ts";
+} from "../../../src/common/config/changes/describe.ts";
+import { parseHumanValue } from "../../../src/common/config/sources/human_values.ts";
 import {
   brokerTable,
   clientMetricsTable,
   groupTable,
   type Table,
   topicTable,
-} from "../../../src/config/table.ts";
-import { formatValue } from "../../../src/config/values.ts";
+} from "../../../src/common/config/table.ts";
+import { formatValue } from "../../../src/common/config/values.ts";
 import golden from "../../golden/kafka_configs.json" with { type: "json" };
 import staticValues from "../../golden/static_values.json" with { type: "json" };
 

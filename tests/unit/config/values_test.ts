@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ClientConfig } from "../../../src/config/client_config.ts";
-import { choice, int, list, long, unitOf } from "../../../src/config/definition.ts";
-import { parseHumanValue } from "../../../src/config/sources/human_values.ts";
-import { formatProperties, parseProperties } from "../../../src/config/sources/properties_file.ts";
-import { editDistance, nearest } from "../../../src/core/input/suggest.ts";
-import { parseDuration, parseSize } from "../../../src/config/units.ts";
-import { formatValue, parseValue } from "../../../src/config/values.ts";
+import { ClientConfig } from "../../../src/common/config/client_config.ts";
+import { choice, int, list, long, unitOf } from "../../../src/common/config/definition.ts";
+import { parseHumanValue } from "../../../src/common/config/sources/human_values.ts";
+import { formatProperties, parseProperties } from "../../../src/common/config/sources/properties_file.ts";
+import { editDistance, nearest } from "../../../src/common/core/input/suggest.ts";
+import { parseDuration, parseSize } from "../../../src/common/config/units.ts";
+import { formatValue, parseValue } from "../../../src/common/config/values.ts";
 
 Deno.test("durations such as 1.5h and sizes such as 10MiB are parsed, and text with spaces, signs or unknown units is refused", () => {
   const durations = { "500ms": 500, "5s": 5000, "10m": 600_000, "1.5h": 5_400_000, "7d": 604_800_000 };

@@ -1,8 +1,8 @@
 /** Brokers that a controller hears of, in time that a test moves on. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { alterPartition } from "../../../src/protocol/messages/56_alter_partition.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { alterPartition } from "../../../src/common/protocol/messages/56_alter_partition.ts";
 import { World } from "./world.ts";
 
 export class Brokers {

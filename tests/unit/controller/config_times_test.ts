@@ -1,7 +1,7 @@
 /** Configs that say when the active controller does something: another value is another time. */
 
 import assert from "node:assert/strict";
-import { listSnapshots } from "../../../src/quorum/snapshots/snapshot_files.ts";
+import { listSnapshots } from "../../../src/engine/quorum/snapshots/snapshot_files.ts";
 import { Brokers } from "./brokers.ts";
 import { Cluster } from "../quorum/cluster.ts";
 import { DIRECTORY, World } from "./world.ts";

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { UsageError } from "../../../src/core/errors.ts";
-import { type LogFields, silentLogger } from "../../../src/core/logger.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { UsageError } from "../../../src/common/core/errors.ts";
+import { type LogFields, silentLogger } from "../../../src/common/core/logger.ts";
 import {
   firstUserRecords,
   firstUsers,
   parseFirstUsers,
   tellLateUsers,
-} from "../../../src/controller/first_users.ts";
-import { emptyImage } from "../../../src/metadata/image.ts";
-import type { UserScramCredentialRecord } from "../../../src/metadata/records.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { toBase64 } from "../../../src/core/bytes/base64.ts";
+} from "../../../src/engine/controller/first_users.ts";
+import { emptyImage } from "../../../src/common/metadata/image.ts";
+import type { UserScramCredentialRecord } from "../../../src/common/metadata/records.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
 
 Deno.test("initial users are read from separate lines, and in the syntax of kafka-storage format (KIP-900)", () => {
   const users = parseFirstUsers(

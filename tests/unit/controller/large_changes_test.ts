@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { alterClientQuotas } from "../../../src/protocol/messages/49_alter_client_quotas.ts";
-import { createPartitions } from "../../../src/protocol/messages/37_create_partitions.ts";
-import { createAcls } from "../../../src/protocol/messages/30_create_acls.ts";
-import { describeAcls } from "../../../src/protocol/messages/29_describe_acls.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { alterClientQuotas } from "../../../src/common/protocol/messages/49_alter_client_quotas.ts";
+import { createPartitions } from "../../../src/common/protocol/messages/37_create_partitions.ts";
+import { createAcls } from "../../../src/common/protocol/messages/30_create_acls.ts";
+import { describeAcls } from "../../../src/common/protocol/messages/29_describe_acls.ts";
 import { Brokers } from "./brokers.ts";
 import { World } from "./world.ts";
 

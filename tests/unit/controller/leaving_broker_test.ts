@@ -1,12 +1,12 @@
 /** A broker that leaves gets no new replica, and takes none along (seed 7200705). */
 
 import assert from "node:assert/strict";
-import type { NodeId } from "../../../src/core/ids.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { createPartitions } from "../../../src/protocol/messages/37_create_partitions.ts";
-import { alterPartitionReassignments } from "../../../src/protocol/messages/45_alter_partition_reassignments.ts";
-import { unregisterBroker } from "../../../src/protocol/messages/64_unregister_broker.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { createPartitions } from "../../../src/common/protocol/messages/37_create_partitions.ts";
+import { alterPartitionReassignments } from "../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
+import { unregisterBroker } from "../../../src/common/protocol/messages/64_unregister_broker.ts";
 import { World } from "./world.ts";
 
 Deno.test("assigning a new replica to a cordoned broker is refused, but its existing replicas may stay (KIP-1066, KAFKA-20832)", async () => {

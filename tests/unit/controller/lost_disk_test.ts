@@ -1,13 +1,13 @@
 /** A broker comes back with an empty directory in place of the one that had its replicas, or its disk is full. */
 
 import assert from "node:assert/strict";
-import type { Uuid } from "../../../src/core/ids.ts";
-import { LOST_DIRECTORY } from "../../../src/metadata/directories.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { electLeaders } from "../../../src/protocol/messages/43_elect_leaders.ts";
-import { alterPartition } from "../../../src/protocol/messages/56_alter_partition.ts";
-import { brokerHeartbeat } from "../../../src/protocol/messages/63_broker_heartbeat.ts";
-import { assignReplicasToDirs } from "../../../src/protocol/messages/73_assign_replicas_to_dirs.ts";
+import type { Uuid } from "../../../src/common/core/ids.ts";
+import { LOST_DIRECTORY } from "../../../src/common/metadata/directories.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { electLeaders } from "../../../src/common/protocol/messages/43_elect_leaders.ts";
+import { alterPartition } from "../../../src/common/protocol/messages/56_alter_partition.ts";
+import { brokerHeartbeat } from "../../../src/common/protocol/messages/63_broker_heartbeat.ts";
+import { assignReplicasToDirs } from "../../../src/common/protocol/messages/73_assign_replicas_to_dirs.ts";
 import { World } from "./world.ts";
 
 /** Lets a broker come back whose last process was killed. */

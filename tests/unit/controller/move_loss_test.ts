@@ -1,9 +1,9 @@
 /** The rebalancer starts no move that deletes records because its topic inherits other defaults on a new broker. */
 
 import assert from "node:assert/strict";
-import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { codecOf } from "../../../src/protocol/codec.ts";
-import { brokerHeartbeatRequest } from "../../../src/protocol/messages/63_broker_heartbeat.ts";
+import { ByteReader, ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { codecOf } from "../../../src/common/protocol/codec.ts";
+import { brokerHeartbeatRequest } from "../../../src/common/protocol/messages/63_broker_heartbeat.ts";
 import { Brokers } from "./brokers.ts";
 import type { Settings } from "./world.ts";
 

@@ -5,16 +5,16 @@
  */
 
 import assert from "node:assert/strict";
-import { nodeId, type Uuid } from "../../../src/core/ids.ts";
+import { nodeId, type Uuid } from "../../../src/common/core/ids.ts";
 import { Prng } from "../../simulator/prng.ts";
-import type { PartitionImage } from "../../../src/metadata/image.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { alterPartitionReassignments } from "../../../src/protocol/messages/45_alter_partition_reassignments.ts";
-import { alterPartition } from "../../../src/protocol/messages/56_alter_partition.ts";
-import { updateFeatures } from "../../../src/protocol/messages/57_update_features.ts";
-import { unregisterBroker } from "../../../src/protocol/messages/64_unregister_broker.ts";
-import { assignReplicasToDirs } from "../../../src/protocol/messages/73_assign_replicas_to_dirs.ts";
+import type { PartitionImage } from "../../../src/common/metadata/image.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { alterPartitionReassignments } from "../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
+import { alterPartition } from "../../../src/common/protocol/messages/56_alter_partition.ts";
+import { updateFeatures } from "../../../src/common/protocol/messages/57_update_features.ts";
+import { unregisterBroker } from "../../../src/common/protocol/messages/64_unregister_broker.ts";
+import { assignReplicasToDirs } from "../../../src/common/protocol/messages/73_assign_replicas_to_dirs.ts";
 import { World } from "./world.ts";
 
 const IDS = [1, 2, 3, 4];

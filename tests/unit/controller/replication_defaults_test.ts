@@ -1,11 +1,11 @@
 /** The replicas and the minimum ISR of topics for which nobody has named them. */
 
 import assert from "node:assert/strict";
-import { topicConfigs } from "../../../src/metadata/image.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { describeConfigs } from "../../../src/protocol/messages/32_describe_configs.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { alterPartitionReassignments } from "../../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { topicConfigs } from "../../../src/common/metadata/image.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { describeConfigs } from "../../../src/common/protocol/messages/32_describe_configs.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { alterPartitionReassignments } from "../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { Brokers } from "./brokers.ts";
 
 const MIN_ISR = "min.insync.replicas";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { DiskError } from "../../../src/platform/disk.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { allocateProducerIds } from "../../../src/protocol/messages/67_allocate_producer_ids.ts";
+import { DiskError } from "../../../src/common/platform/disk.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { allocateProducerIds } from "../../../src/common/protocol/messages/67_allocate_producer_ids.ts";
 import { World } from "./world.ts";
 
 Deno.test("a new node forms a cluster with Kafka 4.4's metadata.version and transaction.version, and registers its controller", async () => {

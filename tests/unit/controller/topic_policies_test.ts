@@ -1,18 +1,18 @@
 /** Topic policies (`topic.policy.PREFIX`): the controller beside a plain model, and the syntax of the rules. */
 
 import assert from "node:assert/strict";
-import { parsePolicy } from "../../../src/config/changes/topic_policy.ts";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
+import { parsePolicy } from "../../../src/common/config/changes/topic_policy.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { ConfigResourceType } from "../../../src/metadata/image.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../../src/protocol/messages/20_delete_topics.ts";
-import { alterConfigs } from "../../../src/protocol/messages/33_alter_configs.ts";
-import { createPartitions } from "../../../src/protocol/messages/37_create_partitions.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { alterPartitionReassignments } from "../../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { ConfigResourceType } from "../../../src/common/metadata/image.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { alterConfigs } from "../../../src/common/protocol/messages/33_alter_configs.ts";
+import { createPartitions } from "../../../src/common/protocol/messages/37_create_partitions.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { alterPartitionReassignments } from "../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { type Settings, World } from "./world.ts";
 
 type Configs = Record<string, string>;

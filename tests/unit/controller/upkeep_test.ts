@@ -1,14 +1,14 @@
 /** What the active controller does by itself: leaders go back, internal topics grow, brokers get their share. */
 
 import assert from "node:assert/strict";
-import type { NodeId } from "../../../src/core/ids.ts";
-import { incrementalAlterConfigs } from "../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { alterPartitionReassignments } from "../../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
+import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { alterPartitionReassignments } from "../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import {
   brokerHeartbeat,
   type BrokerHeartbeatRequest,
-} from "../../../src/protocol/messages/63_broker_heartbeat.ts";
-import { unregisterBroker } from "../../../src/protocol/messages/64_unregister_broker.ts";
+} from "../../../src/common/protocol/messages/63_broker_heartbeat.ts";
+import { unregisterBroker } from "../../../src/common/protocol/messages/64_unregister_broker.ts";
 import { Brokers } from "./brokers.ts";
 
 type Loads = NonNullable<BrokerHeartbeatRequest["loads"]>;

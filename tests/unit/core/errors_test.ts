@@ -1,7 +1,7 @@
 /** The text of what a program throws. */
 
 import assert from "node:assert/strict";
-import { messageOf } from "../../../src/core/errors.ts";
+import { messageOf } from "../../../src/common/core/errors.ts";
 
 Deno.test("messageOf returns a thrown non-Error object's message property, or else its JSON", () => {
   const circular: { self?: unknown } = {};

@@ -1,9 +1,9 @@
 /** The limits of the log of client events, and the report of process pauses. */
 
 import assert from "node:assert/strict";
-import { EventLog } from "../../../src/core/event_log.ts";
-import { type LogFields, silentLogger } from "../../../src/core/logger.ts";
-import { logPauses, PauseClock } from "../../../src/platform/time/pauses.ts";
+import { EventLog } from "../../../src/common/core/event_log.ts";
+import { type LogFields, silentLogger } from "../../../src/common/core/logger.ts";
+import { logPauses, PauseClock } from "../../../src/common/platform/time/pauses.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 function setUp() {

@@ -1,8 +1,8 @@
 /** When a repeated warning is logged, and when it is left out. */
 
 import assert from "node:assert/strict";
-import { type LogFields, silentLogger } from "../../../src/core/logger.ts";
-import { perSecond, WarningLimiter, type WarningPolicy } from "../../../src/core/warning_limiter.ts";
+import { type LogFields, silentLogger } from "../../../src/common/core/logger.ts";
+import { perSecond, WarningLimiter, type WarningPolicy } from "../../../src/common/core/warning_limiter.ts";
 
 /** `at` sets the time and returns the limiter. */
 function limiterWith(policy?: WarningPolicy) {

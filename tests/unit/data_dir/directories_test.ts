@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { nodeId } from "../../../src/core/ids.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { lockDirectories, nodeDirectories, openMetas } from "../../../src/data_dir/directories.ts";
-import { writeNotes } from "../../../src/data_dir/node_notes.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { FsDisk } from "../../../src/platform/adapters/disk/fs_disk.ts";
-import { DiskError, type DiskErrorCode } from "../../../src/platform/disk.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { nodeId } from "../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { lockDirectories, nodeDirectories, openMetas } from "../../../src/engine/data_dir/directories.ts";
+import { writeNotes } from "../../../src/engine/data_dir/node_notes.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { FsDisk } from "../../../src/common/platform/adapters/disk/fs_disk.ts";
+import { DiskError, type DiskErrorCode } from "../../../src/common/platform/disk.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 
 const platform = denoPlatform();

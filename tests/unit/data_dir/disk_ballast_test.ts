@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { DiskBallast } from "../../../src/data_dir/disk_ballast.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { DiskBallast } from "../../../src/engine/data_dir/disk_ballast.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 

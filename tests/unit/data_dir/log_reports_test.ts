@@ -1,8 +1,8 @@
 /** What an operator is told about the events of logs. */
 
 import assert from "node:assert/strict";
-import { type LogFields, silentLogger } from "../../../src/core/logger.ts";
-import { LogReports } from "../../../src/data_dir/log_reports.ts";
+import { type LogFields, silentLogger } from "../../../src/common/core/logger.ts";
+import { LogReports } from "../../../src/engine/data_dir/log_reports.ts";
 
 Deno.test("a disk operation that keeps failing is logged every five minutes for each file", () => {
   let seconds = 0;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { type NodeId, nodeId } from "../../../src/core/ids.ts";
-import { Gossip } from "../../../src/gossip/gossip.ts";
-import type { GossipMessage } from "../../../src/gossip/messages.ts";
-import type { GossipEvent, News } from "../../../src/gossip/types.ts";
+import { type NodeId, nodeId } from "../../../src/common/core/ids.ts";
+import { Gossip } from "../../../src/engine/gossip/gossip.ts";
+import type { GossipMessage } from "../../../src/engine/gossip/messages.ts";
+import type { GossipEvent, News } from "../../../src/engine/gossip/types.ts";
 
 const ids = [2, 3, 4, 5].map(nodeId);
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { sum } from "../../../src/core/collections/lists.ts";
-import { nodeId } from "../../../src/core/ids.ts";
+import { sum } from "../../../src/common/core/collections/lists.ts";
+import { nodeId } from "../../../src/common/core/ids.ts";
 import { GossipWorld } from "../../harness/gossip_world.ts";
 
 const SETTLED_MS = 3_000;

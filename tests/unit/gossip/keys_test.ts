@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Prng } from "../../simulator/prng.ts";
-import { GossipKeys, KEY_BYTES } from "../../../src/gossip/keys.ts";
+import { GossipKeys, KEY_BYTES } from "../../../src/engine/gossip/keys.ts";
 
 const DAY_MS = 24 * 3_600_000;
 

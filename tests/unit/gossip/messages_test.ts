@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import type { NodeId } from "../../../src/core/ids.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
 import {
   decodeMessage,
   encodeMessage,
@@ -8,7 +8,7 @@ import {
   MAX_MESSAGE_BYTES,
   MAX_NEWS,
   MAX_WITNESSES,
-} from "../../../src/gossip/messages.ts";
+} from "../../../src/engine/gossip/messages.ts";
 
 const id = fc.integer({ min: 0, max: 2 ** 31 - 1 }) as fc.Arbitrary<NodeId>;
 const incarnation = fc.integer({ min: 0, max: 2 ** 48 - 1 });

@@ -1,18 +1,18 @@
 /** The context of an HTTP server without a node: counts are what a test says, time is what it makes of it. */
 
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import type { HttpContext } from "../../../src/http/context.ts";
-import { HttpLoad } from "../../../src/http/load.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import type { HttpContext } from "../../../src/tools/http/context.ts";
+import { HttpLoad } from "../../../src/tools/http/load.ts";
 import type {
   ApiSample,
   GroupSample,
   HistogramSample,
   MetricsSource,
   PartitionSample,
-} from "../../../src/metrics/samples.ts";
-import { BrokerCounters, Traffic } from "../../../src/metrics/traffic.ts";
-import { emptyImage } from "../../../src/metadata/image.ts";
+} from "../../../src/common/metrics/samples.ts";
+import { BrokerCounters, Traffic } from "../../../src/common/metrics/traffic.ts";
+import { emptyImage } from "../../../src/common/metadata/image.ts";
 
 export function histogramOf(...counts: number[]): HistogramSample {
   return { boundsMs: [1, 10, 100].slice(0, counts.length - 1), counts, sumMs: 0 };

@@ -1,16 +1,16 @@
 /** What every HTTP request passes before any route sees it. */
 
 import assert from "node:assert/strict";
-import { FairSlots } from "../../../src/core/work/fair_slots.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import type { App } from "../../../src/http/app.ts";
-import { anybody } from "../../../src/http/sender.ts";
-import type { HttpContext } from "../../../src/http/context.ts";
-import { createProbes } from "../../../src/http/probes.ts";
-import { Problem } from "../../../src/admin/problem.ts";
+import { FairSlots } from "../../../src/common/core/work/fair_slots.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import type { App } from "../../../src/tools/http/app.ts";
+import { anybody } from "../../../src/tools/http/sender.ts";
+import type { HttpContext } from "../../../src/tools/http/context.ts";
+import { createProbes } from "../../../src/tools/http/probes.ts";
+import { Problem } from "../../../src/tools/admin/problem.ts";
 import { fakeContext } from "./fake_context.ts";
-import { type Apps, gateOf, HttpCounters } from "../../../src/http/gate.ts";
-import { fetchResponseOf, type HttpRequest } from "../../../src/platform/http_messages.ts";
+import { type Apps, gateOf, HttpCounters } from "../../../src/tools/http/gate.ts";
+import { fetchResponseOf, type HttpRequest } from "../../../src/common/platform/http_messages.ts";
 
 const LIMITS = { maxBodyBytes: 100, maxHeaderBytes: 1_000, maxRequests: 2 };
 const parts = (counters = new HttpCounters(), load = { awaitedBodies: new FairSlots(() => 2) }) => ({

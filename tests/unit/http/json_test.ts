@@ -1,8 +1,8 @@
 /** Answers are the same JSON, whether they are written at once or in slices. */
 
 import assert from "node:assert/strict";
-import { runSteps } from "../../../src/core/work/runner.ts";
-import { jsonTextSteps } from "../../../src/http/json.ts";
+import { runSteps } from "../../../src/common/core/work/runner.ts";
+import { jsonTextSteps } from "../../../src/tools/http/json.ts";
 
 /** Not known to the type checker yet. */
 interface RawJson {

@@ -1,9 +1,9 @@
 /** The first request for a route loads the program that serves it: others have their turns meanwhile. */
 
 import assert from "node:assert/strict";
-import { loadApp } from "../../../src/http/load_app.ts";
+import { loadApp } from "../../../src/tools/http/load_app.ts";
 import { fakeContext } from "./fake_context.ts";
-import { fetchResponseOf } from "../../../src/platform/http_messages.ts";
+import { fetchResponseOf } from "../../../src/common/platform/http_messages.ts";
 
 Deno.test("loading the routes yields to the event loop several times, and the loaded app serves /openapi.json", async () => {
   const { context, time } = fakeContext({});

@@ -1,8 +1,8 @@
 /** Large answers, and clients that do not take them. */
 
 import assert from "node:assert/strict";
-import { HttpLoad } from "../../../src/http/load.ts";
-import { Problem } from "../../../src/admin/problem.ts";
+import { HttpLoad } from "../../../src/tools/http/load.ts";
+import { Problem } from "../../../src/tools/admin/problem.ts";
 
 function newLoad() {
   const time = { nowMs: 0 };

@@ -1,8 +1,8 @@
 /** What requests over HTTP need, and that whatever is not known needs everything. */
 
 import assert from "node:assert/strict";
-import { AclOperation, nameOf, ResourceType } from "../../../src/security/acl/names.ts";
-import { needsOf } from "../../../src/http/login/needs.ts";
+import { AclOperation, nameOf, ResourceType } from "../../../src/common/security/acl/names.ts";
+import { needsOf } from "../../../src/tools/http/login/needs.ts";
 
 function needs(method: string, path: string): string[] {
   return needsOf(method, path).map(({ permission, name }) =>

@@ -1,8 +1,8 @@
 /** Where followers cut their logs: the scenarios of KIP-101 and KIP-279, by epochs and where they end. */
 
 import assert from "node:assert/strict";
-import { cutOffset } from "../../../src/log/divergence.ts";
-import { type EpochEntry, LeaderEpochCache } from "../../../src/log/files/leader_epoch_cache.ts";
+import { cutOffset } from "../../../src/engine/log/divergence.ts";
+import { type EpochEntry, LeaderEpochCache } from "../../../src/engine/log/files/leader_epoch_cache.ts";
 
 /** The epochs of a log, as pairs of an epoch and its first offset. */
 function epochs(...pairs: [epoch: number, startOffset: number][]): LeaderEpochCache {

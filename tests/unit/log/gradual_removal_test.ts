@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { shrinkGradually } from "../../../src/log/retention/gradual_removal.ts";
-import type { LogContext } from "../../../src/log/log_context.ts";
+import { shrinkGradually } from "../../../src/engine/log/retention/gradual_removal.ts";
+import type { LogContext } from "../../../src/engine/log/log_context.ts";
 
 const MIB = 1024 * 1024;
 

@@ -1,19 +1,19 @@
 /** A data directory that Apache Kafka 4.4 wrote opens here, and what we build from its batches is what Kafka built. */
 
-import type { Long } from "../../../src/core/bytes/long.ts";
+import type { Long } from "../../../src/common/core/bytes/long.ts";
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { decodeProducerSnapshot } from "../../../src/log/producers/producer_snapshot.ts";
-import { LogManager } from "../../../src/log/log_manager.ts";
-import { OffsetIndex } from "../../../src/log/segments/offset_index.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { TimeIndex } from "../../../src/log/segments/time_index.ts";
-import { currentPlatform } from "../../../src/platform/adapters/current.ts";
-import type { Disk } from "../../../src/platform/disk.ts";
-import { recordsOf } from "../../../src/records/record.ts";
+import { decodeProducerSnapshot } from "../../../src/engine/log/producers/producer_snapshot.ts";
+import { LogManager } from "../../../src/engine/log/log_manager.ts";
+import { OffsetIndex } from "../../../src/engine/log/segments/offset_index.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { TimeIndex } from "../../../src/engine/log/segments/time_index.ts";
+import { currentPlatform } from "../../../src/common/platform/adapters/current.ts";
+import type { Disk } from "../../../src/common/platform/disk.ts";
+import { recordsOf } from "../../../src/common/records/record.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { manualPlatform, readAll, tinyConfig } from "../../harness/log_world.ts";
-import type { LogEvent } from "../../../src/log/log_context.ts";
+import type { LogEvent } from "../../../src/engine/log/log_context.ts";
 
 const golden = fileURLToPath(new URL("../../golden/", import.meta.url));
 /** The `log.index.interval.bytes` with which the directory was written. */

@@ -1,9 +1,9 @@
 /** Producer ids from 2^53 on: Kafka's brokers give out small ones, and take any int64 from a client. */
 
 import assert from "node:assert/strict";
-import { abortedTransactions } from "../../../src/log/producers/aborted_transactions.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
+import { abortedTransactions } from "../../../src/engine/log/producers/aborted_transactions.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { txnMarkerBatch } from "../../../src/common/records/txn_marker.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appended, batchOf, openTinyLog, readAll } from "../../harness/log_world.ts";
 

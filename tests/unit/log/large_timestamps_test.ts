@@ -1,15 +1,15 @@
 /** Timestamps from 2^53 on, such as nanoseconds, which Kafka takes where `message.timestamp.after.max.ms` allows it. */
 
 import assert from "node:assert/strict";
-import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../../src/log/read/list_offsets.ts";
-import type { Long } from "../../../src/core/bytes/long.ts";
-import { compactLog } from "../../../src/log/compaction/compaction.ts";
-import { planCompaction } from "../../../src/log/compaction/compaction_plan.ts";
-import { defaultLogConfig } from "../../../src/log/log_config.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
-import { recordsOf } from "../../../src/records/record.ts";
+import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../../src/engine/log/read/list_offsets.ts";
+import type { Long } from "../../../src/common/core/bytes/long.ts";
+import { compactLog } from "../../../src/engine/log/compaction/compaction.ts";
+import { planCompaction } from "../../../src/engine/log/compaction/compaction_plan.ts";
+import { defaultLogConfig } from "../../../src/engine/log/log_config.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
+import { recordsOf } from "../../../src/common/records/record.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appended, openTinyLog, readAll } from "../../harness/log_world.ts";
 

@@ -1,8 +1,8 @@
 /** What read_committed consumers may see of transactions that ended before the log was opened or cut. */
 
 import assert from "node:assert/strict";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { txnMarkerBatch } from "../../../src/common/records/txn_marker.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appended, batchOf, openTinyLog } from "../../harness/log_world.ts";
 

@@ -1,10 +1,10 @@
 /** A disk that is full or fails: what was there stays readable as long as it can, and nothing half written stays. */
 
 import assert from "node:assert/strict";
-import { offsetForTimestamp } from "../../../src/log/read/list_offsets.ts";
-import { enforceRetention } from "../../../src/log/retention/retention.ts";
-import { DiskError, type DiskErrorCode } from "../../../src/platform/disk.ts";
-import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
+import { offsetForTimestamp } from "../../../src/engine/log/read/list_offsets.ts";
+import { enforceRetention } from "../../../src/engine/log/retention/retention.ts";
+import { DiskError, type DiskErrorCode } from "../../../src/common/platform/disk.ts";
+import { txnMarkerBatch } from "../../../src/common/records/txn_marker.ts";
 import { CrashDisk, type Operation } from "../../harness/crash_disk.ts";
 import {
   appended,
@@ -15,8 +15,8 @@ import {
   readAll,
   retentionAt,
 } from "../../harness/log_world.ts";
-import { loadNewestSnapshot, snapshotsIn } from "../../../src/log/producers/producer_replay.ts";
-import { ProducerState } from "../../../src/log/producers/producer_state.ts";
+import { loadNewestSnapshot, snapshotsIn } from "../../../src/engine/log/producers/producer_replay.ts";
+import { ProducerState } from "../../../src/engine/log/producers/producer_state.ts";
 
 const leader = { leaderEpoch: 0 };
 

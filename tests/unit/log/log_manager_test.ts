@@ -1,23 +1,23 @@
 /** The log manager: a data directory from start to stop. */
 
 import assert from "node:assert/strict";
-import { offsetForTimestamp } from "../../../src/log/read/list_offsets.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import type { Uuid } from "../../../src/core/ids.ts";
+import { offsetForTimestamp } from "../../../src/engine/log/read/list_offsets.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import type { Uuid } from "../../../src/common/core/ids.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../../src/log/files/checkpoint_file.ts";
+import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../../src/engine/log/files/checkpoint_file.ts";
 import {
   HIGH_WATERMARK_CHECKPOINT,
   INVENTORY,
   RECOVERY_POINT_CHECKPOINT,
   RUNNING_MARKER,
-} from "../../../src/log/files/file_names.ts";
-import type { LogConfig } from "../../../src/log/log_config.ts";
-import { LogManager, type LogManagerOptions } from "../../../src/log/log_manager.ts";
-import { abortedTransactions } from "../../../src/log/producers/aborted_transactions.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { DiskError } from "../../../src/platform/disk.ts";
-import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
+} from "../../../src/engine/log/files/file_names.ts";
+import type { LogConfig } from "../../../src/engine/log/log_config.ts";
+import { LogManager, type LogManagerOptions } from "../../../src/engine/log/log_manager.ts";
+import { abortedTransactions } from "../../../src/engine/log/producers/aborted_transactions.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { DiskError } from "../../../src/common/platform/disk.ts";
+import { txnMarkerBatch } from "../../../src/common/records/txn_marker.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import {
   appended,
@@ -27,7 +27,7 @@ import {
   readAll,
   tinyConfig,
 } from "../../harness/log_world.ts";
-import type { LogEvent } from "../../../src/log/log_context.ts";
+import type { LogEvent } from "../../../src/engine/log/log_context.ts";
 
 const topicId = "yZb7s2CqTLepIWqJH7Yd8w" as Uuid;
 const leader = { leaderEpoch: 0 };

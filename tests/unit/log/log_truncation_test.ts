@@ -1,11 +1,11 @@
 /** Cutting a log at its end and at its start. */
 
 import assert from "node:assert/strict";
-import { offsetOfMaxTimestamp } from "../../../src/log/read/list_offsets.ts";
-import { REMOVED_AT_ONCE } from "../../../src/log/segments/log_segments.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { DiskError } from "../../../src/platform/disk.ts";
-import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
+import { offsetOfMaxTimestamp } from "../../../src/engine/log/read/list_offsets.ts";
+import { REMOVED_AT_ONCE } from "../../../src/engine/log/segments/log_segments.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { DiskError } from "../../../src/common/platform/disk.ts";
+import { txnMarkerBatch } from "../../../src/common/records/txn_marker.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import {
   appended,

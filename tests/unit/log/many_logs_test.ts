@@ -1,8 +1,8 @@
 /** Thousands of logs: nobody waits while the checkpoint files are made to speak of them. */
 
 import assert from "node:assert/strict";
-import type { Uuid } from "../../../src/core/ids.ts";
-import { LogManager } from "../../../src/log/log_manager.ts";
+import type { Uuid } from "../../../src/common/core/ids.ts";
+import { LogManager } from "../../../src/engine/log/log_manager.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appended, batchOf, manualPlatform, ManualTime, tinyConfig } from "../../harness/log_world.ts";
 

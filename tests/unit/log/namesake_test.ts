@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../simulator/prng.ts";
-import type { Uuid } from "../../../src/core/ids.ts";
-import { LogManager } from "../../../src/log/log_manager.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
+import type { Uuid } from "../../../src/common/core/ids.ts";
+import { LogManager } from "../../../src/engine/log/log_manager.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import {
   appended,

@@ -1,9 +1,9 @@
 /** The topic ids of thousands of new logs are written a few at a time, and none is lost by a stop in between. */
 
 import assert from "node:assert/strict";
-import type { Uuid } from "../../../src/core/ids.ts";
-import type { LogEvent } from "../../../src/log/log_context.ts";
-import { LogManager } from "../../../src/log/log_manager.ts";
+import type { Uuid } from "../../../src/common/core/ids.ts";
+import type { LogEvent } from "../../../src/engine/log/log_context.ts";
+import { LogManager } from "../../../src/engine/log/log_manager.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { manualPlatform, ManualTime, tinyConfig } from "../../harness/log_world.ts";
 

@@ -1,12 +1,12 @@
 /** Logs that hold what Kafka wrote before 0.11: messages of magic 0 and 1, which Kafka 4 still serves (KIP-724). */
 
 import assert from "node:assert/strict";
-import { offsetForTimestamp } from "../../../src/log/read/list_offsets.ts";
-import { compactLog } from "../../../src/log/compaction/compaction.ts";
-import { planCompaction } from "../../../src/log/compaction/compaction_plan.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { batches } from "../../../src/records/batch.ts";
-import { recordsOf } from "../../../src/records/record.ts";
+import { offsetForTimestamp } from "../../../src/engine/log/read/list_offsets.ts";
+import { compactLog } from "../../../src/engine/log/compaction/compaction.ts";
+import { planCompaction } from "../../../src/engine/log/compaction/compaction_plan.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { batches } from "../../../src/common/records/batch.ts";
+import { recordsOf } from "../../../src/common/records/record.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appended, batchOf, bytesOf, ManualTime, openTinyLog, readAll } from "../../harness/log_world.ts";
 import { oldFormats } from "../records/old_records.ts";

@@ -1,8 +1,8 @@
 /** The partition log: append, read, roll, reopen. */
 
 import assert from "node:assert/strict";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { BatchView, verifyBatch } from "../../../src/records/batch.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { BatchView, verifyBatch } from "../../../src/common/records/batch.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appended, batchOf, ManualTime, openTinyLog, readAll, readBytes } from "../../harness/log_world.ts";
 

@@ -1,9 +1,9 @@
 /** The data directory remembers the topic id of each log, which tells a replaced log from a topic that was made again. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import type { Uuid } from "../../../src/core/ids.ts";
-import { LogManager } from "../../../src/log/log_manager.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import type { Uuid } from "../../../src/common/core/ids.ts";
+import { LogManager } from "../../../src/engine/log/log_manager.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appendValues, batchOf, manualPlatform, readAll, tinyConfig } from "../../harness/log_world.ts";
 

@@ -1,9 +1,9 @@
 /** Logs that have to be checked after a power cut, and are opened while the others are in use. */
 
 import assert from "node:assert/strict";
-import type { Uuid } from "../../../src/core/ids.ts";
-import { LogManager } from "../../../src/log/log_manager.ts";
-import { DiskError } from "../../../src/platform/disk.ts";
+import type { Uuid } from "../../../src/common/core/ids.ts";
+import { LogManager } from "../../../src/engine/log/log_manager.ts";
+import { DiskError } from "../../../src/common/platform/disk.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appendValues, manualPlatform, RestlessTime, tinyConfig } from "../../harness/log_world.ts";
 

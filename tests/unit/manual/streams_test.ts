@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
-import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8, textOf } from "../../../src/common/core/bytes/bytes.ts";
 import { manualPages, readPage } from "../../../src/manual/pages.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
 import { orderNotes } from "../../../src/stream/graph/proof/notes.ts";

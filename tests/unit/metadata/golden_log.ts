@@ -1,10 +1,10 @@
 /** Reads metadata logs and snapshots that a real Kafka 4.4 wrote (tests/golden/kafka_data_dir). */
 
-import type { LeaderEpoch, Offset } from "../../../src/core/ids.ts";
-import type { MetadataBatch } from "../../../src/metadata/replay/image_loader.ts";
-import { decodeMetadataRecord } from "../../../src/metadata/record_codec.ts";
-import { batches } from "../../../src/records/batch.ts";
-import { recordsOf } from "../../../src/records/record.ts";
+import type { LeaderEpoch, Offset } from "../../../src/common/core/ids.ts";
+import type { MetadataBatch } from "../../../src/common/metadata/replay/image_loader.ts";
+import { decodeMetadataRecord } from "../../../src/common/metadata/record_codec.ts";
+import { batches } from "../../../src/common/records/batch.ts";
+import { recordsOf } from "../../../src/common/records/record.ts";
 
 const directory = new URL("../../golden/kafka_data_dir/__cluster_metadata-0/", import.meta.url);
 

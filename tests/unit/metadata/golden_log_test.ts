@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { nodeId } from "../../../src/core/ids.ts";
-import { compareImages } from "../../../src/metadata/replay/compare_images.ts";
-import { LATEST_METADATA_VERSION } from "../../../src/metadata/features.ts";
-import { emptyImage, type MetadataImage, topicConfigs } from "../../../src/metadata/image.ts";
-import { ImageLoader } from "../../../src/metadata/replay/image_loader.ts";
-import { snapshotRecords } from "../../../src/metadata/replay/image_snapshot.ts";
+import { nodeId } from "../../../src/common/core/ids.ts";
+import { compareImages } from "../../../src/common/metadata/replay/compare_images.ts";
+import { LATEST_METADATA_VERSION } from "../../../src/common/metadata/features.ts";
+import { emptyImage, type MetadataImage, topicConfigs } from "../../../src/common/metadata/image.ts";
+import { ImageLoader } from "../../../src/common/metadata/replay/image_loader.ts";
+import { snapshotRecords } from "../../../src/common/metadata/replay/image_snapshot.ts";
 import {
   decodeMetadataRecord,
   encodeMetadataRecord,
   normalizeMetadataRecord,
-} from "../../../src/metadata/record_codec.ts";
+} from "../../../src/common/metadata/record_codec.ts";
 import { goldenBatches, goldenSnapshots, goldenValues, LOG } from "./golden_log.ts";
 
 function replay(name: string, endOffset = Infinity): MetadataImage {

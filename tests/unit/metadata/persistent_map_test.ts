@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { PersistentMap } from "../../../src/metadata/persistent_map.ts";
+import { PersistentMap } from "../../../src/common/metadata/persistent_map.ts";
 
 Deno.test("a persistent map behaves like a Map, and its older versions stay unchanged", () => {
   const key = fc.oneof(fc.integer({ min: 0, max: 40 }), fc.string({ maxLength: 3 }));

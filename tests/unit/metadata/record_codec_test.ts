@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { DecodeError } from "../../../src/core/errors.ts";
-import { LATEST_METADATA_VERSION, MetadataVersion } from "../../../src/metadata/features.ts";
+import { DecodeError } from "../../../src/common/core/errors.ts";
+import { LATEST_METADATA_VERSION, MetadataVersion } from "../../../src/common/metadata/features.ts";
 import {
   decodeMetadataRecord,
   encodeMetadataRecord,
   type MetadataRecordDraft,
-} from "../../../src/metadata/record_codec.ts";
+} from "../../../src/common/metadata/record_codec.ts";
 import { goldenValues, LOG } from "./golden_log.ts";
 
 Deno.test("a randomly corrupted metadata record either decodes or throws a DecodeError, never another error", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Histogram } from "../../../src/metrics/histogram.ts";
+import { Histogram } from "../../../src/common/metrics/histogram.ts";
 
 Deno.test("a histogram counts a duration in the first bucket whose upper bound is at least that duration", () => {
   const histogram = new Histogram([1, 10]);

@@ -1,7 +1,7 @@
 /** The sums over partitions are of every one that was added. */
 
 import assert from "node:assert/strict";
-import { PartitionTotals } from "../../../src/metrics/partition_totals.ts";
+import { PartitionTotals } from "../../../src/common/metrics/partition_totals.ts";
 import { partitionOf } from "../http/fake_context.ts";
 
 Deno.test("partition metrics count leaders, under-replicated partitions and offline replicas, and sum sizes per log directory", () => {

@@ -1,10 +1,10 @@
 /** The text formats: Prometheus 0.0.4 and OpenMetrics 1.0.0. */
 
 import assert from "node:assert/strict";
-import { Histogram } from "../../../src/metrics/histogram.ts";
-import type { Metric } from "../../../src/metrics/catalog.ts";
+import { Histogram } from "../../../src/common/metrics/histogram.ts";
+import type { Metric } from "../../../src/common/metrics/catalog.ts";
 import { allMetrics } from "../../../scripts/generate/metric_areas.ts";
-import { formatFor, labelsText, MetricsText } from "../../../src/metrics/text.ts";
+import { formatFor, labelsText, MetricsText } from "../../../src/common/metrics/text.ts";
 
 const counter: Metric = { name: "a_total", type: "counter", help: "Counts.", labels: ["x"], jmx: null };
 const histogram: Metric = { name: "b_seconds", type: "histogram", help: "Lasts.", labels: [], jmx: null };

@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type ComparedLog, compareLogs, TooManyKeysError } from "../../../src/admin/mirrors/comparison.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { type ComparedLog, compareLogs, TooManyKeysError } from "../../../src/tools/admin/mirrors/comparison.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { matchesWildcard } from "../../../src/core/text/wildcards.ts";
-import { runSteps } from "../../../src/core/work/runner.ts";
-import { BatchView } from "../../../src/records/batch.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
+import { matchesWildcard } from "../../../src/common/core/text/wildcards.ts";
+import { runSteps } from "../../../src/common/core/work/runner.ts";
+import { BatchView } from "../../../src/common/records/batch.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
 import { testPlatform } from "../../harness/platform.ts";
 
 /** Builds a log from text such as `0:a=1 1:b | 2:a=2`, where `|` separates batches and `1:b` is a tombstone. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Prng } from "../../simulator/prng.ts";
 import { GossipPart } from "../../../src/node/gossip_part.ts";
-import type { StallSeries } from "../../../src/platform/network/datagrams.ts";
+import type { StallSeries } from "../../../src/common/platform/network/datagrams.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 Deno.test("gossip starts contacting a newly added quorum voter even though no broker registration has changed", async () => {

@@ -2,17 +2,17 @@
 
 import assert from "node:assert/strict";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { NodeTls } from "../../../src/node/listeners/node_tls.ts";
 import { TokenChecks } from "../../../src/node/login/token_checks.ts";
 import { CurrentPlans } from "../../../src/node/plans/current_plans.ts";
 import { planPorts } from "../../../src/node/plans/plan_ports.ts";
 import { interBrokerListener, nodeLogins } from "../../../src/node/login/peer_login.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import type { Platform } from "../../../src/platform/platform.ts";
-import { ClusterPermission, TopicPermission } from "../../../src/security/acl/permissions.ts";
-import { Access } from "../../../src/server/access/access.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import type { Platform } from "../../../src/common/platform/platform.ts";
+import { ClusterPermission, TopicPermission } from "../../../src/common/security/acl/permissions.ts";
+import { Access } from "../../../src/engine/server/access/access.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { NO_JITTER } from "../../harness/no_jitter.ts";
 

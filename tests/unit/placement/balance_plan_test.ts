@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { finish } from "../../../src/core/work/steps.ts";
+import { finish } from "../../../src/common/core/work/steps.ts";
 import {
   addedReplicas,
   type BalanceBroker,
@@ -12,7 +12,7 @@ import {
   type PartitionMove,
   planDrain,
   planReplicaCounts,
-} from "../../../src/placement/balance_plan.ts";
+} from "../../../src/common/placement/balance_plan.ts";
 
 const RUNS = { numRuns: 150 };
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type PlacementBroker, placeReplicas } from "../../../src/placement/striped_placement.ts";
-import type { NodeId } from "../../../src/core/ids.ts";
+import { type PlacementBroker, placeReplicas } from "../../../src/common/placement/striped_placement.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
 import { Prng } from "../../simulator/prng.ts";
 
 function place(brokers: readonly PlacementBroker[], count: number, replicationFactor: number, seed = 1) {

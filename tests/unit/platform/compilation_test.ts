@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { compileWhenBusy } from "../../../src/platform/compilation.ts";
+import { compileWhenBusy } from "../../../src/common/platform/compilation.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 Deno.test("compilation is delayed only while the process uses little CPU time, and not between bursts", () => {

@@ -1,7 +1,7 @@
 /** Lines of a process, however its output is cut into pieces. */
 
 import assert from "node:assert/strict";
-import { linesOf } from "../../../src/platform/lines.ts";
+import { linesOf } from "../../../src/common/platform/lines.ts";
 
 async function lines(pieces: readonly Uint8Array[]): Promise<string[]> {
   const left = [...pieces];

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LogOutput, type LogOutputOptions } from "../../../src/platform/log_output.ts";
+import { LogOutput, type LogOutputOptions } from "../../../src/common/platform/log_output.ts";
 
 const clock = { wallMs: () => 1767225600000, monotonicMs: () => 0 };
 

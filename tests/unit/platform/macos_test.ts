@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { statfsSync } from "node:fs";
-import { diskSpace } from "../../../src/platform/adapters/disk/disk_space.ts";
-import { withExclusivePorts } from "../../../src/platform/adapters/network/exclusive_ports.ts";
-import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
-import type { Network } from "../../../src/platform/network/network.ts";
+import { diskSpace } from "../../../src/common/platform/adapters/disk/disk_space.ts";
+import { withExclusivePorts } from "../../../src/common/platform/adapters/network/exclusive_ports.ts";
+import { MemoryNetwork } from "../../../src/common/platform/network/memory_network.ts";
+import type { Network } from "../../../src/common/platform/network/network.ts";
 import { linuxTest } from "../../harness/systems.ts";
 
 /** A network on which only identical addresses conflict. */

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import process from "node:process";
-import { systemProcess } from "../../../src/platform/adapters/process/system_process.ts";
+import { systemProcess } from "../../../src/common/platform/adapters/process/system_process.ts";
 
 Deno.test("system process: creating a second process adapter adds no further error listener to stderr", () => {
   systemProcess();

@@ -1,7 +1,7 @@
 /** What the log says of a handshake that failed, from the errors that runtimes give. */
 
 import assert from "node:assert/strict";
-import { handshakeError } from "../../../src/platform/adapters/network/tls_errors.ts";
+import { handshakeError } from "../../../src/common/platform/adapters/network/tls_errors.ts";
 
 const place = "../deps/openssl/openssl/ssl/record/rec_layer_s3.c:1601";
 

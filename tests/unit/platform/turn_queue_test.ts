@@ -1,7 +1,7 @@
 /** However many pieces of long work there are, the network has its turn soon. */
 
 import assert from "node:assert/strict";
-import { TurnQueue } from "../../../src/platform/adapters/deno/turn_queue.ts";
+import { TurnQueue } from "../../../src/common/platform/adapters/deno/turn_queue.ts";
 
 /** A loop whose turns a test takes one by one; pieces of work take 1.5 ms each. */
 class SlowLoop {

@@ -1,10 +1,10 @@
 /** The differences of Windows that can be tested on any system. */
 
 import assert from "node:assert/strict";
-import { pathOfFileUrl } from "../../../src/core/text/file_url.ts";
-import { renameSync } from "../../../src/platform/adapters/disk/rename.ts";
-import { listenError, systemError } from "../../../src/platform/adapters/network/network_errors.ts";
-import { signalChild } from "../../../src/platform/adapters/process/child_signals.ts";
+import { pathOfFileUrl } from "../../../src/common/core/text/file_url.ts";
+import { renameSync } from "../../../src/common/platform/adapters/disk/rename.ts";
+import { listenError, systemError } from "../../../src/common/platform/adapters/network/network_errors.ts";
+import { signalChild } from "../../../src/common/platform/adapters/process/child_signals.ts";
 
 Deno.test("a file URL is converted to a decoded path, with no slash before the drive letter on Windows", () => {
   assert.equal(pathOfFileUrl("file:///C:/old%20records", true), "C:/old records");

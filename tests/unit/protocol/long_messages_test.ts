@@ -1,13 +1,13 @@
 /** Long messages are encoded and decoded in steps, wherever their length comes from, and say the same. */
 
 import assert from "node:assert/strict";
-import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { codecOf, stepwiseCodecOf } from "../../../src/protocol/codec.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { offsetFetch } from "../../../src/protocol/messages/09_offset_fetch.ts";
+import { ByteReader, ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { codecOf, stepwiseCodecOf } from "../../../src/common/protocol/codec.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
 import { apis } from "../../harness/all_apis.ts";
-import { lengthCheckOf } from "../../../src/protocol/response_length.ts";
-import type { Field, Fields } from "../../../src/protocol/schema.ts";
+import { lengthCheckOf } from "../../../src/common/protocol/response_length.ts";
+import type { Field, Fields } from "../../../src/common/protocol/schema.ts";
 
 const many = <T>(count: number, make: (index: number) => T) =>
   Array.from({ length: count }, (_, at) => make(at));

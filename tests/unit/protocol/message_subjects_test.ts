@@ -1,9 +1,9 @@
 /** Finding the topics, groups and error codes of a message from its declaration. */
 
 import assert from "node:assert/strict";
-import { entriesOf, subjectsOf } from "../../../src/protocol/message_subjects.ts";
-import { errorVisitorOf } from "../../../src/protocol/response_errors.ts";
-import type { Field, Fields } from "../../../src/protocol/schema.ts";
+import { entriesOf, subjectsOf } from "../../../src/common/protocol/message_subjects.ts";
+import { errorVisitorOf } from "../../../src/common/protocol/response_errors.ts";
+import type { Field, Fields } from "../../../src/common/protocol/schema.ts";
 import { allApis } from "../../harness/permissions/apis.ts";
 
 /** Builds a body in which each string or id is the path of its field, and each number is unique. */

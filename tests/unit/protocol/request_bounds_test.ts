@@ -1,16 +1,16 @@
 /** What a decoded request may hold: no string that Kafka could not have, and no bytes that change behind its back. */
 
 import assert from "node:assert/strict";
-import { ByteReader, ByteWriter, MAX_STRING_BYTES } from "../../../src/core/bytes/bytes.ts";
-import { DecodeError } from "../../../src/core/errors.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { heartbeat } from "../../../src/protocol/messages/12_heartbeat.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
+import { ByteReader, ByteWriter, MAX_STRING_BYTES } from "../../../src/common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../src/common/core/errors.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { heartbeat } from "../../../src/common/protocol/messages/12_heartbeat.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { apiByKey } from "../../harness/all_apis.ts";
-import { type ConnectionInfo, handler, HandlerTable, NO_RESPONSE } from "../../../src/server/handlers.ts";
-import { dispatch } from "../../../src/server/dispatcher.ts";
+import { type ConnectionInfo, handler, HandlerTable, NO_RESPONSE } from "../../../src/engine/server/handlers.ts";
+import { dispatch } from "../../../src/engine/server/dispatcher.ts";
 import { goldenExchanges } from "../../harness/golden_frames.ts";
 import { encodeRequest } from "../../harness/wire.ts";
 

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { apis } from "../../harness/all_apis.ts";
-import { errorVisitorOf } from "../../../src/protocol/response_errors.ts";
-import type { Fields } from "../../../src/protocol/schema.ts";
+import { errorVisitorOf } from "../../../src/common/protocol/response_errors.ts";
+import type { Fields } from "../../../src/common/protocol/schema.ts";
 
 function codesIn(name: string, body: unknown): number[] {
   const found: number[] = [];

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { LeaderEpoch, Offset } from "../../../src/core/ids.ts";
-import { emptyImage } from "../../../src/metadata/image.ts";
-import { Appends } from "../../../src/quorum/appends.ts";
-import type { Proposal } from "../../../src/quorum/driver.ts";
+import type { LeaderEpoch, Offset } from "../../../src/common/core/ids.ts";
+import { emptyImage } from "../../../src/common/metadata/image.ts";
+import { Appends } from "../../../src/engine/quorum/appends.ts";
+import type { Proposal } from "../../../src/engine/quorum/driver.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 /** More records than are made at once. */

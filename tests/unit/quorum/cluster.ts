@@ -1,20 +1,20 @@
 /** Several controllers and observers in one process, in shared time that a test moves on, over a wire it can cut. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { Controller } from "../../../src/controller/controller.ts";
-import { openMetaProperties } from "../../../src/quorum/files/meta_properties.ts";
-import { MetadataQuorum } from "../../../src/quorum/metadata_quorum.ts";
-import type { QuorumOptions, QuorumTransport } from "../../../src/quorum/options.ts";
-import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import type { NodeId } from "../../../src/core/ids.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { Controller } from "../../../src/engine/controller/controller.ts";
+import { openMetaProperties } from "../../../src/engine/quorum/files/meta_properties.ts";
+import { MetadataQuorum } from "../../../src/engine/quorum/metadata_quorum.ts";
+import type { QuorumOptions, QuorumTransport } from "../../../src/engine/quorum/options.ts";
+import { ByteReader, ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { NetworkError } from "../../../src/platform/network/network.ts";
-import { codecOf } from "../../../src/protocol/codec.ts";
-import type { Api, Decoded, Encodable, Message } from "../../../src/protocol/schema.ts";
-import { ANONYMOUS } from "../../../src/security/principal.ts";
-import type { Handler } from "../../../src/server/handlers.ts";
+import { NetworkError } from "../../../src/common/platform/network/network.ts";
+import { codecOf } from "../../../src/common/protocol/codec.ts";
+import type { Api, Decoded, Encodable, Message } from "../../../src/common/protocol/schema.ts";
+import { ANONYMOUS } from "../../../src/common/security/principal.ts";
+import type { Handler } from "../../../src/engine/server/handlers.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { answerOf } from "../../harness/handler.ts";
 import { ManualTime } from "../../harness/log_world.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { SUPPORTED_FEATURES } from "../../../src/metadata/features.ts";
-import { featureRanges } from "../../../src/metadata/replay/image_snapshot.ts";
-import { createTopics } from "../../../src/protocol/messages/19_create_topics.ts";
-import { describeQuorum } from "../../../src/protocol/messages/55_describe_quorum.ts";
-import { brokerRegistration } from "../../../src/protocol/messages/62_broker_registration.ts";
-import { brokerHeartbeat } from "../../../src/protocol/messages/63_broker_heartbeat.ts";
+import { SUPPORTED_FEATURES } from "../../../src/common/metadata/features.ts";
+import { featureRanges } from "../../../src/common/metadata/replay/image_snapshot.ts";
+import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
+import { describeQuorum } from "../../../src/common/protocol/messages/55_describe_quorum.ts";
+import { brokerRegistration } from "../../../src/common/protocol/messages/62_broker_registration.ts";
+import { brokerHeartbeat } from "../../../src/common/protocol/messages/63_broker_heartbeat.ts";
 import { Cluster } from "./cluster.ts";
 
 async function addBroker(cluster: Cluster): Promise<void> {

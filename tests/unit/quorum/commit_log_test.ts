@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import type { LeaderEpoch, Offset } from "../../../src/core/ids.ts";
-import { emptyImage } from "../../../src/metadata/image.ts";
-import { ImageLoader } from "../../../src/metadata/replay/image_loader.ts";
-import { CommitLog } from "../../../src/quorum/commit_log.ts";
-import { prepareRecords } from "../../../src/quorum/prepared_records.ts";
+import type { LeaderEpoch, Offset } from "../../../src/common/core/ids.ts";
+import { emptyImage } from "../../../src/common/metadata/image.ts";
+import { ImageLoader } from "../../../src/common/metadata/replay/image_loader.ts";
+import { CommitLog } from "../../../src/engine/quorum/commit_log.ts";
+import { prepareRecords } from "../../../src/engine/quorum/prepared_records.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 const MANY = 1_000;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { leaderEpoch, NO_NODE, type NodeId, offset } from "../../../src/core/ids.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { ZERO_UUID } from "../../../src/core/bytes/uuid.ts";
-import { ElectionLog } from "../../../src/quorum/election_log.ts";
-import type { Effect } from "../../../src/raft/effects.ts";
-import type { RaftEvent } from "../../../src/raft/events.ts";
-import type { Role, Voter } from "../../../src/raft/types.ts";
+import { leaderEpoch, NO_NODE, type NodeId, offset } from "../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { ElectionLog } from "../../../src/engine/quorum/election_log.ts";
+import type { Effect } from "../../../src/engine/raft/effects.ts";
+import type { RaftEvent } from "../../../src/engine/raft/events.ts";
+import type { Role, Voter } from "../../../src/engine/raft/types.ts";
 
 const id = (number: number) => number as NodeId;
 const key = (number: number) => ({ id: id(number), directoryId: ZERO_UUID });

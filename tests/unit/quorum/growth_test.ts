@@ -1,18 +1,18 @@
 /** Quorums that grow and shrink while they work (KIP-853, KIP-1186). */
 
 import assert from "node:assert/strict";
-import type { MetadataImage } from "../../../src/metadata/image.ts";
-import type { Uuid } from "../../../src/core/ids.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { SUPPORTED_FEATURES } from "../../../src/metadata/features.ts";
-import { featureRanges } from "../../../src/metadata/replay/image_snapshot.ts";
-import { updateFeatures } from "../../../src/protocol/messages/57_update_features.ts";
-import { brokerRegistration } from "../../../src/protocol/messages/62_broker_registration.ts";
-import { brokerHeartbeat } from "../../../src/protocol/messages/63_broker_heartbeat.ts";
-import { addRaftVoter } from "../../../src/protocol/messages/80_add_raft_voter.ts";
-import { removeRaftVoter } from "../../../src/protocol/messages/81_remove_raft_voter.ts";
+import type { MetadataImage } from "../../../src/common/metadata/image.ts";
+import type { Uuid } from "../../../src/common/core/ids.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { SUPPORTED_FEATURES } from "../../../src/common/metadata/features.ts";
+import { featureRanges } from "../../../src/common/metadata/replay/image_snapshot.ts";
+import { updateFeatures } from "../../../src/common/protocol/messages/57_update_features.ts";
+import { brokerRegistration } from "../../../src/common/protocol/messages/62_broker_registration.ts";
+import { brokerHeartbeat } from "../../../src/common/protocol/messages/63_broker_heartbeat.ts";
+import { addRaftVoter } from "../../../src/common/protocol/messages/80_add_raft_voter.ts";
+import { removeRaftVoter } from "../../../src/common/protocol/messages/81_remove_raft_voter.ts";
 import { Cluster } from "./cluster.ts";
-import { unregisterBroker } from "../../../src/protocol/messages/64_unregister_broker.ts";
+import { unregisterBroker } from "../../../src/common/protocol/messages/64_unregister_broker.ts";
 
 function voters(cluster: Cluster, id = cluster.active!): number[] {
   return cluster.node(id).quorum.voters.map((voter) => Number(voter.id));

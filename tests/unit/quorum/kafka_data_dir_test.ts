@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { encodeMetaProperties, openMetaProperties } from "../../../src/quorum/files/meta_properties.ts";
-import { encodeQuorumState, QuorumStateFile } from "../../../src/quorum/files/quorum_state_file.ts";
-import { decodeSnapshot, listSnapshots } from "../../../src/quorum/snapshots/snapshot_files.ts";
-import { UsageError } from "../../../src/core/errors.ts";
-import type { NodeId } from "../../../src/core/ids.ts";
+import { encodeMetaProperties, openMetaProperties } from "../../../src/engine/quorum/files/meta_properties.ts";
+import { encodeQuorumState, QuorumStateFile } from "../../../src/engine/quorum/files/quorum_state_file.ts";
+import { decodeSnapshot, listSnapshots } from "../../../src/engine/quorum/snapshots/snapshot_files.ts";
+import { UsageError } from "../../../src/common/core/errors.ts";
+import type { NodeId } from "../../../src/common/core/ids.ts";
 import { Prng } from "../../simulator/prng.ts";
-import type { QuorumState } from "../../../src/raft/types.ts";
+import type { QuorumState } from "../../../src/engine/raft/types.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { DIRECTORY, NODE, World } from "../controller/world.ts";
 

@@ -1,10 +1,10 @@
 /** Reading the metadata log to its end, also what is not committed. */
 
 import assert from "node:assert/strict";
-import type { Offset } from "../../../src/core/ids.ts";
-import { emptyImage } from "../../../src/metadata/image.ts";
-import type { MetadataLog } from "../../../src/quorum/files/metadata_log.ts";
-import { imageOfLog } from "../../../src/quorum/whole_log.ts";
+import type { Offset } from "../../../src/common/core/ids.ts";
+import { emptyImage } from "../../../src/common/metadata/image.ts";
+import type { MetadataLog } from "../../../src/engine/quorum/files/metadata_log.ts";
+import { imageOfLog } from "../../../src/engine/quorum/whole_log.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 Deno.test("reading the whole metadata log fails with a DecodeError if the log is truncated during the read", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { InvariantError } from "../../../src/core/assert.ts";
-import { leaderEpoch, nodeId, offset } from "../../../src/core/ids.ts";
+import { InvariantError } from "../../../src/common/core/assert.ts";
+import { leaderEpoch, nodeId, offset } from "../../../src/common/core/ids.ts";
 import { fetchRequest, key, logOf, replyTo, TestReplica, voter, voteRequest } from "./replica.ts";
 
 Deno.test("raft: a single voter becomes leader at startup, with one write of quorum-state (KIP-595)", () => {

@@ -1,9 +1,9 @@
 /** One replica under test: its peers are whoever the test says answers, its disk never fails unless told to. */
 
 import assert from "node:assert/strict";
-import { leaderEpoch, nodeId, type Offset, offset, type Uuid } from "../../../src/core/ids.ts";
-import type { Effect, EffectOf } from "../../../src/raft/effects.ts";
-import type { RaftEvent } from "../../../src/raft/events.ts";
+import { leaderEpoch, nodeId, type Offset, offset, type Uuid } from "../../../src/common/core/ids.ts";
+import type { Effect, EffectOf } from "../../../src/engine/raft/effects.ts";
+import type { RaftEvent } from "../../../src/engine/raft/events.ts";
 import type {
   FetchedRecords,
   FetchRequest,
@@ -11,10 +11,10 @@ import type {
   RaftReply,
   RaftRequest,
   VoteRequest,
-} from "../../../src/raft/messages.ts";
-import { Raft } from "../../../src/raft/raft.ts";
+} from "../../../src/engine/raft/messages.ts";
+import { Raft } from "../../../src/engine/raft/raft.ts";
 import { DEFAULT_TIMEOUTS } from "../../harness/raft_timeouts.ts";
-import { INITIAL_QUORUM_STATE, SUPPORTED_KRAFT_VERSIONS } from "../../../src/raft/types.ts";
+import { INITIAL_QUORUM_STATE, SUPPORTED_KRAFT_VERSIONS } from "../../../src/engine/raft/types.ts";
 import type {
   EpochStart,
   LogSummary,
@@ -22,7 +22,7 @@ import type {
   RaftConfig,
   ReplicaKey,
   Voter,
-} from "../../../src/raft/types.ts";
+} from "../../../src/engine/raft/types.ts";
 
 /** The directory that node `id` has in these tests unless another `disk` is named. */
 export function key(id: number, disk = 1): ReplicaKey {

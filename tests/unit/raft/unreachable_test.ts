@@ -1,7 +1,7 @@
 /** What a replica makes of the news that others cannot reach a node either: it waits less long, and asks before it acts. */
 
 import assert from "node:assert/strict";
-import { leaderEpoch, nodeId } from "../../../src/core/ids.ts";
+import { leaderEpoch, nodeId } from "../../../src/common/core/ids.ts";
 import { TestReplica, voteRequest } from "./replica.ts";
 
 const LEADER = new Set([nodeId(2)]);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { InvariantError } from "../../../src/core/assert.ts";
-import { BatchView, verifyBatch } from "../../../src/records/batch.ts";
-import { BatchBuilder, type BatchOptions, emptyBatchOf } from "../../../src/records/batch_builder.ts";
-import { type CompressionName, compressionNames } from "../../../src/records/compression/codec.ts";
-import { RecordCursor, recordsOf } from "../../../src/records/record.ts";
+import { InvariantError } from "../../../src/common/core/assert.ts";
+import { BatchView, verifyBatch } from "../../../src/common/records/batch.ts";
+import { BatchBuilder, type BatchOptions, emptyBatchOf } from "../../../src/common/records/batch_builder.ts";
+import { type CompressionName, compressionNames } from "../../../src/common/records/compression/codec.ts";
+import { RecordCursor, recordsOf } from "../../../src/common/records/record.ts";
 import { fromHex, golden, type GoldenBatch, goldens } from "./golden.ts";
 
 const bytesOrNull = (hex: string | null) => hex === null ? null : fromHex(hex);

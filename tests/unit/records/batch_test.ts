@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { DecodeError } from "../../../src/core/errors.ts";
+import { DecodeError } from "../../../src/common/core/errors.ts";
 import {
   ATTRIBUTES_AT,
   BASE_OFFSET_AT,
@@ -19,8 +19,8 @@ import {
   setPartitionLeaderEpoch,
   verifyBatch,
   writeCrc,
-} from "../../../src/records/batch.ts";
-import { compressionName } from "../../../src/records/compression/codec.ts";
+} from "../../../src/common/records/batch.ts";
+import { compressionName } from "../../../src/common/records/compression/codec.ts";
 import { golden, goldens } from "./golden.ts";
 
 const offsets = (cursor: BatchCursor) => {

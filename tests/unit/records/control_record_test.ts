@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { DecodeError } from "../../../src/core/errors.ts";
-import { BatchView } from "../../../src/records/batch.ts";
+import { DecodeError } from "../../../src/common/core/errors.ts";
+import { BatchView } from "../../../src/common/records/batch.ts";
 import {
   controlKey,
   controlRecordTypes,
   endTxnMarkerValue,
   readControlKey,
   readEndTxnMarker,
-} from "../../../src/records/control_record.ts";
-import { recordsOf } from "../../../src/records/record.ts";
+} from "../../../src/common/records/control_record.ts";
+import { recordsOf } from "../../../src/common/records/record.ts";
 import { golden } from "./golden.ts";
 
 const only = (name: string) => [...recordsOf(new BatchView(golden(name)))][0]!;

@@ -3,8 +3,8 @@
  * Kafka's own reader says they hold. Bytes are hex.
  */
 
-import type { CompressionName } from "../../../src/records/compression/codec.ts";
-import type { TimestampType } from "../../../src/records/batch.ts";
+import type { CompressionName } from "../../../src/common/records/compression/codec.ts";
+import type { TimestampType } from "../../../src/common/records/batch.ts";
 import text from "./kafka_batches.jsonl" with { type: "text" };
 
 export interface GoldenRecord {

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
-import { BatchCursor, BatchView, verifyBatch } from "../../../src/records/batch.ts";
-import { BatchBuilder, emptyBatchOf } from "../../../src/records/batch_builder.ts";
-import { compressionName } from "../../../src/records/compression/codec.ts";
-import { RecordCursor, recordsOf } from "../../../src/records/record.ts";
+import { BatchCursor, BatchView, verifyBatch } from "../../../src/common/records/batch.ts";
+import { BatchBuilder, emptyBatchOf } from "../../../src/common/records/batch_builder.ts";
+import { compressionName } from "../../../src/common/records/compression/codec.ts";
+import { RecordCursor, recordsOf } from "../../../src/common/records/record.ts";
 
 interface DescribedRecord {
   readonly offset: number;

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { DecodeError } from "../../../src/core/errors.ts";
-import { toLong } from "../../../src/core/bytes/long.ts";
-import { BatchCursor, batches, type BatchView, verifyBatch } from "../../../src/records/batch.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
-import { compressionName } from "../../../src/records/compression/codec.ts";
-import { recordsOf } from "../../../src/records/record.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../src/common/core/errors.ts";
+import { toLong } from "../../../src/common/core/bytes/long.ts";
+import { BatchCursor, batches, type BatchView, verifyBatch } from "../../../src/common/records/batch.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
+import { compressionName } from "../../../src/common/records/compression/codec.ts";
+import { recordsOf } from "../../../src/common/records/record.ts";
 import { oldFormats, oldRecords, oldRecordsOf } from "./old_records.ts";
 
 const text = (bytes: Uint8Array | null) => bytes === null ? null : new TextDecoder().decode(bytes);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { DecodeError } from "../../../src/core/errors.ts";
-import { BATCH_HEADER_BYTES, batches, BatchView, RECORDS_COUNT_AT } from "../../../src/records/batch.ts";
-import { BatchBuilder } from "../../../src/records/batch_builder.ts";
-import { DecompressError } from "../../../src/records/compression/codec.ts";
-import { RecordCursor, recordsOf } from "../../../src/records/record.ts";
+import { DecodeError } from "../../../src/common/core/errors.ts";
+import { BATCH_HEADER_BYTES, batches, BatchView, RECORDS_COUNT_AT } from "../../../src/common/records/batch.ts";
+import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
+import { DecompressError } from "../../../src/common/records/compression/codec.ts";
+import { RecordCursor, recordsOf } from "../../../src/common/records/record.ts";
 import { fromHex, golden, goldens, toHex } from "./golden.ts";
 
 const hexOrNull = (bytes: Uint8Array | null) => bytes === null ? null : toHex(bytes);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { DecodeError } from "../../../src/core/errors.ts";
-import { VarintReader } from "../../../src/records/varint_reader.ts";
+import { ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../src/common/core/errors.ts";
+import { VarintReader } from "../../../src/common/records/varint_reader.ts";
 import { fromHex } from "./golden.ts";
 
 Deno.test("varints and varlongs of all encoded lengths decode to the values that were written", () => {

@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { costlyRecords } from "../../../scripts/bench/limits/schema_offenders.ts";
-import { encodeUtf8, textOf } from "../../../src/core/bytes/utf8.ts";
-import { currentPlatform } from "../../../src/platform/adapters/current.ts";
-import type { ChildProcess } from "../../../src/platform/process.ts";
-import { Sandbox } from "../../../src/registry/sandbox/sandbox.ts";
-import { SandboxedSchema } from "../../../src/registry/sandbox/sandboxed_schema.ts";
-import { outcomesOf } from "../../../src/registry/sandbox/record_jobs.ts";
-import { parserOf } from "../../../src/schemas/parse.ts";
-import type { SchemaType } from "../../../src/schemas/schema.ts";
+import { encodeUtf8, textOf } from "../../../src/common/core/bytes/utf8.ts";
+import { currentPlatform } from "../../../src/common/platform/adapters/current.ts";
+import type { ChildProcess } from "../../../src/common/platform/process.ts";
+import { Sandbox } from "../../../src/tools/registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../../src/tools/registry/sandbox/sandboxed_schema.ts";
+import { outcomesOf } from "../../../src/tools/registry/sandbox/record_jobs.ts";
+import { parserOf } from "../../../src/common/schemas/parse.ts";
+import type { SchemaType } from "../../../src/common/schemas/schema.ts";
 import { unixTest } from "../../harness/systems.ts";
 import { sandboxInProcess } from "./sandbox_in_process.ts";
 

@@ -3,14 +3,14 @@
 import assert from "node:assert/strict";
 import { BrokerError } from "../../../src/client/errors.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { register } from "../../../src/registry/changes/register.ts";
-import { decodeRecord, encodeRecord } from "../../../src/registry/records.ts";
-import { Registry } from "../../../src/registry/registry.ts";
-import { RegistryState } from "../../../src/registry/state.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { register } from "../../../src/tools/registry/changes/register.ts";
+import { decodeRecord, encodeRecord } from "../../../src/tools/registry/records.ts";
+import { Registry } from "../../../src/tools/registry/registry.ts";
+import { RegistryState } from "../../../src/tools/registry/state.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 import { sent } from "./memory_registry.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { sandboxInProcess } from "./sandbox_in_process.ts";
 import { parsePlain } from "./plain_schema.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { javaUuid } from "../../../src/core/bytes/uuid.ts";
-import { RegistryState } from "../../../src/registry/state.ts";
-import { guidOf } from "../../../src/registry/guid.ts";
-import { decodeRecord, encodeRecord, type StoredSchema } from "../../../src/registry/records.ts";
+import { javaUuid } from "../../../src/common/core/bytes/uuid.ts";
+import { RegistryState } from "../../../src/tools/registry/state.ts";
+import { guidOf } from "../../../src/tools/registry/guid.ts";
+import { decodeRecord, encodeRecord, type StoredSchema } from "../../../src/tools/registry/records.ts";
 
 const schema: StoredSchema = {
   subject: "a",

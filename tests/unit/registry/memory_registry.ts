@@ -1,16 +1,16 @@
 /** A registry whose topic is a list in memory. */
 
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import {
   decodeRecord,
   type EncodedRecord,
   encodeRecord,
   type RegistryRecord,
-} from "../../../src/registry/records.ts";
-import type { SentSchema } from "../../../src/registry/changes/sent.ts";
-import { Registry } from "../../../src/registry/registry.ts";
-import { RegistryState } from "../../../src/registry/state.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+} from "../../../src/tools/registry/records.ts";
+import type { SentSchema } from "../../../src/tools/registry/changes/sent.ts";
+import { Registry } from "../../../src/tools/registry/registry.ts";
+import { RegistryState } from "../../../src/tools/registry/state.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { sandboxInProcess } from "./sandbox_in_process.ts";
 import { parsePlain } from "./plain_schema.ts";
 

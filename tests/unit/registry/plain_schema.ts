@@ -1,8 +1,8 @@
 /** Schemas that are a list of field names, for tests of the registry itself: a field is new, and old ones may go. */
 
-import { TEXT_CELL } from "../../../src/schemas/cell_types.ts";
-import { type ParseSchema, type Schema, SchemaError } from "../../../src/schemas/schema.ts";
-import type { EditTags } from "../../../src/schemas/tags.ts";
+import { TEXT_CELL } from "../../../src/common/schemas/cell_types.ts";
+import { type ParseSchema, type Schema, SchemaError } from "../../../src/common/schemas/schema.ts";
+import type { EditTags } from "../../../src/common/schemas/tags.ts";
 
 class PlainSchema implements Schema {
   readonly maxCheapBytes = -1;

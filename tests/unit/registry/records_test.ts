@@ -1,10 +1,10 @@
 /** The records of the topic `_schemas`, which other programs may write, too. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
-import { guidOf } from "../../../src/registry/guid.ts";
-import { decodeRecord, encodeRecord } from "../../../src/registry/records.ts";
-import { RegistryState } from "../../../src/registry/state.ts";
+import { encodeUtf8, textOf } from "../../../src/common/core/bytes/bytes.ts";
+import { guidOf } from "../../../src/tools/registry/guid.ts";
+import { decodeRecord, encodeRecord } from "../../../src/tools/registry/records.ts";
+import { RegistryState } from "../../../src/tools/registry/state.ts";
 
 const decode = (key: unknown, value: unknown) =>
   decodeRecord(encodeUtf8(JSON.stringify(key)), encodeUtf8(JSON.stringify(value)));

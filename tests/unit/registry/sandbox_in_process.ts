@@ -1,7 +1,7 @@
 /** A sandbox without helper processes, for tests of what is built on it. */
 
-import { Sandbox } from "../../../src/registry/sandbox/sandbox.ts";
-import { parserOf } from "../../../src/schemas/parse.ts";
+import { Sandbox } from "../../../src/tools/registry/sandbox/sandbox.ts";
+import { parserOf } from "../../../src/common/schemas/parse.ts";
 
 export function sandboxInProcess(parsers = parserOf): Sandbox {
   const platform = {

@@ -1,12 +1,12 @@
 /** The helpers of the sandbox: who gets one, and what happens when they end or do not start. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
-import { currentPlatform } from "../../../src/platform/adapters/current.ts";
-import type { ChildProcess } from "../../../src/platform/process.ts";
-import { Sandbox } from "../../../src/registry/sandbox/sandbox.ts";
-import { SandboxedSchema } from "../../../src/registry/sandbox/sandboxed_schema.ts";
-import { outcomesOf } from "../../../src/registry/sandbox/record_jobs.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
+import { currentPlatform } from "../../../src/common/platform/adapters/current.ts";
+import type { ChildProcess } from "../../../src/common/platform/process.ts";
+import { Sandbox } from "../../../src/tools/registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../../src/tools/registry/sandbox/sandboxed_schema.ts";
+import { outcomesOf } from "../../../src/tools/registry/sandbox/record_jobs.ts";
 import { costlyRecords } from "../../../scripts/bench/limits/schema_offenders.ts";
 import { sandboxInProcess } from "./sandbox_in_process.ts";
 

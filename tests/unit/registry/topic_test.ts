@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { UnreachableError } from "../../../src/client/errors.ts";
-import { fetch } from "../../../src/protocol/messages/01_fetch.ts";
-import { encodeRecord } from "../../../src/registry/records.ts";
-import { SCHEMAS_TOPIC } from "../../../src/core/topic_names.ts";
-import { SchemasTopic } from "../../../src/registry/topic.ts";
+import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
+import { encodeRecord } from "../../../src/tools/registry/records.ts";
+import { SCHEMAS_TOPIC } from "../../../src/common/core/topic_names.ts";
+import { SchemasTopic } from "../../../src/tools/registry/topic.ts";
 import { batch } from "../../harness/batches.ts";
 import { runningTime } from "../../harness/running_time.ts";
 import { endOffsetOf, FakeCluster } from "../client/fake_cluster.ts";

@@ -1,7 +1,7 @@
 /** Generates schemas, and data of them that no encoder under test has written. */
 
-import { ByteWriter } from "../../../src/core/bytes/byte_writer.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/utf8.ts";
+import { ByteWriter } from "../../../src/common/core/bytes/byte_writer.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import type { Prng } from "../../simulator/prng.ts";
 
 const TEXTS = ["", "a", "7", "2", "NaN", "string", "2020-01-01", "__proto__", "grüß 🙂", '"\\\n'];

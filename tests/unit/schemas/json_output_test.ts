@@ -1,7 +1,7 @@
 /** Numbers that are written without making a string of them. */
 
 import assert from "node:assert/strict";
-import { JsonOutput } from "../../../src/schemas/json_output.ts";
+import { JsonOutput } from "../../../src/common/schemas/json_output.ts";
 
 Deno.test("JsonOutput formats a double exactly as JavaScript's number-to-string conversion does", () => {
   const output = new JsonOutput();

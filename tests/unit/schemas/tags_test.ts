@@ -1,8 +1,8 @@
 /** Where tags are in schemas of each type. */
 
 import assert from "node:assert/strict";
-import { parserOf } from "../../../src/schemas/parse.ts";
-import type { SchemaType } from "../../../src/schemas/schema.ts";
+import { parserOf } from "../../../src/common/schemas/parse.ts";
+import type { SchemaType } from "../../../src/common/schemas/schema.ts";
 
 /** Gives each record and field its own path as a tag, next to those that it has. */
 async function tagged(

@@ -1,14 +1,14 @@
 /** Typed values lose nothing, and a reader's schema gives its shape to the data of other versions. */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../../src/core/bytes/byte_writer.ts";
+import { ByteWriter } from "../../../src/common/core/bytes/byte_writer.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { parseAvro } from "../../../src/schemas/avro/avro.ts";
-import { Decimal } from "../../../src/schemas/decimal.ts";
-import { parseJsonSchema } from "../../../src/schemas/json/json_schema.ts";
-import { decodeText, decodeValue } from "../../../src/schemas/json_output.ts";
-import { parseProtobuf } from "../../../src/schemas/protobuf/protobuf.ts";
-import { CHEAP_COST, type Schema } from "../../../src/schemas/schema.ts";
+import { parseAvro } from "../../../src/common/schemas/avro/avro.ts";
+import { Decimal } from "../../../src/common/schemas/decimal.ts";
+import { parseJsonSchema } from "../../../src/common/schemas/json/json_schema.ts";
+import { decodeText, decodeValue } from "../../../src/common/schemas/json_output.ts";
+import { parseProtobuf } from "../../../src/common/schemas/protobuf/protobuf.ts";
+import { CHEAP_COST, type Schema } from "../../../src/common/schemas/schema.ts";
 import { forSchema, jsonOf, storedText, valueOfStored } from "../../../src/stream/serdes/values.ts";
 import { generateAvro, generateProtobuf } from "./generated.ts";
 

@@ -1,8 +1,8 @@
 /** Whether changes are allowed, in both directions, where other registries are known to have an opinion. */
 
 import assert from "node:assert/strict";
-import { parserOf } from "../../../src/schemas/parse.ts";
-import type { SchemaType } from "../../../src/schemas/schema.ts";
+import { parserOf } from "../../../src/common/schemas/parse.ts";
+import type { SchemaType } from "../../../src/common/schemas/schema.ts";
 
 /** `backward`: the second schema reads what the first one wrote. `forward`: the other way around. */
 type Verdict = "both" | "backward" | "forward" | "neither";

@@ -16,7 +16,7 @@ import {
 } from "../../../scripts/checks/layers.ts";
 import { additionsIn, laterMember, laterSyntax } from "../../../scripts/checks/oldest_runtime.ts";
 import { walk } from "../../../scripts/checks/program.ts";
-import { boolean } from "../../../src/config/definition.ts";
+import { boolean } from "../../../src/common/config/definition.ts";
 import npm from "../../../package.json" with { type: "json" };
 
 /** A program of one file. */
@@ -125,11 +125,11 @@ Deno.test("the lint check reports deepEqual and equal imported by name from node
 });
 
 Deno.test("the lint check allows runtime-specific APIs only in the platform adapters and outside src", () => {
-  assert.ok(isSeam("src/platform/adapters/deno/deno.ts"));
+  assert.ok(isSeam("src/common/platform/adapters/deno/deno.ts"));
   assert.ok(isSeam("main.ts"));
   assert.ok(isSeam("tests/unit/core/collections/heap_test.ts"));
-  assert.ok(!isSeam("src/platform/network/memory_network.ts"));
-  assert.ok(!isSeam("src/broker/replica/partition.ts"));
+  assert.ok(!isSeam("src/common/platform/network/memory_network.ts"));
+  assert.ok(!isSeam("src/engine/broker/replica/partition.ts"));
 });
 
 Deno.test("the lint check reports imports, type imports and re-exports that violate the layer table", () => {
@@ -143,27 +143,27 @@ Deno.test("the lint check reports imports, type imports and re-exports that viol
     import { g } from "./g.ts";
     import yaml from "yaml";
   `;
-  const imports = importsOf("src/broker/x.ts", programOf(text).file);
+  const imports = importsOf("src/engine/broker/x.ts", programOf(text).file);
   const wrong = imports.filter((one) => importProblem(one) !== null);
   assert.deepEqual(wrong.map(({ to, typeOnly }) => [to, typeOnly]), [
-    ["src/controller/a.ts", false],
-    ["src/controller/b.ts", true],
-    ["src/controller/c.ts", false],
-    ["src/controller/d.ts", false],
-    ["src/controller/e.ts", true],
+    ["src/engine/controller/a.ts", false],
+    ["src/engine/controller/b.ts", true],
+    ["src/engine/controller/c.ts", false],
+    ["src/engine/controller/d.ts", false],
+    ["src/engine/controller/e.ts", true],
   ]);
 });
 
 const imported = (from: string, to: string) => ({ from, to, at: from, typeOnly: false });
 
 Deno.test("the lint check rejects imports of test code from src, and lets main.ts import only the CLI and the adapters", () => {
-  assert.match(importProblem(imported("src/core/a.ts", "tests/harness/b.ts")) ?? "", /does not ship/);
+  assert.match(importProblem(imported("src/common/core/a.ts", "tests/harness/b.ts")) ?? "", /does not ship/);
   assert.match(
-    importProblem(imported("main.ts", "src/broker/replica/partition.ts")) ?? "",
+    importProblem(imported("main.ts", "src/engine/broker/replica/partition.ts")) ?? "",
     /only the CLI and the adapters/,
   );
   assert.equal(importProblem(imported("main.ts", "src/cli/main.ts")), null);
-  assert.equal(importProblem(imported("tests/unit/a_test.ts", "src/core/a.ts")), null);
+  assert.equal(importProblem(imported("tests/unit/a_test.ts", "src/common/core/a.ts")), null);
 });
 
 Deno.test("the lint check rejects imports from another CLI command's directory, and allows imports from src/cli/shared", () => {
@@ -174,14 +174,14 @@ Deno.test("the lint check rejects imports from another CLI command's directory, 
   assert.equal(problem("catalog.ts", "topic/list.ts"), null);
 });
 
-Deno.test("the lint check allows src/cli to import the platform adapters, and rejects such imports from src/node and src/platform", () => {
-  const adapters = "src/platform/adapters/deno/deno.ts";
+Deno.test("the lint check allows src/cli to import the platform adapters, and rejects such imports from src/node and src/common/platform", () => {
+  const adapters = "src/common/platform/adapters/deno/deno.ts";
   assert.equal(importProblem(imported("src/cli/main.ts", adapters)), null);
   assert.match(
     importProblem(imported("src/node/node.ts", adapters)) ?? "",
     /node imports platform\/adapters/,
   );
-  assert.match(importProblem(imported("src/platform/platform.ts", adapters)) ?? "", /platform imports/);
+  assert.match(importProblem(imported("src/common/platform/platform.ts", adapters)) ?? "", /platform imports/);
 });
 
 Deno.test("the lint check rejects imports of the CLI from the libraries and from the layers below both", () => {
@@ -210,8 +210,8 @@ Deno.test("all groups of mutually importing files are listed, counting type-only
   assert.deepEqual(circlesOf(imports), [["d", "e"], ["a", "b", "c", "f"]]);
 });
 
-Deno.test("the lint check allows only request handlers and broker.ts to import src/broker/context.ts", () => {
-  const problem = (from: string) => importProblem(imported(`src/broker/${from}`, "src/broker/context.ts"));
+Deno.test("the lint check allows only request handlers and broker.ts to import src/engine/broker/context.ts", () => {
+  const problem = (from: string) => importProblem(imported(`src/engine/broker/${from}`, "src/engine/broker/context.ts"));
   assert.match(problem("fetch/plan.ts") ?? "", /only handlers/);
   assert.equal(problem("handlers/01_fetch.ts"), null);
   assert.equal(problem("broker.ts"), null);
@@ -249,40 +249,40 @@ Deno.test("the lint check reports exports that no file imports, recognizing the 
 });
 
 Deno.test("the lint check rejects an import of one request handler by another", () => {
-  const produce = "src/broker/handlers/00_produce.ts";
+  const produce = "src/engine/broker/handlers/00_produce.ts";
   assert.match(
-    importProblem(imported(produce, "src/broker/handlers/01_fetch.ts")) ?? "",
+    importProblem(imported(produce, "src/engine/broker/handlers/01_fetch.ts")) ?? "",
     /imports another one/,
   );
-  assert.equal(importProblem(imported("src/broker/handlers/index.ts", produce)), null);
-  assert.equal(importProblem(imported(produce, "src/broker/replica/partition.ts")), null);
+  assert.equal(importProblem(imported("src/engine/broker/handlers/index.ts", produce)), null);
+  assert.equal(importProblem(imported(produce, "src/engine/broker/replica/partition.ts")), null);
 });
 
-Deno.test("the lint check rejects imports of admin requests from the CLI, HTTP and package code, but allows them in src/admin", () => {
+Deno.test("the lint check rejects imports of admin requests from the CLI, HTTP and package code, but allows them in src/tools/admin", () => {
   const requests = ["client/admin/topics", "client/group/group_admin", "protocol/messages/20_delete_topics"];
   for (const to of requests.map((path) => `src/${path}.ts`)) {
-    for (const from of ["src/cli/topic/delete.ts", "src/http/app.ts", "src/package/client/admin.ts"]) {
+    for (const from of ["src/cli/topic/delete.ts", "src/tools/http/app.ts", "src/package/client/admin.ts"]) {
       assert.match(importProblem(imported(from, to)) ?? "", /use an operation/);
     }
-    assert.equal(importProblem(imported("src/admin/topics/delete.ts", to)), null);
+    assert.equal(importProblem(imported("src/tools/admin/topics/delete.ts", to)), null);
   }
-  assert.equal(importProblem(imported("src/http/app.ts", "src/protocol/messages/01_fetch.ts")), null);
+  assert.equal(importProblem(imported("src/tools/http/app.ts", "src/common/protocol/messages/01_fetch.ts")), null);
 });
 
-Deno.test("the lint check rejects imports of fetch and transaction code from src/http, but allows them in src/admin", () => {
+Deno.test("the lint check rejects imports of fetch and transaction code from src/tools/http, but allows them in src/tools/admin", () => {
   for (
     const to of [
       "src/client/consumer/range_reader.ts",
       "src/client/transactions/transaction.ts",
-      "src/admin/records/search_topic.ts",
+      "src/tools/admin/records/search_topic.ts",
     ]
   ) {
-    assert.match(importProblem(imported("src/http/app.ts", to)) ?? "", /use src\/admin\/records/);
-    assert.equal(importProblem(imported("src/admin/records/send.ts", to)), null);
+    assert.match(importProblem(imported("src/tools/http/app.ts", to)) ?? "", /use src\/admin\/records/);
+    assert.equal(importProblem(imported("src/tools/admin/records/send.ts", to)), null);
   }
 });
 
-Deno.test("the lint check reports a schema registry PUT in CLI code, but not a GET, nor a PUT in src/admin", () => {
+Deno.test("the lint check reports a schema registry PUT in CLI code, but not a GET, nor a PUT in src/tools/admin", () => {
   const count = (path: string, method: string) => {
     const text = `registry.ask("${method}", "/config");`;
     return registryChangesIn(path, ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true)).length;
@@ -291,7 +291,7 @@ Deno.test("the lint check reports a schema registry PUT in CLI code, but not a G
     [
       count("src/cli/schema/a.ts", "PUT"),
       count("src/cli/schema/a.ts", "GET"),
-      count("src/admin/a.ts", "PUT"),
+      count("src/tools/admin/a.ts", "PUT"),
     ],
     [1, 0, 0],
   );

@@ -1,7 +1,7 @@
 // The libraries that the program needs are in package.json, where Deno, npm and Bun find them.
 
 import assert from "node:assert/strict";
-import { VERSION } from "../../../src/core/version.ts";
+import { VERSION } from "../../../src/common/core/version.ts";
 import deno from "../../../deno.json" with { type: "json" };
 import npm from "../../../package.json" with { type: "json" };
 

@@ -7,8 +7,8 @@ import { brokerCommand } from "../../../src/cli/broker/command.ts";
 import type { BrokerOptions } from "../../../src/cli/shared/node/flags.ts";
 import { loadSettings } from "../../../src/cli/shared/node/settings.ts";
 import { parseOptions } from "../../../src/cli/parse.ts";
-import type { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { VERSION } from "../../../src/core/version.ts";
+import type { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { VERSION } from "../../../src/common/core/version.ts";
 import { configuredListeners, controllerListener } from "../../../src/node/listeners/listeners.ts";
 import { FakeProcess, platformWith } from "../cli/fake_process.ts";
 

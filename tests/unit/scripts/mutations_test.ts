@@ -15,14 +15,14 @@ Deno.test("each mutation-testing entry still applies to the current source code"
 
 Deno.test("a mutation is located by its function name and tokens, and throws if it has no unique match", () => {
   const root = mkdtempSync(join(tmpdir(), "sluice-planted-"));
-  const path = join(root, "src/log/moved.ts");
+  const path = join(root, "src/engine/log/moved.ts");
   const bug: Mutation = { name: "skip it", in: "Log.#end", find: "max(this.a, b)", replace: "b" };
   const change = (text: string, mutation = bug) => {
     writeFileSync(path, text);
     return new PlantedCode(root).change(mutation).get(path);
   };
   try {
-    mkdirSync(join(root, "src/log"), { recursive: true });
+    mkdirSync(join(root, "src/engine/log"), { recursive: true });
     const other = "  start() { return max(this.a, b); }\n";
     assert.equal(
       change(

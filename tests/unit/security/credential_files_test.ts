@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CredentialFiles } from "../../../src/security/credential_files.ts";
+import { CredentialFiles } from "../../../src/common/security/credential_files.ts";
 
 Deno.test("an unreadable file is reported once, and loaded when only its permissions have changed", async () => {
   const file = { text: "old", modifiedMs: 1, isReadable: true };

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { ReloadingTls } from "../../../src/security/reloading_tls.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { ReloadingTls } from "../../../src/common/security/reloading_tls.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
-import { type Identity, issue } from "../../../src/security/certificates/issue.ts";
+import { type Identity, issue } from "../../../src/common/security/certificates/issue.ts";
 import { until } from "../../harness/eventually.ts";
 
 const DAY_MS = 86_400_000;

@@ -2,20 +2,20 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { ByteReader, ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { ByteReader, ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { perSecond, WarningLimiter } from "../../../src/core/warning_limiter.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import type { Connection } from "../../../src/platform/network/network.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { BufferPool } from "../../../src/server/connection/buffer_pool.ts";
-import { ServerConnection } from "../../../src/server/connection/connection.ts";
-import { handler, HandlerTable, NO_RESPONSE } from "../../../src/server/handlers.ts";
-import { ServerStats } from "../../../src/server/stats.ts";
-import { RequestLog } from "../../../src/server/request_log/request_log.ts";
+import { perSecond, WarningLimiter } from "../../../src/common/core/warning_limiter.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import type { Connection } from "../../../src/common/platform/network/network.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { BufferPool } from "../../../src/engine/server/connection/buffer_pool.ts";
+import { ServerConnection } from "../../../src/engine/server/connection/connection.ts";
+import { handler, HandlerTable, NO_RESPONSE } from "../../../src/engine/server/handlers.ts";
+import { ServerStats } from "../../../src/engine/server/stats.ts";
+import { RequestLog } from "../../../src/engine/server/request_log/request_log.ts";
 
 function produceFrame(correlationId: number, records: Uint8Array, acks = 0): Uint8Array {
   const writer = new ByteWriter();

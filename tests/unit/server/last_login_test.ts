@@ -1,9 +1,9 @@
 /** A server that stops lets a client end its login: some take a connection that closes during it for a refusal. */
 
 import assert from "node:assert/strict";
-import type { Connection } from "../../../src/platform/network/network.ts";
-import { saslHandshake } from "../../../src/protocol/messages/17_sasl_handshake.ts";
-import { saslAuthenticate } from "../../../src/protocol/messages/36_sasl_authenticate.ts";
+import type { Connection } from "../../../src/common/platform/network/network.ts";
+import { saslHandshake } from "../../../src/common/protocol/messages/17_sasl_handshake.ts";
+import { saslAuthenticate } from "../../../src/common/protocol/messages/36_sasl_authenticate.ts";
 import { startLoginServer } from "../../harness/login_server.ts";
 import { encodeRequest, framed } from "../../harness/wire.ts";
 

@@ -1,17 +1,17 @@
 /** Requests that name thousands of things are decoded in slices, and still take effect in the order they came in. */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
-import { codecOf } from "../../../src/protocol/codec.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { produce, type ProduceRequest } from "../../../src/protocol/messages/00_produce.ts";
-import { heartbeat } from "../../../src/protocol/messages/12_heartbeat.ts";
-import type { Api } from "../../../src/protocol/schema.ts";
-import { handler, HandlerTable, NO_RESPONSE } from "../../../src/server/handlers.ts";
-import { Server } from "../../../src/server/server.ts";
+import { ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../../src/common/platform/network/memory_network.ts";
+import { codecOf } from "../../../src/common/protocol/codec.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { produce, type ProduceRequest } from "../../../src/common/protocol/messages/00_produce.ts";
+import { heartbeat } from "../../../src/common/protocol/messages/12_heartbeat.ts";
+import type { Api } from "../../../src/common/protocol/schema.ts";
+import { handler, HandlerTable, NO_RESPONSE } from "../../../src/engine/server/handlers.ts";
+import { Server } from "../../../src/engine/server/server.ts";
 import { until } from "../../harness/eventually.ts";
 import { NO_JITTER } from "../../harness/no_jitter.ts";
 

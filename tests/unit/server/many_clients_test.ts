@@ -1,16 +1,16 @@
 /** Many clients at once do not keep the others waiting for all of them. */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../../src/core/bytes/bytes.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
-import { codecOf } from "../../../src/protocol/codec.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { saslAuthenticate } from "../../../src/protocol/messages/36_sasl_authenticate.ts";
-import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
-import { handler, HandlerTable } from "../../../src/server/handlers.ts";
-import { Server } from "../../../src/server/server.ts";
+import { ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../../src/common/platform/network/memory_network.ts";
+import { codecOf } from "../../../src/common/protocol/codec.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { saslAuthenticate } from "../../../src/common/protocol/messages/36_sasl_authenticate.ts";
+import { handlerTable } from "../../../src/engine/server/shared_apis/api_versions.ts";
+import { handler, HandlerTable } from "../../../src/engine/server/handlers.ts";
+import { Server } from "../../../src/engine/server/server.ts";
 import { NO_JITTER } from "../../harness/no_jitter.ts";
 import { turnsByHand } from "../../harness/turns_by_hand.ts";
 

@@ -1,14 +1,14 @@
 /** What clients may make a server hold: requests that nobody finishes and answers that nobody reads. */
 
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { perSecond, WarningLimiter } from "../../../src/core/warning_limiter.ts";
-import type { Connection } from "../../../src/platform/network/network.ts";
-import { BufferPool } from "../../../src/server/connection/buffer_pool.ts";
-import { ReceiveBuffer } from "../../../src/server/connection/receive_buffer.ts";
-import { RequestMemory, type Sender } from "../../../src/server/limits/request_memory.ts";
-import { type FrameHandler, RequestReader } from "../../../src/server/connection/request_reader.ts";
-import { UnsentResponses } from "../../../src/server/limits/unsent_responses.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { perSecond, WarningLimiter } from "../../../src/common/core/warning_limiter.ts";
+import type { Connection } from "../../../src/common/platform/network/network.ts";
+import { BufferPool } from "../../../src/engine/server/connection/buffer_pool.ts";
+import { ReceiveBuffer } from "../../../src/engine/server/connection/receive_buffer.ts";
+import { RequestMemory, type Sender } from "../../../src/engine/server/limits/request_memory.ts";
+import { type FrameHandler, RequestReader } from "../../../src/engine/server/connection/request_reader.ts";
+import { UnsentResponses } from "../../../src/engine/server/limits/unsent_responses.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 const MIB = 1024 * 1024;

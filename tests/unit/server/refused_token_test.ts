@@ -2,16 +2,16 @@
 
 import assert from "node:assert/strict";
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { type Logger, silentLogger } from "../../../src/core/logger.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { metadata } from "../../../src/protocol/messages/03_metadata.ts";
-import { saslHandshake } from "../../../src/protocol/messages/17_sasl_handshake.ts";
-import { saslAuthenticate } from "../../../src/protocol/messages/36_sasl_authenticate.ts";
-import { oauthBearerExchange } from "../../../src/security/sasl/oauth/oauth_bearer.ts";
-import { handler } from "../../../src/server/handlers.ts";
-import { Server } from "../../../src/server/server.ts";
-import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { type Logger, silentLogger } from "../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
+import { saslHandshake } from "../../../src/common/protocol/messages/17_sasl_handshake.ts";
+import { saslAuthenticate } from "../../../src/common/protocol/messages/36_sasl_authenticate.ts";
+import { oauthBearerExchange } from "../../../src/common/security/sasl/oauth/oauth_bearer.ts";
+import { handler } from "../../../src/engine/server/handlers.ts";
+import { Server } from "../../../src/engine/server/server.ts";
+import { handlerTable } from "../../../src/engine/server/shared_apis/api_versions.ts";
 import { until } from "../../harness/eventually.ts";
 
 const limits = {

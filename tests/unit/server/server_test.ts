@@ -1,23 +1,23 @@
 /** The server as a client sees it: framing, order, limits, back-pressure, refusal and drain, over memory. */
 
 import assert from "node:assert/strict";
-import { ByteReader, ByteWriter, concatenate } from "../../../src/core/bytes/bytes.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { MemoryNetwork } from "../../../src/platform/network/memory_network.ts";
-import type { Connection } from "../../../src/platform/network/network.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { codecOf, isFlexible } from "../../../src/protocol/codec.ts";
-import { ErrorCode } from "../../../src/protocol/error_codes.ts";
-import { requestHeader } from "../../../src/protocol/header.ts";
-import { produce } from "../../../src/protocol/messages/00_produce.ts";
-import { apiVersions } from "../../../src/protocol/messages/18_api_versions.ts";
-import { listGroups } from "../../../src/protocol/messages/16_list_groups.ts";
-import { leaveGroup } from "../../../src/protocol/messages/13_leave_group.ts";
-import { heartbeat } from "../../../src/protocol/messages/12_heartbeat.ts";
-import type { Api } from "../../../src/protocol/schema.ts";
-import { handlerTable } from "../../../src/server/shared_apis/api_versions.ts";
-import { type Handler, handler, NO_RESPONSE } from "../../../src/server/handlers.ts";
-import { Server, type ServerLimits } from "../../../src/server/server.ts";
+import { ByteReader, ByteWriter, concatenate } from "../../../src/common/core/bytes/bytes.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { MemoryNetwork } from "../../../src/common/platform/network/memory_network.ts";
+import type { Connection } from "../../../src/common/platform/network/network.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { codecOf, isFlexible } from "../../../src/common/protocol/codec.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { requestHeader } from "../../../src/common/protocol/header.ts";
+import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
+import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
+import { listGroups } from "../../../src/common/protocol/messages/16_list_groups.ts";
+import { leaveGroup } from "../../../src/common/protocol/messages/13_leave_group.ts";
+import { heartbeat } from "../../../src/common/protocol/messages/12_heartbeat.ts";
+import type { Api } from "../../../src/common/protocol/schema.ts";
+import { handlerTable } from "../../../src/engine/server/shared_apis/api_versions.ts";
+import { type Handler, handler, NO_RESPONSE } from "../../../src/engine/server/handlers.ts";
+import { Server, type ServerLimits } from "../../../src/engine/server/server.ts";
 import { until } from "../../harness/eventually.ts";
 import { NO_JITTER } from "../../harness/no_jitter.ts";
 

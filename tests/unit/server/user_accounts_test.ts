@@ -1,9 +1,9 @@
 /** The counters by user stay bounded, and their sums stay complete. */
 
 import assert from "node:assert/strict";
-import { sum } from "../../../src/core/collections/lists.ts";
+import { sum } from "../../../src/common/core/collections/lists.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { UserAccounts } from "../../../src/server/user_accounts.ts";
+import { UserAccounts } from "../../../src/engine/server/user_accounts.ts";
 
 Deno.test("between two samples, the series grow by all traffic together, and the sum of the others never falls", () => {
   const [random, accounts] = [new Prng(1), new UserAccounts()];

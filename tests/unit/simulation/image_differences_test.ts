@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { emptyImage, type MetadataImage, type TopicImage } from "../../../src/metadata/image.ts";
-import { PersistentMap } from "../../../src/metadata/persistent_map.ts";
+import { emptyImage, type MetadataImage, type TopicImage } from "../../../src/common/metadata/image.ts";
+import { PersistentMap } from "../../../src/common/metadata/persistent_map.ts";
 import { differenceOf } from "../../simulator/checks/metadata/image_differences.ts";
 import { isAlike } from "../../simulator/checks/likeness.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Partition } from "../../../src/broker/replica/partition.ts";
+import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
 import { MinIsrCheck } from "../../simulator/checks/min_isr_check.ts";
 import { Findings } from "../../simulator/findings.ts";
 

@@ -1,7 +1,7 @@
 /** Asynchronous steps: several records wait at a time, and go on in their order. */
 
 import assert from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { stream } from "../../../src/stream/index.ts";
 import { declared } from "../../../src/stream/graph/application.ts";
 import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";

@@ -1,7 +1,7 @@
 /** Runs a topology with its stores in SQLite behind a cache of a few rows, and opens them again after each record. */
 
-import { sqliteDatabases } from "../../../src/platform/adapters/sqlite.ts";
-import type { Database } from "../../../src/platform/database.ts";
+import { sqliteDatabases } from "../../../src/common/platform/adapters/sqlite.ts";
+import type { Database } from "../../../src/common/platform/database.ts";
 import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import { type StateSummary, TaskState } from "../../../src/stream/task/task_state.ts";
 import type { Subtopology } from "../../../src/stream/graph/topology.ts";

@@ -1,7 +1,7 @@
 /** Code of an application that throws: its record fails without a trace, and nothing else is lost. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8, textOf } from "../../../src/common/core/bytes/bytes.ts";
 import { store, stream, table, untilWindowCloses } from "../../../src/stream/index.ts";
 import { declared } from "../../../src/stream/graph/application.ts";
 import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";

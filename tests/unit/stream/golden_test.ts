@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { decodeUtf8, encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
-import { isSameList } from "../../../src/core/collections/lists.ts";
+import { decodeUtf8, encodeUtf8, textOf } from "../../../src/common/core/bytes/bytes.ts";
+import { isSameList } from "../../../src/common/core/collections/lists.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
 import { declared } from "../../../src/stream/graph/application.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";

@@ -1,7 +1,7 @@
 /** A user's serde that an operator inherits must not drop a field in silence. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { stream, testStream } from "../../../src/stream/index.ts";
 
 /** Keeps only the field `n`. */

@@ -1,7 +1,7 @@
 /** Records with a new key go where records with the same key are in topics that others write. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { stream, table } from "../../../src/stream/index.ts";
 import { type TolerantRun, tolerantRun } from "./tolerant_run.ts";
 

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { sqliteDatabases } from "../../../src/platform/adapters/sqlite.ts";
-import type { Table } from "../../../src/platform/database.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { sqliteDatabases } from "../../../src/common/platform/adapters/sqlite.ts";
+import type { Table } from "../../../src/common/platform/database.ts";
 import { bytesOfHeld } from "../../../src/stream/stores/rows/cell.ts";
 import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import { Rows } from "../../../src/stream/stores/rows/rows.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Decimal } from "../../../src/schemas/decimal.ts";
+import { Decimal } from "../../../src/common/schemas/decimal.ts";
 import { shownJson } from "../../../src/stream/key_texts.ts";
 import { type AnySerde, serdeOf, storedSerde } from "../../../src/stream/serdes/serde.ts";
 import { type RowQuery, rowsOf } from "../../../src/stream/store_queries.ts";

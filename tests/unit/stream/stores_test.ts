@@ -1,7 +1,7 @@
 /** Stores go on elsewhere with what their changelog has, and say so when they are full. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { stream, table } from "../../../src/stream/index.ts";
 import { declared } from "../../../src/stream/graph/application.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";

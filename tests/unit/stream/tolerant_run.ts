@@ -1,6 +1,6 @@
 /** Runs an application as with a dead-letter topic: it goes on after records that fail. */
 
-import { encodeUtf8, textOf } from "../../../src/core/bytes/bytes.ts";
+import { encodeUtf8, textOf } from "../../../src/common/core/bytes/bytes.ts";
 import { LocalRun } from "../../../src/stream/local_run.ts";
 import { declared } from "../../../src/stream/graph/application.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";

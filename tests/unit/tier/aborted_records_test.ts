@@ -1,12 +1,12 @@
 /** What readers of committed records hear about stored ones (KIP-98), whoever leads by then. */
 
 import assert from "node:assert/strict";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { txnMarkerBatch } from "../../../src/common/records/txn_marker.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appended, batchOf, bytesOf } from "../../harness/log_world.ts";
-import { FolderStore } from "../../../src/tier/store/folder_store.ts";
-import { StretchLoader } from "../../../src/tier/read/stretch_loader.ts";
+import { FolderStore } from "../../../src/engine/tier/store/folder_store.ts";
+import { StretchLoader } from "../../../src/engine/tier/read/stretch_loader.ts";
 import { fillLog, logOf, partition, tierOn, work } from "../../harness/tier_world.ts";
 
 const producer = { producerId: 7, producerEpoch: 0 };

@@ -1,8 +1,8 @@
 /** Topics that were compacted before they got remote storage: their segments have gaps, even at their ends. */
 
 import assert from "node:assert/strict";
-import { batches, BatchView } from "../../../src/records/batch.ts";
-import { emptyBatchOf } from "../../../src/records/batch_builder.ts";
+import { batches, BatchView } from "../../../src/common/records/batch.ts";
+import { emptyBatchOf } from "../../../src/common/records/batch_builder.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { until } from "../../harness/eventually.ts";
 import { batchAt, type BatchPlace, openTinyLog } from "../../harness/log_world.ts";

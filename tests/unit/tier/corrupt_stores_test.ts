@@ -1,15 +1,15 @@
 /** Objects that are missing, corrupt, there twice or somebody else's: sound batches are read, and the rest is named. */
 
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { enforceRetention } from "../../../src/log/retention/retention.ts";
-import { setBaseOffset } from "../../../src/records/batch.ts";
-import { txnMarkerBatch } from "../../../src/records/txn_marker.ts";
-import { INDEXES, LOG, MANIFEST, SUMMARY } from "../../../src/tier/catalogue/object_keys.ts";
-import { contentOf, type ObjectStore } from "../../../src/tier/store/object_store.ts";
-import type { PartitionTier } from "../../../src/tier/partition_tier.ts";
-import { StoreLayer } from "../../../src/tier/store/store_layer.ts";
-import { TIER_TIMES } from "../../../src/tier/tier_times.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { enforceRetention } from "../../../src/engine/log/retention/retention.ts";
+import { setBaseOffset } from "../../../src/common/records/batch.ts";
+import { txnMarkerBatch } from "../../../src/common/records/txn_marker.ts";
+import { INDEXES, LOG, MANIFEST, SUMMARY } from "../../../src/engine/tier/catalogue/object_keys.ts";
+import { contentOf, type ObjectStore } from "../../../src/engine/tier/store/object_store.ts";
+import type { PartitionTier } from "../../../src/engine/tier/partition_tier.ts";
+import { StoreLayer } from "../../../src/engine/tier/store/store_layer.ts";
+import { TIER_TIMES } from "../../../src/engine/tier/tier_times.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { until } from "../../harness/eventually.ts";
 import { appended, batchOf } from "../../harness/log_world.ts";
@@ -24,10 +24,10 @@ import {
   time,
   work,
 } from "../../harness/tier_world.ts";
-import { recoverPartition } from "../../../src/tier/cluster/rebuild/recovered_partition.ts";
-import { History } from "../../../src/tier/history/history.ts";
-import { FolderStore } from "../../../src/tier/store/folder_store.ts";
-import { readStoredTopic } from "../../../src/tier/stored_partition.ts";
+import { recoverPartition } from "../../../src/engine/tier/cluster/rebuild/recovered_partition.ts";
+import { History } from "../../../src/engine/tier/history/history.ts";
+import { FolderStore } from "../../../src/engine/tier/store/folder_store.ts";
+import { readStoredTopic } from "../../../src/engine/tier/stored_partition.ts";
 
 const range = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => from + index);
 

@@ -1,14 +1,14 @@
 /** The choice and renewal of credentials for S3. No provider here sends a request. */
 
 import assert from "node:assert/strict";
-import { loadConfig } from "../../../src/config/sources/load.ts";
-import { awsProviders } from "../../../src/platform/adapters/aws_providers.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import type { IssuedCredentials } from "../../../src/platform/aws.ts";
-import { CredentialFinder, type CredentialSources } from "../../../src/tier/s3/credentials.ts";
-import { contentOf } from "../../../src/tier/store/object_store.ts";
-import type { FetchOptions } from "../../../src/platform/http.ts";
-import { openBucket } from "../../../src/tier/s3/open_bucket.ts";
+import { loadConfig } from "../../../src/common/config/sources/load.ts";
+import { awsProviders } from "../../../src/common/platform/adapters/aws_providers.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import type { IssuedCredentials } from "../../../src/common/platform/aws.ts";
+import { CredentialFinder, type CredentialSources } from "../../../src/engine/tier/s3/credentials.ts";
+import { contentOf } from "../../../src/engine/tier/store/object_store.ts";
+import type { FetchOptions } from "../../../src/common/platform/http.ts";
+import { openBucket } from "../../../src/engine/tier/s3/open_bucket.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { mockBucket } from "../../harness/bucket_mock.ts";
 import { until } from "../../harness/eventually.ts";

@@ -1,17 +1,17 @@
 /** Segments that Aiven's plugin for Kafka has compressed and encrypted are read, and ours have the same form. */
 
 import assert from "node:assert/strict";
-import { fromBase64, toBase64 } from "../../../src/core/bytes/base64.ts";
-import { encodeUtf8 } from "../../../src/core/bytes/bytes.ts";
-import { DecodeError } from "../../../src/core/errors.ts";
-import { denoPlatform } from "../../../src/platform/adapters/deno/deno.ts";
-import { zstdCompress } from "../../../src/records/compression/zstd.ts";
-import { decodeChunkIndex } from "../../../src/tier/encoding/chunk_index.ts";
-import { EncodedStore, type SegmentFormat } from "../../../src/tier/encoding/encoded_store.ts";
-import { type KeyPairTexts, KeyRing } from "../../../src/tier/encoding/key_ring.ts";
-import { ManifestFields } from "../../../src/tier/catalogue/manifest_fields.ts";
-import { contentOf, CorruptObjectError, StoreError } from "../../../src/tier/store/object_store.ts";
-import { decodeManifest, INDEX_PARTS } from "../../../src/tier/catalogue/segment_manifest.ts";
+import { fromBase64, toBase64 } from "../../../src/common/core/bytes/base64.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../src/common/core/errors.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { zstdCompress } from "../../../src/common/records/compression/zstd.ts";
+import { decodeChunkIndex } from "../../../src/engine/tier/encoding/chunk_index.ts";
+import { EncodedStore, type SegmentFormat } from "../../../src/engine/tier/encoding/encoded_store.ts";
+import { type KeyPairTexts, KeyRing } from "../../../src/engine/tier/encoding/key_ring.ts";
+import { ManifestFields } from "../../../src/engine/tier/catalogue/manifest_fields.ts";
+import { contentOf, CorruptObjectError, StoreError } from "../../../src/engine/tier/store/object_store.ts";
+import { decodeManifest, INDEX_PARTS } from "../../../src/engine/tier/catalogue/segment_manifest.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { MemoryStore } from "../../harness/memory_store.ts";
 import { logOf, readStored, searchByTime, tierOn, work } from "../../harness/tier_world.ts";

@@ -1,12 +1,12 @@
 /** What stores get wrong: they list late, lose answers and return half of an object. */
 
 import assert from "node:assert/strict";
-import { DecodeError } from "../../../src/core/errors.ts";
-import { FolderStore } from "../../../src/tier/store/folder_store.ts";
-import { LOG, MANIFEST } from "../../../src/tier/catalogue/object_keys.ts";
-import { type ObjectStore, StoreError } from "../../../src/tier/store/object_store.ts";
-import { StoreLayer } from "../../../src/tier/store/store_layer.ts";
-import { TIER_TIMES } from "../../../src/tier/tier_times.ts";
+import { DecodeError } from "../../../src/common/core/errors.ts";
+import { FolderStore } from "../../../src/engine/tier/store/folder_store.ts";
+import { LOG, MANIFEST } from "../../../src/engine/tier/catalogue/object_keys.ts";
+import { type ObjectStore, StoreError } from "../../../src/engine/tier/store/object_store.ts";
+import { StoreLayer } from "../../../src/engine/tier/store/store_layer.ts";
+import { TIER_TIMES } from "../../../src/engine/tier/tier_times.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import {
   filesOn,

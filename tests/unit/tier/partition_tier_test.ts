@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../simulator/prng.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { DiskError } from "../../../src/platform/disk.ts";
-import { batches } from "../../../src/records/batch.ts";
-import { StoreError } from "../../../src/tier/store/object_store.ts";
-import type { PartitionTier } from "../../../src/tier/partition_tier.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { DiskError } from "../../../src/common/platform/disk.ts";
+import { batches } from "../../../src/common/records/batch.ts";
+import { StoreError } from "../../../src/engine/tier/store/object_store.ts";
+import type { PartitionTier } from "../../../src/engine/tier/partition_tier.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { until } from "../../harness/eventually.ts";
 import { appended, batchOf } from "../../harness/log_world.ts";

@@ -1,14 +1,14 @@
 /** What services answer that is not what was asked for, and what comes of it. */
 
 import assert from "node:assert/strict";
-import { systemRandom } from "../../../src/platform/adapters/system_random.ts";
-import type { FetchOptions, Http } from "../../../src/platform/http.ts";
-import { contentOf } from "../../../src/tier/store/object_store.ts";
-import { S3Client } from "../../../src/tier/s3/s3_client.ts";
-import { S3Store } from "../../../src/tier/s3/s3_store.ts";
+import { systemRandom } from "../../../src/common/platform/adapters/system_random.ts";
+import type { FetchOptions, Http } from "../../../src/common/platform/http.ts";
+import { contentOf } from "../../../src/engine/tier/store/object_store.ts";
+import { S3Client } from "../../../src/engine/tier/s3/s3_client.ts";
+import { S3Store } from "../../../src/engine/tier/s3/s3_store.ts";
 import { RestlessTime } from "../../harness/log_world.ts";
-import { silentLogger } from "../../../src/core/logger.ts";
-import { storeWarning } from "../../../src/tier/store/store_warnings.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
+import { storeWarning } from "../../../src/engine/tier/store/store_warnings.ts";
 
 /** A bucket whose service gives these answers, the last one again and again; nothing is sent anywhere. */
 function bucketOf(...answers: readonly ((request: Request, options?: FetchOptions) => Response)[]) {

@@ -1,8 +1,8 @@
 /** The parts of the S3 client that need no service: signatures, credentials, answers in XML. */
 
 import assert from "node:assert/strict";
-import { encodeKey, signedHeaders } from "../../../src/tier/s3/signature.ts";
-import { elementsIn } from "../../../src/tier/s3/xml.ts";
+import { encodeKey, signedHeaders } from "../../../src/engine/tier/s3/signature.ts";
+import { elementsIn } from "../../../src/engine/tier/s3/xml.ts";
 
 Deno.test("s3: Signature V4 signing reproduces the example signatures in Amazon's documentation", async () => {
   const signing = {

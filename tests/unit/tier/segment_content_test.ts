@@ -1,10 +1,10 @@
 /** The content of an upload is intact, or the upload fails and the corruption is reported. */
 
 import assert from "node:assert/strict";
-import { LOG_SUFFIX } from "../../../src/log/files/file_names.ts";
-import type { PartitionLog } from "../../../src/log/partition_log.ts";
-import { contentOfSegment } from "../../../src/tier/segment_content.ts";
-import { StoreError } from "../../../src/tier/store/object_store.ts";
+import { LOG_SUFFIX } from "../../../src/engine/log/files/file_names.ts";
+import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
+import { contentOfSegment } from "../../../src/engine/tier/segment_content.ts";
+import { StoreError } from "../../../src/engine/tier/store/object_store.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { openTinyLog } from "../../harness/log_world.ts";
 import { fillLog, logOf } from "../../harness/tier_world.ts";

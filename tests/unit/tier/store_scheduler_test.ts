@@ -1,8 +1,8 @@
 /** The slots and the order of work on remote storage. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../src/config/broker_config.ts";
-import { StoreScheduler, type StoreWork } from "../../../src/tier/store_scheduler.ts";
+import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
+import { StoreScheduler, type StoreWork } from "../../../src/engine/tier/store_scheduler.ts";
 
 const settle = () => new Promise((resolve) => setTimeout(resolve));
 

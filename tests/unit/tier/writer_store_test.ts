@@ -1,14 +1,14 @@
 /** Which history of a cluster writes to its store, and when it may remove objects. */
 
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../src/core/logger.ts";
+import { silentLogger } from "../../../src/common/core/logger.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { MAX_TERMS, withNewTerm, withRecovery } from "../../../src/core/store_terms.ts";
-import { claimKey, encodeClaim, readClaim } from "../../../src/tier/history/claim.ts";
-import { History } from "../../../src/tier/history/history.ts";
-import { NotWriterError } from "../../../src/tier/history/store_permissions.ts";
-import { WriterStore } from "../../../src/tier/history/writer_store.ts";
-import { contentOf } from "../../../src/tier/store/object_store.ts";
+import { MAX_TERMS, withNewTerm, withRecovery } from "../../../src/common/core/store_terms.ts";
+import { claimKey, encodeClaim, readClaim } from "../../../src/engine/tier/history/claim.ts";
+import { History } from "../../../src/engine/tier/history/history.ts";
+import { NotWriterError } from "../../../src/engine/tier/history/store_permissions.ts";
+import { WriterStore } from "../../../src/engine/tier/history/writer_store.ts";
+import { contentOf } from "../../../src/engine/tier/store/object_store.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 import { MemoryStore } from "../../harness/memory_store.ts";
 

@@ -1,10 +1,10 @@
 /** What Sluice takes for ten times as many partitions, or connections. */
 
-import { apiVersions } from "../../../../src/protocol/messages/18_api_versions.ts";
-import { createTopics } from "../../../../src/protocol/messages/19_create_topics.ts";
-import { metadata } from "../../../../src/protocol/messages/03_metadata.ts";
-import { produce } from "../../../../src/protocol/messages/00_produce.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
+import { apiVersions } from "../../../../src/common/protocol/messages/18_api_versions.ts";
+import { createTopics } from "../../../../src/common/protocol/messages/19_create_topics.ts";
+import { metadata } from "../../../../src/common/protocol/messages/03_metadata.ts";
+import { produce } from "../../../../src/common/protocol/messages/00_produce.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
 import { requestFrame } from "../../shared/load.ts";
 import type { FigureName, Figures } from "../figures.ts";
 import { freePort } from "../../../testing/free_ports.ts";

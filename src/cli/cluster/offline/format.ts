@@ -1,6 +1,6 @@
 /** `sluice cluster format`. */
 
-import { formatDirectory } from "../../../data_dir/format_mark.ts";
+import { formatDirectory } from "../../../engine/data_dir/format_mark.ts";
 import { defineCommand } from "../../command.ts";
 import { ExitCode, print } from "../../context.ts";
 import { argument, message, string } from "../../shared/values/options.ts";

@@ -1,16 +1,16 @@
 /** `sluice cluster recover --from URL`: makes a data directory from the remote storage of a lost cluster. */
 
-import { brokerTable, definitionIn } from "../../../config/table.ts";
-import { CommandError } from "../../../core/command_error.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { nodeId as asNodeId } from "../../../core/ids.ts";
-import { rebuildDirectory } from "../../../tier/cluster/rebuild/data_directory.ts";
-import { findCluster, type StoredCluster } from "../../../tier/cluster/rebuild/stored_cluster.ts";
-import { DiskError } from "../../../platform/disk.ts";
-import { CLUSTERS } from "../../../tier/store/marked_store.ts";
-import { baseOffsetOf } from "../../../tier/catalogue/object_keys.ts";
-import { hasObject } from "../../../tier/store/object_store.ts";
-import { StoreNote } from "../../../tier/store/store_note.ts";
+import { brokerTable, definitionIn } from "../../../common/config/table.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { nodeId as asNodeId } from "../../../common/core/ids.ts";
+import { rebuildDirectory } from "../../../engine/tier/cluster/rebuild/data_directory.ts";
+import { findCluster, type StoredCluster } from "../../../engine/tier/cluster/rebuild/stored_cluster.ts";
+import { DiskError } from "../../../common/platform/disk.ts";
+import { CLUSTERS } from "../../../engine/tier/store/marked_store.ts";
+import { baseOffsetOf } from "../../../engine/tier/catalogue/object_keys.ts";
+import { hasObject } from "../../../engine/tier/store/object_store.ts";
+import { StoreNote } from "../../../engine/tier/store/store_note.ts";
 import { type CliContext, ExitCode, print, say } from "../../context.ts";
 import { shellWord } from "../../shared/values/shell_word.ts";
 import { openStoreAt } from "../../shared/connection/store_access.ts";

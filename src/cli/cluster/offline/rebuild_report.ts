@@ -3,12 +3,12 @@
  * are measured against the log end offsets in the last metadata backup, so later records are not counted.
  */
 
-import { humanBytes, withCommas } from "../../../core/text/amounts.ts";
-import { sum } from "../../../core/collections/lists.ts";
-import type { TopicImage } from "../../../metadata/image.ts";
-import type { RebuiltPositions } from "../../../tier/cluster/rebuild/group_positions.ts";
-import { partitionKey, type StoredCluster } from "../../../tier/cluster/rebuild/stored_cluster.ts";
-import { applicationTopic, SCHEMAS_TOPIC, SHARE_STATE_TOPIC } from "../../../core/topic_names.ts";
+import { humanBytes, withCommas } from "../../../common/core/text/amounts.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
+import type { TopicImage } from "../../../common/metadata/image.ts";
+import type { RebuiltPositions } from "../../../engine/tier/cluster/rebuild/group_positions.ts";
+import { partitionKey, type StoredCluster } from "../../../engine/tier/cluster/rebuild/stored_cluster.ts";
+import { applicationTopic, SCHEMAS_TOPIC, SHARE_STATE_TOPIC } from "../../../common/core/topic_names.ts";
 
 /** The maximum number of lines for each kind of loss. */
 const MAX_LINES = 20;

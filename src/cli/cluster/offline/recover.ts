@@ -3,15 +3,15 @@
  * that controller the only voter. With --from, rebuild.ts creates a data directory from tiered storage instead.
  */
 
-import { CommandError } from "../../../core/command_error.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { silentLogger } from "../../../core/logger.ts";
-import { counted } from "../../../core/text/amounts.ts";
-import type { LostBrokers } from "../../../data_dir/lost_brokers.ts";
-import { readStoppedImage } from "../../../data_dir/stopped_metadata.ts";
-import type { MetadataImage } from "../../../metadata/image.ts";
-import { formatAddress } from "../../../platform/network/address.ts";
-import { isMajorityLost, readRemains, type Remains, voteAlone } from "../../../data_dir/quorum_recovery.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { silentLogger } from "../../../common/core/logger.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
+import type { LostBrokers } from "../../../engine/data_dir/lost_brokers.ts";
+import { readStoppedImage } from "../../../engine/data_dir/stopped_metadata.ts";
+import type { MetadataImage } from "../../../common/metadata/image.ts";
+import { formatAddress } from "../../../common/platform/network/address.ts";
+import { isMajorityLost, readRemains, type Remains, voteAlone } from "../../../engine/data_dir/quorum_recovery.ts";
 import { defineCommand, type ValuesOf } from "../../command.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
 import {

@@ -1,8 +1,8 @@
 /** Keeps a node from starting while a command works on its directories. */
 
-import { CommandError } from "../../../core/command_error.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { DiskError } from "../../../platform/disk.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { DiskError } from "../../../common/platform/disk.ts";
 import type { CliContext } from "../../context.ts";
 
 /** Runs `task` while holding the locks of data directories. Throws when a directory is missing or a node uses it. */

@@ -2,13 +2,13 @@
  * Control records: the markers that end transactions, and the control records that KRaft writes into the metadata log.
  */
 
-import { ByteReader } from "../../../core/bytes/bytes.ts";
-import { DecodeError } from "../../../core/errors.ts";
-import { codecOf } from "../../../protocol/codec.ts";
-import * as control from "../../../protocol/records/control.ts";
-import type { Message } from "../../../protocol/schema.ts";
-import { inRange } from "../../../protocol/versions.ts";
-import { type ControlRecordType, readControlKey } from "../../../records/control_record.ts";
+import { ByteReader } from "../../../common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../common/core/errors.ts";
+import { codecOf } from "../../../common/protocol/codec.ts";
+import * as control from "../../../common/protocol/records/control.ts";
+import type { Message } from "../../../common/protocol/schema.ts";
+import { inRange } from "../../../common/protocol/versions.ts";
+import { type ControlRecordType, readControlKey } from "../../../common/records/control_record.ts";
 import { type Decoded, decodeVersioned } from "./coordinator_record.ts";
 
 /**

@@ -1,10 +1,10 @@
 /** The format of all coordinators' records: a key with the record type, and a versioned value. */
 
-import { ByteReader } from "../../../core/bytes/bytes.ts";
-import { DecodeError } from "../../../core/errors.ts";
-import { codecOf } from "../../../protocol/codec.ts";
-import type { Message } from "../../../protocol/schema.ts";
-import { inRange } from "../../../protocol/versions.ts";
+import { ByteReader } from "../../../common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../common/core/errors.ts";
+import { codecOf } from "../../../common/protocol/codec.ts";
+import type { Message } from "../../../common/protocol/schema.ts";
+import { inRange } from "../../../common/protocol/versions.ts";
 
 /** A decoded record. */
 export interface Decoded {

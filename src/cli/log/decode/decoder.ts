@@ -1,7 +1,7 @@
 /** Picks the decoder for the records of one of Kafka's internal topics. */
 
-import { entryOf } from "../../../core/collections/tables.ts";
-import type { TopicPartition } from "../../../log/files/file_names.ts";
+import { entryOf } from "../../../common/core/collections/tables.ts";
+import type { TopicPartition } from "../../../engine/log/files/file_names.ts";
 import type { Decoded } from "./coordinator_record.ts";
 
 /** Decodes a record. Throws DecodeError for an invalid one. */

@@ -1,7 +1,7 @@
 /** Records of `__cluster_metadata` (KIP-631): they have no key, and the value contains its type and version. */
 
-import { ByteReader } from "../../../core/bytes/bytes.ts";
-import { decodeMetadataRecord } from "../../../metadata/record_codec.ts";
+import { ByteReader } from "../../../common/core/bytes/bytes.ts";
+import { decodeMetadataRecord } from "../../../common/metadata/record_codec.ts";
 import type { Decoded } from "./coordinator_record.ts";
 
 /** Reads a record of the metadata log. Throws DecodeError. */

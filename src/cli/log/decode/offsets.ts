@@ -1,14 +1,14 @@
 /** Records of `__consumer_offsets`: committed offsets, and groups of all kinds. */
 
-import { DecodeError } from "../../../core/errors.ts";
-import { groupRecordTypes } from "../../../protocol/records/group_record_types.ts";
-import type { ConsumerGroupMemberMetadataValue } from "../../../protocol/records/groups/consumer_group.ts";
+import { DecodeError } from "../../../common/core/errors.ts";
+import { groupRecordTypes } from "../../../common/protocol/records/group_record_types.ts";
+import type { ConsumerGroupMemberMetadataValue } from "../../../common/protocol/records/groups/consumer_group.ts";
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
-} from "../../../protocol/records/groups/consumer_protocol.ts";
-import * as classic from "../../../protocol/records/groups/offsets.ts";
-import type { Message } from "../../../protocol/schema.ts";
+} from "../../../common/protocol/records/groups/consumer_protocol.ts";
+import * as classic from "../../../common/protocol/records/groups/offsets.ts";
+import type { Message } from "../../../common/protocol/schema.ts";
 import {
   decodeCoordinatorRecord,
   type Decoded,

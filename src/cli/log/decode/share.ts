@@ -1,6 +1,6 @@
 /** Decodes the records of the topic `__share_group_state` (KIP-932). */
 
-import * as share from "../../../protocol/records/groups/share_state.ts";
+import * as share from "../../../common/protocol/records/groups/share_state.ts";
 import { decodeCoordinatorRecord, type Decoded } from "./coordinator_record.ts";
 
 const kinds = {

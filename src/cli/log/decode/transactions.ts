@@ -1,7 +1,7 @@
 /** Decodes the records of the topic `__transaction_state` (KIP-98). */
 
-import { transactionLogKey, transactionLogValue } from "../../../protocol/records/transaction.ts";
-import { transactionStateNames } from "../../../protocol/records/transaction_states.ts";
+import { transactionLogKey, transactionLogValue } from "../../../common/protocol/records/transaction.ts";
+import { transactionStateNames } from "../../../common/protocol/records/transaction_states.ts";
 import { decodeCoordinatorRecord, type Decoded } from "./coordinator_record.ts";
 
 /** Reads a record of `__transaction_state`. Throws DecodeError. */

@@ -1,11 +1,11 @@
 /** Dumps the batches and records of a segment or metadata snapshot in bounded memory. */
 
-import { DecodeError, messageOf } from "../../../core/errors.ts";
-import { type Corruption, reportingReader } from "../../../log/inspect/corrupt_batches.ts";
-import type { SegmentReader } from "../../../log/segments/segment_reader.ts";
-import type { DiskFile } from "../../../platform/disk.ts";
-import type { BatchView } from "../../../records/batch.ts";
-import { type KafkaRecord, recordsOf } from "../../../records/record.ts";
+import { DecodeError, messageOf } from "../../../common/core/errors.ts";
+import { type Corruption, reportingReader } from "../../../engine/log/inspect/corrupt_batches.ts";
+import type { SegmentReader } from "../../../engine/log/segments/segment_reader.ts";
+import type { DiskFile } from "../../../common/platform/disk.ts";
+import type { BatchView } from "../../../common/records/batch.ts";
+import { type KafkaRecord, recordsOf } from "../../../common/records/record.ts";
 import { decodeControl } from "../decode/control.ts";
 import type { Decoded } from "../decode/coordinator_record.ts";
 import type { Decoder } from "../decode/decoder.ts";

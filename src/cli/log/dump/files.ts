@@ -1,16 +1,16 @@
 /** Formats the files without record batches for `sluice log dump`: indexes, producer snapshots and text files. */
 
-import { withCommas } from "../../../core/text/amounts.ts";
-import { DecodeError, messageOf } from "../../../core/errors.ts";
-import type { KnownFile } from "../../../log/inspect/file_kind.ts";
+import { withCommas } from "../../../common/core/text/amounts.ts";
+import { DecodeError, messageOf } from "../../../common/core/errors.ts";
+import type { KnownFile } from "../../../engine/log/inspect/file_kind.ts";
 import {
   type IndexEntries,
   offsetIndexEntries,
   timeIndexEntries,
   txnIndexEntries,
-} from "../../../log/inspect/index_entries.ts";
-import { textEntries } from "../../../log/inspect/text_files.ts";
-import { decodeProducerSnapshot } from "../../../log/producers/producer_snapshot.ts";
+} from "../../../engine/log/inspect/index_entries.ts";
+import { textEntries } from "../../../engine/log/inspect/text_files.ts";
+import { decodeProducerSnapshot } from "../../../engine/log/producers/producer_snapshot.ts";
 import type { DumpPrinter, EntryFields } from "./printer.ts";
 
 /** The dump of a file that contains no record batches, such as an index or a checkpoint. */

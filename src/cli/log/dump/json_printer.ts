@@ -1,11 +1,11 @@
 /** Prints a machine-readable dump: one JSON object per line. */
 
-import { toBase64 } from "../../../core/bytes/base64.ts";
-import { compressionName } from "../../../records/compression/codec.ts";
-import type { KnownFile } from "../../../log/inspect/file_kind.ts";
-import type { BatchView } from "../../../records/batch.ts";
-import type { KafkaRecord } from "../../../records/record.ts";
-import { jsonBytes } from "../../../admin/records/record_fields.ts";
+import { toBase64 } from "../../../common/core/bytes/base64.ts";
+import { compressionName } from "../../../common/records/compression/codec.ts";
+import type { KnownFile } from "../../../engine/log/inspect/file_kind.ts";
+import type { BatchView } from "../../../common/records/batch.ts";
+import type { KafkaRecord } from "../../../common/records/record.ts";
+import { jsonBytes } from "../../../tools/admin/records/record_fields.ts";
 import type { Decoded } from "../decode/coordinator_record.ts";
 import type { DumpPrinter, EntryFields, Extent } from "./printer.ts";
 

@@ -1,8 +1,8 @@
 /** The interface that each output format of `sluice log dump` implements. */
 
-import type { KnownFile } from "../../../log/inspect/file_kind.ts";
-import type { BatchView } from "../../../records/batch.ts";
-import type { KafkaRecord } from "../../../records/record.ts";
+import type { KnownFile } from "../../../engine/log/inspect/file_kind.ts";
+import type { BatchView } from "../../../common/records/batch.ts";
+import type { KafkaRecord } from "../../../common/records/record.ts";
 import type { Decoded } from "../decode/coordinator_record.ts";
 
 /** The fields of one dumped entry, such as an index entry, by name. */

@@ -3,9 +3,9 @@
  * standard error and makes the command fail, but the dump continues.
  */
 
-import { UsageError } from "../../../core/errors.ts";
-import { counted } from "../../../core/text/amounts.ts";
-import { type KnownFile, knownFile } from "../../../log/inspect/file_kind.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
+import { type KnownFile, knownFile } from "../../../engine/log/inspect/file_kind.ts";
 import { type CliContext, ExitCode, say, sayLine } from "../../context.ts";
 import { styleFor } from "../../shared/terminal/style.ts";
 import { decoderFor } from "../decode/decoder.ts";

@@ -3,18 +3,18 @@
  * content, because a segment may have been copied out of its directory, or be dumped without decoding.
  */
 
-import { isSensitiveBrokerConfig } from "../../../config/changes/describe.ts";
-import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
-import { DecodeError } from "../../../core/errors.ts";
-import { MetadataVersion } from "../../../metadata/features.ts";
-import { ConfigResourceType } from "../../../metadata/image.ts";
+import { isSensitiveBrokerConfig } from "../../../common/config/changes/describe.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../common/core/errors.ts";
+import { MetadataVersion } from "../../../common/metadata/features.ts";
+import { ConfigResourceType } from "../../../common/metadata/image.ts";
 import {
   decodeMetadataRecord,
   encodeMetadataRecord,
   type MetadataRecord,
-} from "../../../metadata/record_codec.ts";
-import type { ConfigRecord } from "../../../metadata/records.ts";
-import type { KafkaRecord } from "../../../records/record.ts";
+} from "../../../common/metadata/record_codec.ts";
+import type { ConfigRecord } from "../../../common/metadata/records.ts";
+import type { KafkaRecord } from "../../../common/records/record.ts";
 
 const HIDDEN = "[hidden]";
 /** The first byte of every metadata record. */

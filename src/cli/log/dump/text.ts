@@ -1,9 +1,9 @@
 /** Formats bytes, times and structures for people. */
 
-import { textOf } from "../../../core/bytes/bytes.ts";
-import { toHex } from "../../../core/bytes/hex.ts";
-import type { Long } from "../../../core/bytes/long.ts";
-import { visible } from "../../../core/text/visible.ts";
+import { textOf } from "../../../common/core/bytes/bytes.ts";
+import { toHex } from "../../../common/core/bytes/hex.ts";
+import type { Long } from "../../../common/core/bytes/long.ts";
+import { visible } from "../../../common/core/text/visible.ts";
 
 /** How many bytes of binary data are shown. */
 const SHOWN_BYTES = 32;

@@ -1,11 +1,11 @@
 /** Prints a dump for people: one line per item, truncated to the width of a terminal. */
 
-import { withCommas } from "../../../core/text/amounts.ts";
-import type { Long } from "../../../core/bytes/long.ts";
-import { compressionName } from "../../../records/compression/codec.ts";
-import type { KnownFile } from "../../../log/inspect/file_kind.ts";
-import { type BatchView, NO_PRODUCER_ID } from "../../../records/batch.ts";
-import type { KafkaRecord } from "../../../records/record.ts";
+import { withCommas } from "../../../common/core/text/amounts.ts";
+import type { Long } from "../../../common/core/bytes/long.ts";
+import { compressionName } from "../../../common/records/compression/codec.ts";
+import type { KnownFile } from "../../../engine/log/inspect/file_kind.ts";
+import { type BatchView, NO_PRODUCER_ID } from "../../../common/records/batch.ts";
+import type { KafkaRecord } from "../../../common/records/record.ts";
 import type { Style } from "../../shared/terminal/style.ts";
 import type { Decoded } from "../decode/coordinator_record.ts";
 import type { DumpPrinter, EntryFields, Extent } from "./printer.ts";

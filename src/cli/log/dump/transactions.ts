@@ -1,13 +1,13 @@
 /** Finds out how the transactions in a partition's segments have ended, from their markers. No broker is needed. */
 
-import type { Long } from "../../../core/bytes/long.ts";
-import { partitionPoint } from "../../../core/collections/lists.ts";
-import { DecodeError } from "../../../core/errors.ts";
-import { reportingReader } from "../../../log/inspect/corrupt_batches.ts";
-import type { Disk } from "../../../platform/disk.ts";
-import { BatchView } from "../../../records/batch.ts";
-import { readControlKey } from "../../../records/control_record.ts";
-import { recordsOf } from "../../../records/record.ts";
+import type { Long } from "../../../common/core/bytes/long.ts";
+import { partitionPoint } from "../../../common/core/collections/lists.ts";
+import { DecodeError } from "../../../common/core/errors.ts";
+import { reportingReader } from "../../../engine/log/inspect/corrupt_batches.ts";
+import type { Disk } from "../../../common/platform/disk.ts";
+import { BatchView } from "../../../common/records/batch.ts";
+import { readControlKey } from "../../../common/records/control_record.ts";
+import { recordsOf } from "../../../common/records/record.ts";
 
 interface Marker {
   readonly offset: number;

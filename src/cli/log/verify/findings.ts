@@ -1,7 +1,7 @@
 /** Runs a check for `sluice log verify`, then prints its findings and a summary. Corruption fails it; notes do not. */
 
-import { humanBytes, withCommas } from "../../../core/text/amounts.ts";
-import { type Finding, VerifyReport } from "../../../log/inspect/finding.ts";
+import { humanBytes, withCommas } from "../../../common/core/text/amounts.ts";
+import { type Finding, VerifyReport } from "../../../engine/log/inspect/finding.ts";
 import { type CliContext, ExitCode } from "../../context.ts";
 import { showProgress } from "../../shared/terminal/progress.ts";
 import { type Style, styleFor } from "../../shared/terminal/style.ts";

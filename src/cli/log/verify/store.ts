@@ -1,7 +1,7 @@
 /** Verifies a cluster's remote storage. */
 
-import { UsageError } from "../../../core/errors.ts";
-import { planStore, verifyStore } from "../../../tier/inspect/verify_store.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { planStore, verifyStore } from "../../../engine/tier/inspect/verify_store.ts";
 import type { CliContext } from "../../context.ts";
 import { openStoreAt } from "../../shared/connection/store_access.ts";
 import type { VerifyCommandOptions } from "./command.ts";

@@ -5,16 +5,16 @@
  */
 
 import { BrokerError } from "../../../client/errors.ts";
-import type { BrokerConfig } from "../../../config/broker_config.ts";
-import { listenerSetting } from "../../../config/listeners/listener_settings.ts";
-import { UsageError } from "../../../core/errors.ts";
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { listenerSetting } from "../../../common/config/listeners/listener_settings.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import { type ConfiguredListener, configuredListeners } from "../../../node/listeners/listeners.ts";
 import { endpointOf } from "../../../node/listeners/advertised.ts";
 import type { Node } from "../../../node/node.ts";
 import { interBrokerListener } from "../../../node/login/peer_login.ts";
-import { formatAddress } from "../../../platform/network/address.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { createDelegationToken } from "../../../admin/access/tokens.ts";
+import { formatAddress } from "../../../common/platform/network/address.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { createDelegationToken } from "../../../tools/admin/access/tokens.ts";
 import type { CliContext } from "../../context.ts";
 
 /** The settings with which a deployed application connects to the cluster. */

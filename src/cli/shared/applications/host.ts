@@ -4,22 +4,22 @@
  */
 
 import { join } from "node:path";
-import type { BrokerConfig } from "../../../config/broker_config.ts";
-import { formatProperties } from "../../../config/sources/properties_file.ts";
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { formatProperties } from "../../../common/config/sources/properties_file.ts";
 import type { Node } from "../../../node/node.ts";
-import type { WatchLimits } from "../../../platform/adapters/process/watchdog.ts";
-import type { LocalRoute } from "../../../platform/network/local_routes.ts";
-import type { ChildProcess, Process } from "../../../platform/process.ts";
-import type { SupervisedChild } from "../../../platform/supervisor.ts";
+import type { WatchLimits } from "../../../common/platform/adapters/process/watchdog.ts";
+import type { LocalRoute } from "../../../common/platform/network/local_routes.ts";
+import type { ChildProcess, Process } from "../../../common/platform/process.ts";
+import type { SupervisedChild } from "../../../common/platform/supervisor.ts";
 import { ApplicationHost } from "../../../stream/deploy/host.ts";
 import type { Application } from "../../../stream/deploy/applications.ts";
 import type { CliContext } from "../../context.ts";
-import { followLines } from "../../../platform/lines.ts";
+import { followLines } from "../../../common/platform/lines.ts";
 import { LIMITS_VARIABLE } from "./supervised_application.ts";
 import { type Access, ApplicationAccess } from "./application_access.ts";
 import { applicationEnvironment } from "./environment.ts";
-import { hasScramCredential } from "../../../metadata/users.ts";
-import { parsePrincipal } from "../../../security/delegation_tokens.ts";
+import { hasScramCredential } from "../../../common/metadata/users.ts";
+import { parsePrincipal } from "../../../common/security/delegation_tokens.ts";
 
 /**
  * How long the output pipe may stay open after a process has exited, in milliseconds. The pipe can stay open because a

@@ -3,10 +3,10 @@
  * limits, and reports its activity.
  */
 
-import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
-import { type WatchLimits, watchThisProcess } from "../../../platform/adapters/process/watchdog.ts";
-import type { LocalRoute } from "../../../platform/network/local_routes.ts";
-import type { Process } from "../../../platform/process.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { type WatchLimits, watchThisProcess } from "../../../common/platform/adapters/process/watchdog.ts";
+import type { LocalRoute } from "../../../common/platform/network/local_routes.ts";
+import type { Process } from "../../../common/platform/process.ts";
 import { type ApplicationWord, WORD_MARK } from "../../../stream/deploy/supervisor.ts";
 import { SupervisedProcess } from "../../../node/cores/supervised_process.ts";
 

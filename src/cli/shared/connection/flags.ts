@@ -1,6 +1,6 @@
 /** The connection flags of commands. */
 
-import { parseAddresses } from "../../../platform/network/address.ts";
+import { parseAddresses } from "../../../common/platform/network/address.ts";
 import { outputFlags } from "../terminal/output.ts";
 import { duration, message, multiple, option, optional, pair, string, valueOf } from "../values/options.ts";
 

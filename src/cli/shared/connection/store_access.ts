@@ -1,8 +1,8 @@
 /** Access to a cluster's remote storage, for commands that read the storage directly and not through the brokers. */
 
-import { storeSettings } from "../../../tier/cluster/store_settings.ts";
-import type { ObjectStore } from "../../../tier/store/object_store.ts";
-import { openStore } from "../../../tier/store/open_store.ts";
+import { storeSettings } from "../../../engine/tier/cluster/store_settings.ts";
+import type { ObjectStore } from "../../../engine/tier/store/object_store.ts";
+import { openStore } from "../../../engine/tier/store/open_store.ts";
 import { loadFlags } from "../node/settings.ts";
 import type { ValuesOf } from "../../command.ts";
 import type { CliContext } from "../../context.ts";

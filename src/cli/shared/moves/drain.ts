@@ -4,15 +4,15 @@
  */
 
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { CommandError } from "../../../core/command_error.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
 import { ExitCode, sayOnTerminal } from "../../context.ts";
 import { argument, integer, message, toggle } from "../values/options.ts";
 import { forceFlag, moveFlags } from "./flags.ts";
 import { movePartitions, type Moving } from "./move_partitions.ts";
 import { runPlan } from "../change.ts";
-import { removeNode } from "../../../admin/cluster/remove.ts";
-import { type GivenInput } from "../../../admin/operation.ts";
-import { type Plan } from "../../../admin/plan.ts";
+import { removeNode } from "../../../tools/admin/cluster/remove.ts";
+import { type GivenInput } from "../../../tools/admin/operation.ts";
+import { type Plan } from "../../../tools/admin/plan.ts";
 
 /**
  * The maximum number of rounds in a drain. New replicas may be assigned to the broker during a round, and the next

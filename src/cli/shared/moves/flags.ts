@@ -1,6 +1,6 @@
 /** Flags of the commands that move replicas. */
 
-import { parseRate } from "../../../config/units.ts";
+import { parseRate } from "../../../common/config/units.ts";
 import { message, option, optional, toggle, valueOf } from "../values/options.ts";
 
 export const moveFlags = {

@@ -3,20 +3,20 @@
  * their replication throttle. Ctrl-C stops only the waiting: the reassignments and the throttle stay.
  */
 
-import { type AwaitedMove, failedMoves } from "../../../admin/cluster/moves.ts";
-import { listReassignments } from "../../../admin/cluster/reassign.ts";
-import type { Reassignment } from "../../../admin/cluster/status.ts";
-import { changesIn, type Plan } from "../../../admin/plan.ts";
+import { type AwaitedMove, failedMoves } from "../../../tools/admin/cluster/moves.ts";
+import { listReassignments } from "../../../tools/admin/cluster/reassign.ts";
+import type { Reassignment } from "../../../tools/admin/cluster/status.ts";
+import { changesIn, type Plan } from "../../../tools/admin/plan.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { sum } from "../../../core/collections/lists.ts";
-import { humanBytes } from "../../../core/text/amounts.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
+import { humanBytes } from "../../../common/core/text/amounts.ts";
 import { complain, ExitCode, warn } from "../../context.ts";
 import { type Running, runPlan, sayPreviewWarnings } from "../change.ts";
 import { targetBytes } from "./overview_output.ts";
 import { Stalls } from "./stalls.ts";
 import { waitForEnd } from "./waiting.ts";
-import { readEarlierThrottles, type ThrottleEnding } from "../../../admin/cluster/throttles.ts";
+import { readEarlierThrottles, type ThrottleEnding } from "../../../tools/admin/cluster/throttles.ts";
 import { endLeftoverThrottles, endThrottle, laterAdvice } from "./throttles.ts";
 
 type MovePlan = Plan<unknown> & { readonly facts: readonly AwaitedMove[] };

@@ -1,14 +1,14 @@
 /** Parses replica moves from user input, and displays them before they are executed. */
 
-import { counted, humanBytes } from "../../../core/text/amounts.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { counted, humanBytes } from "../../../common/core/text/amounts.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import { type CliContext, sayOnTerminal } from "../../context.ts";
 import { valueOf } from "../values/options.ts";
 import { printResult, sizeCell } from "../terminal/output.ts";
-import { type WantedMove } from "../../../admin/cluster/moves.ts";
-import { type DirectoryMove } from "../../../admin/cluster/disks.ts";
+import { type WantedMove } from "../../../tools/admin/cluster/moves.ts";
+import { type DirectoryMove } from "../../../tools/admin/cluster/disks.ts";
 import { type TopicPartition } from "../../../client/leaders.ts";
-import { sum } from "../../../core/collections/lists.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
 
 /** A partition as a user names it, with its new brokers if the user gives them. */
 interface ReplicasWanted extends TopicPartition {

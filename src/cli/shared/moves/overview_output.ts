@@ -3,12 +3,12 @@
  * "broker".
  */
 
-import type { ClusterStatus, Reassignment } from "../../../admin/cluster/status.ts";
-import { counted, humanBytes } from "../../../core/text/amounts.ts";
+import type { ClusterStatus, Reassignment } from "../../../tools/admin/cluster/status.ts";
+import { counted, humanBytes } from "../../../common/core/text/amounts.ts";
 import { type CliContext, print } from "../../context.ts";
 import { type Cell, printTable, sizeCell, tableOf } from "../terminal/output.ts";
 import { type Style, styleFor } from "../terminal/style.ts";
-import { formatAddress } from "../../../platform/network/address.ts";
+import { formatAddress } from "../../../common/platform/network/address.ts";
 
 export async function printOverview(overview: ClusterStatus, context: CliContext): Promise<void> {
   const { stdout } = context.process;

@@ -3,7 +3,7 @@
  * progress for a while. The command keeps waiting.
  */
 
-import type { Reassignment } from "../../../admin/cluster/status.ts";
+import type { Reassignment } from "../../../tools/admin/cluster/status.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 

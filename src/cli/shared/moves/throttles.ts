@@ -6,9 +6,9 @@ import {
   settingText,
   splitRemoval,
   type ThrottleEnding,
-} from "../../../admin/cluster/throttles.ts";
-import { planOf } from "../../../admin/plan.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
+} from "../../../tools/admin/cluster/throttles.ts";
+import { planOf } from "../../../tools/admin/plan.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { ExitCode, sayLine, warn } from "../../context.ts";
 import { type Running, runPlan } from "../change.ts";
 

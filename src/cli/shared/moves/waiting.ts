@@ -3,7 +3,7 @@
 import { type CliContext, ExitCode, say } from "../../context.ts";
 import { listenForInterrupts } from "../terminal/interrupt.ts";
 import { showProgress } from "../terminal/progress.ts";
-import { counted } from "../../../core/text/amounts.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
 
 /** How often the progress is requested, in milliseconds. */
 const POLL_INTERVAL_MS = 500;

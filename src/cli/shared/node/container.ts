@@ -4,13 +4,13 @@
  * container was started, so the image's config file cannot hold them. SLUICE_IMAGE is the status file's path.
  */
 
-import { BrokerConfig } from "../../../config/broker_config.ts";
-import type { LoadedConfig } from "../../../config/sources/load.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { BrokerConfig } from "../../../common/config/broker_config.ts";
+import type { LoadedConfig } from "../../../common/config/sources/load.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import { configuredListeners } from "../../../node/listeners/listeners.ts";
 import type { Ready } from "../../../node/ready.ts";
-import { type Disk, DiskError } from "../../../platform/disk.ts";
-import { isWildcard } from "../../../platform/network/address.ts";
+import { type Disk, DiskError } from "../../../common/platform/disk.ts";
+import { isWildcard } from "../../../common/platform/network/address.ts";
 
 const IMAGE_DATA_DIR = "/data";
 /** Where the images of Confluent, Apache, Bitnami and Wurstmeister keep their data, and where compose files put it. */

@@ -4,8 +4,8 @@
  * If the config is raised again before that, the broker cancels the drain at its next start.
  */
 
-import { cancelDrain } from "../../../admin/cluster/drain.ts";
-import { messageOf } from "../../../core/errors.ts";
+import { cancelDrain } from "../../../tools/admin/cluster/drain.ts";
+import { messageOf } from "../../../common/core/errors.ts";
 import type { Node } from "../../../node/node.ts";
 import { decommissionNode } from "../moves/drain.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";

@@ -3,10 +3,10 @@
  * run.ts to restart the node in the same process. Invalid configs and ephemeral nodes cause no restart.
  */
 
-import type { LoadedConfig } from "../../../config/sources/load.ts";
-import { messageOf } from "../../../core/errors.ts";
-import type { Logger } from "../../../core/logger.ts";
-import type { Process } from "../../../platform/process.ts";
+import type { LoadedConfig } from "../../../common/config/sources/load.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import type { Logger } from "../../../common/core/logger.ts";
+import type { Process } from "../../../common/platform/process.ts";
 
 /** Whether systemd has started this very process. It then has no terminal that SIGHUP could be about. */
 export function isService(process: Pick<Process, "env" | "pid">): boolean {

@@ -4,16 +4,16 @@
  * brokers (serve_all.ts). Each child runs this code too, with `supervised` set.
  */
 
-import type { Planner } from "../../../admin/cluster_file/section.ts";
-import type { BrokerConfig } from "../../../config/broker_config.ts";
-import type { LoadedConfig } from "../../../config/sources/load.ts";
-import type { OtherInputs } from "../../../config/sources/other_inputs.ts";
-import { debugging } from "../../../core/debugging.ts";
-import { messageOf } from "../../../core/errors.ts";
-import type { Logger } from "../../../core/logger.ts";
-import { makeEphemeralDirectory } from "../../../platform/adapters/disk/ephemeral_directory.ts";
-import { withLocalRoutes } from "../../../platform/network/local_routes.ts";
-import { LogOutput } from "../../../platform/log_output.ts";
+import type { Planner } from "../../../tools/admin/cluster_file/section.ts";
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import type { LoadedConfig } from "../../../common/config/sources/load.ts";
+import type { OtherInputs } from "../../../common/config/sources/other_inputs.ts";
+import { debugging } from "../../../common/core/debugging.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import type { Logger } from "../../../common/core/logger.ts";
+import { makeEphemeralDirectory } from "../../../common/platform/adapters/disk/ephemeral_directory.ts";
+import { withLocalRoutes } from "../../../common/platform/network/local_routes.ts";
+import { LogOutput } from "../../../common/platform/log_output.ts";
 import type { Application } from "../../../stream/deploy/applications.ts";
 import { type CliContext, ExitCode } from "../../context.ts";
 import { SAME_SIGNAL_MS } from "../terminal/interrupt.ts";
@@ -23,7 +23,7 @@ import { SupervisedBroker } from "../../../node/cores/supervised_broker.ts";
 import { directoriesOf } from "../../../node/cores/member_data.ts";
 import { withSettings } from "../../../node/cores/member_settings.ts";
 import { isService, Reload } from "./reload.ts";
-import { within } from "../../../platform/time/within.ts";
+import { within } from "../../../common/platform/time/within.ts";
 import { STALLED_OUTPUT_MS } from "../../stalled_output.ts";
 
 /** The dependencies of a node, apart from its config. */

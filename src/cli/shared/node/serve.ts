@@ -4,17 +4,17 @@
  * `supervised` is set if it is one of several brokers under a parent process (`broker.cores`).
  */
 
-import type { BrokerConfig } from "../../../config/broker_config.ts";
-import { CommandError } from "../../../core/command_error.ts";
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
 import { Node, type NodeOptions } from "../../../node/node.ts";
-import { compileWhenBusy } from "../../../platform/compilation.ts";
-import { DiskError } from "../../../platform/disk.ts";
-import { NetworkError } from "../../../platform/network/network.ts";
+import { compileWhenBusy } from "../../../common/platform/compilation.ts";
+import { DiskError } from "../../../common/platform/disk.ts";
+import { NetworkError } from "../../../common/platform/network/network.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
 import { routesTo } from "../../../node/cores/routes.ts";
 import { readyLine } from "../../../node/ready.ts";
 import type { Run } from "./run.ts";
-import { logPauses } from "../../../platform/time/pauses.ts";
+import { logPauses } from "../../../common/platform/time/pauses.ts";
 
 /** The delay before the executable's code is locked in memory. The first clients should not wait for that. */
 const LOCK_CODE_AFTER_MS = 1_000;

@@ -4,9 +4,9 @@
  * `shrink` decommissions the brokers beyond the configured number.
  */
 
-import type { BrokerConfig } from "../../../config/broker_config.ts";
-import { CommandError } from "../../../core/command_error.ts";
-import type { Process } from "../../../platform/process.ts";
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
+import type { Process } from "../../../common/platform/process.ts";
 import { type CliContext, print } from "../../context.ts";
 import { readyLine } from "../../../node/ready.ts";
 import { Machine, type MachineRun } from "../../../node/cores/machine.ts";

@@ -3,12 +3,12 @@
  * Expands --tls and --users to broker configs, and rejects them if they would protect no client listener.
  */
 
-import { withImageSecrets } from "../../../config/sources/image_secrets.ts";
-import { loadConfig, type LoadedConfig } from "../../../config/sources/load.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { withImageSecrets } from "../../../common/config/sources/image_secrets.ts";
+import { loadConfig, type LoadedConfig } from "../../../common/config/sources/load.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import type { PortPlans } from "../../../node/plans/plan.ts";
 import { planPorts } from "../../../node/plans/plan_ports.ts";
-import { formatAddress } from "../../../platform/network/address.ts";
+import { formatAddress } from "../../../common/platform/network/address.ts";
 import type { CliContext } from "../../context.ts";
 import type { NodeOptions } from "./flags.ts";
 

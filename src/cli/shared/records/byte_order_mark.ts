@@ -3,8 +3,8 @@
  * become part of the first record. Text marked as UTF-16 is converted to UTF-8.
  */
 
-import { encodeUtf8Into } from "../../../core/bytes/utf8.ts";
-import { encodingOf } from "../../../core/text/text_file.ts";
+import { encodeUtf8Into } from "../../../common/core/bytes/utf8.ts";
+import { encodingOf } from "../../../common/core/text/text_file.ts";
 import type { ByteSource } from "./lines.ts";
 
 /** Wraps `source` so that it yields UTF-8 without a byte order mark. Input without a mark is passed through unchanged. */

@@ -8,13 +8,13 @@ import {
   containsPlaceholder,
   isPlaceholderAt,
   LESS_THAN,
-} from "../../../admin/records/binary_placeholders.ts";
-import type { ExportedPartition } from "../../../admin/records/record_fields.ts";
-import { type ByteWriter, encodeUtf8, textOf } from "../../../core/bytes/bytes.ts";
-import { visible } from "../../../core/text/visible.ts";
-import type { ReadableRecord } from "../../../registry/reading/readable_records.ts";
-import { RecordCursor } from "../../../records/record.ts";
-import { mayNameSchema } from "../../../schemas/wire_format.ts";
+} from "../../../tools/admin/records/binary_placeholders.ts";
+import type { ExportedPartition } from "../../../tools/admin/records/record_fields.ts";
+import { type ByteWriter, encodeUtf8, textOf } from "../../../common/core/bytes/bytes.ts";
+import { visible } from "../../../common/core/text/visible.ts";
+import type { ReadableRecord } from "../../../tools/registry/reading/readable_records.ts";
+import { RecordCursor } from "../../../common/records/record.ts";
+import { mayNameSchema } from "../../../common/schemas/wire_format.ts";
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;

@@ -5,10 +5,10 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import { isPlaceholderAt, LESS_THAN } from "../../../admin/records/binary_placeholders.ts";
-import type { InputRecord } from "../../../admin/records/input_record.ts";
+import { isPlaceholderAt, LESS_THAN } from "../../../tools/admin/records/binary_placeholders.ts";
+import type { InputRecord } from "../../../tools/admin/records/input_record.ts";
 import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;

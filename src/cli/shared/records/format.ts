@@ -5,17 +5,17 @@ import {
   jsonBytes,
   recordFields,
   type ShowBytes,
-} from "../../../admin/records/record_fields.ts";
-import { toBase64 } from "../../../core/bytes/base64.ts";
-import { type ByteWriter, encodeUtf8 } from "../../../core/bytes/bytes.ts";
-import { parseGiven, printExact } from "../../../core/text/exact_json.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { toHex } from "../../../core/bytes/hex.ts";
-import type { Long } from "../../../core/bytes/long.ts";
-import { visible, visibleLines } from "../../../core/text/visible.ts";
-import type { ReadableRecord } from "../../../registry/reading/readable_records.ts";
+} from "../../../tools/admin/records/record_fields.ts";
+import { toBase64 } from "../../../common/core/bytes/base64.ts";
+import { type ByteWriter, encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { parseGiven, printExact } from "../../../common/core/text/exact_json.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { toHex } from "../../../common/core/bytes/hex.ts";
+import type { Long } from "../../../common/core/bytes/long.ts";
+import { visible, visibleLines } from "../../../common/core/text/visible.ts";
+import type { ReadableRecord } from "../../../tools/registry/reading/readable_records.ts";
 import { parseEscapes } from "../values/escapes.ts";
-import { decodeUtf8 } from "../../../core/bytes/utf8.ts";
+import { decodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { ExportLines } from "./export_lines.ts";
 
 /** The topic and partition of a record. */

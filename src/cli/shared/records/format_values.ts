@@ -1,6 +1,6 @@
 /** Parses the value of `--format`. */
 
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import { valueOf } from "../values/options.ts";
 
 /**

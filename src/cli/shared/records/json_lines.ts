@@ -1,8 +1,8 @@
 /** Splits JSON input: an object on each line, objects over several lines, or an array of objects. */
 
-import { ByteWriter } from "../../../core/bytes/bytes.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { latin1Of } from "../../../core/text/text_file.ts";
+import { ByteWriter } from "../../../common/core/bytes/bytes.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { latin1Of } from "../../../common/core/text/text_file.ts";
 import { withoutMark } from "./byte_order_mark.ts";
 import {
   type ByteSource,

@@ -1,12 +1,12 @@
 /** Parses a line of JSON, in the form that `sluice consume --format json` prints. */
 
-import { draftOf, type OptionNames } from "../../../admin/records/input/draft.ts";
-import { NO_SCHEMAS } from "../../../admin/records/input/json_part.ts";
-import { mustBeCommitted, newRecord } from "../../../admin/records/new_record.ts";
-import { InvalidValue } from "../../../admin/schema.ts";
-import { isFields, parseGiven } from "../../../core/text/exact_json.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { notJson } from "../../../core/text/text_file.ts";
+import { draftOf, type OptionNames } from "../../../tools/admin/records/input/draft.ts";
+import { NO_SCHEMAS } from "../../../tools/admin/records/input/json_part.ts";
+import { mustBeCommitted, newRecord } from "../../../tools/admin/records/new_record.ts";
+import { InvalidValue } from "../../../tools/admin/schema.ts";
+import { isFields, parseGiven } from "../../../common/core/text/exact_json.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { notJson } from "../../../common/core/text/text_file.ts";
 
 export const OPTION_NAMES: OptionNames = {
   key: "--key-schema",

@@ -3,7 +3,7 @@
  * copying each line. A caller awaits `fill`, calls `next` until it returns undefined, and repeats.
  */
 
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import type { ValueRanges } from "../../../client/producer/batch.ts";
 
 /** Where bytes come from: standard input or a file. */

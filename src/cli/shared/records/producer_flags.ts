@@ -1,6 +1,6 @@
 /** The flags of commands that send records. */
 
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import type { ValuesOf } from "../../command.ts";
 import { choice, message, option, valueOf, withDefault } from "../values/options.ts";
 

@@ -1,11 +1,11 @@
 /** Schemas in local files. */
 
-import { CommandError } from "../../../core/command_error.ts";
-import type { Sandbox } from "../../../registry/sandbox/sandbox.ts";
-import { SandboxedSchema } from "../../../registry/sandbox/sandboxed_schema.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
+import type { Sandbox } from "../../../tools/registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../../tools/registry/sandbox/sandboxed_schema.ts";
 import type { CliContext } from "../../context.ts";
 import { bodyOf } from "./schemas.ts";
-import type { SchemaBody } from "../../../registry/schema_finder.ts";
+import type { SchemaBody } from "../../../tools/registry/schema_finder.ts";
 
 /** Reads and parses the schema in a file. Throws `CommandError` if the schema is invalid. */
 export async function schemaOfFile(

@@ -1,8 +1,8 @@
 /** Decodes records with their schemas, within the limits that all commands share. */
 
-import { ReadableRecords } from "../../../registry/reading/readable_records.ts";
-import type { SchemaFinder } from "../../../registry/schema_finder.ts";
-import { MAX_JSON_BYTES } from "../../../schemas/schema.ts";
+import { ReadableRecords } from "../../../tools/registry/reading/readable_records.ts";
+import type { SchemaFinder } from "../../../tools/registry/schema_finder.ts";
+import { MAX_JSON_BYTES } from "../../../common/schemas/schema.ts";
 import type { CliContext } from "../../context.ts";
 
 /** How long records wait for their schemas, in milliseconds. */

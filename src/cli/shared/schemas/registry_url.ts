@@ -2,7 +2,7 @@
 
 import { connectionFlags } from "../connection/flags.ts";
 import { message, option, optional, valueOf } from "../values/options.ts";
-import { parseUrl } from "../../../admin/schemas/registry_url.ts";
+import { parseUrl } from "../../../tools/admin/schemas/registry_url.ts";
 
 export const registryFlag = optional(option("--registry", valueOf("URL", parseUrl), {
   description:

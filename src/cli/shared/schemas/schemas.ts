@@ -1,11 +1,11 @@
 /** The flags of the schema commands, and the helpers that read a schema file and resolve a subject's alias. */
 
-import { resolveSubject } from "../../../admin/schemas/aliases.ts";
-import type { RegistryApi } from "../../../admin/schemas/registry_api.ts";
-import { messageOf, UsageError } from "../../../core/errors.ts";
-import { savedText } from "../../../core/text/text_file.ts";
-import type { SchemaBody } from "../../../registry/schema_finder.ts";
-import { SCHEMA_TYPES, schemaTypeOfFile } from "../../../schemas/schema.ts";
+import { resolveSubject } from "../../../tools/admin/schemas/aliases.ts";
+import type { RegistryApi } from "../../../tools/admin/schemas/registry_api.ts";
+import { messageOf, UsageError } from "../../../common/core/errors.ts";
+import { savedText } from "../../../common/core/text/text_file.ts";
+import type { SchemaBody } from "../../../tools/registry/schema_finder.ts";
+import { SCHEMA_TYPES, schemaTypeOfFile } from "../../../common/schemas/schema.ts";
 import type { ValuesOf } from "../../command.ts";
 import { type CliContext, warn } from "../../context.ts";
 import { readAll } from "../terminal/input.ts";

@@ -1,9 +1,9 @@
 /** The input of commands, from a file or from standard input. */
 
-import { ByteWriter, textOf } from "../../../core/bytes/bytes.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { isFields, parseExact } from "../../../core/text/exact_json.ts";
-import { notJson } from "../../../core/text/text_file.ts";
+import { ByteWriter, textOf } from "../../../common/core/bytes/bytes.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { isFields, parseExact } from "../../../common/core/text/exact_json.ts";
+import { notJson } from "../../../common/core/text/text_file.ts";
 import type { CliContext } from "../../context.ts";
 import { message, option, optional, string } from "../values/options.ts";
 import { jsonLines } from "../records/json_lines.ts";

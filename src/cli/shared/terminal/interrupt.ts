@@ -4,7 +4,7 @@
  * few seconds after it was asked to.
  */
 
-import type { Timer } from "../../../platform/platform.ts";
+import type { Timer } from "../../../common/platform/platform.ts";
 import { type CliContext, ExitCode, sayLine } from "../../context.ts";
 
 /**

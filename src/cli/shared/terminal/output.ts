@@ -1,9 +1,9 @@
 /** Prints results: tables for people, tab-separated lines for pipes, JSON for programs. */
 
-import { humanBytes } from "../../../core/text/amounts.ts";
-import { printExact } from "../../../core/text/exact_json.ts";
-import type { Long } from "../../../core/bytes/long.ts";
-import { visible } from "../../../core/text/visible.ts";
+import { humanBytes } from "../../../common/core/text/amounts.ts";
+import { printExact } from "../../../common/core/text/exact_json.ts";
+import type { Long } from "../../../common/core/bytes/long.ts";
+import { visible } from "../../../common/core/text/visible.ts";
 import { type CliContext, print } from "../../context.ts";
 import { choice, message, option, toggle, withDefault } from "../values/options.ts";
 import { styleFor } from "./style.ts";

@@ -1,7 +1,7 @@
 /** Shows the progress of a long task in one line on standard error. Each update overwrites that line. */
 
-import { every } from "../../../platform/time/repeater.ts";
-import { visible } from "../../../core/text/visible.ts";
+import { every } from "../../../common/platform/time/repeater.ts";
+import { visible } from "../../../common/core/text/visible.ts";
 import { type CliContext, steer, WIPE_LINE } from "../../context.ts";
 
 const EVERY_MS = 500;

@@ -1,8 +1,8 @@
 /** Bold, dim and colored text on a terminal; plain text elsewhere or with NO_COLOR (https://no-color.org). */
 
 import pc from "picocolors";
-import { visible } from "../../../core/text/visible.ts";
-import type { OutputStream, Process } from "../../../platform/process.ts";
+import { visible } from "../../../common/core/text/visible.ts";
+import type { OutputStream, Process } from "../../../common/platform/process.ts";
 
 /** Functions that each apply one terminal style to a line of text. They escape any control characters in that text. */
 export type Style = Readonly<Record<"bold" | "dim" | "red" | "green" | "yellow", (text: string) => string>>;

@@ -3,9 +3,9 @@
  * brokers accept.
  */
 
-import { misspelling, plainValue } from "../../../config/sources/human_values.ts";
-import { definitionIn, type Table } from "../../../config/table.ts";
-import { CommandError } from "../../../core/command_error.ts";
+import { misspelling, plainValue } from "../../../common/config/sources/human_values.ts";
+import { definitionIn, type Table } from "../../../common/config/table.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
 import { parsePair } from "./options.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** Parses backslash escapes, such as `\t`, in command-line arguments. */
 
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 
 const escapes: Readonly<Record<string, string>> = {
   n: "\n",

@@ -9,10 +9,10 @@ import type { NonEmptyString } from "@optique/core/nonempty";
 import { argument, flag, option as plainOption } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
-import { parseDuration } from "../../../config/units.ts";
-import { assert } from "../../../core/assert.ts";
-import { messageOf, UsageError } from "../../../core/errors.ts";
-import { parseAddress } from "../../../platform/network/address.ts";
+import { parseDuration } from "../../../common/config/units.ts";
+import { assert } from "../../../common/core/assert.ts";
+import { messageOf, UsageError } from "../../../common/core/errors.ts";
+import { parseAddress } from "../../../common/platform/network/address.ts";
 import { multiple } from "./multiple.ts";
 
 export { type Message, message } from "@optique/core/message";

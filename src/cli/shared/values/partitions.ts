@@ -1,10 +1,10 @@
 /** Resolves the topic patterns and partition numbers of a command line. */
 
-import { listTopics } from "../../../admin/topics/describe.ts";
+import { listTopics } from "../../../tools/admin/topics/describe.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { CommandError } from "../../../core/command_error.ts";
-import { messageOf, UsageError } from "../../../core/errors.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
+import { messageOf, UsageError } from "../../../common/core/errors.ts";
 
 /**
  * Returns the named and the matching topics, each once. A pattern is either a regular expression that begins with `^`,

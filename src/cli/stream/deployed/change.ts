@@ -1,6 +1,6 @@
 /** `sluice stream pause`, `resume` and `remove`. */
 
-import { pauseProgram, removeProgram, resumeProgram } from "../../../admin/applications.ts";
+import { pauseProgram, removeProgram, resumeProgram } from "../../../tools/admin/applications.ts";
 import { type Command, defineCommand } from "../../command.ts";
 import { connectionFlags } from "../../shared/connection/flags.ts";
 import { argument, message, string } from "../../shared/values/options.ts";

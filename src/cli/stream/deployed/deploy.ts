@@ -4,16 +4,16 @@
  */
 
 import { join } from "node:path";
-import { planDeployment } from "../../../admin/applications.ts";
+import { planDeployment } from "../../../tools/admin/applications.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { CommandError } from "../../../core/command_error.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { APPLICATIONS_TOPIC } from "../../../protocol/records/stream_applications.ts";
+import { CommandError } from "../../../common/core/command_error.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
 import type { ApplicationFlags } from "../../../stream/deploy/applications.ts";
 import { ApplicationsReader, MAX_APPLICATION_BYTES } from "../../../stream/deploy/topic.ts";
 import { topologyOf } from "../../../stream/graph/subtopologies.ts";
 import { runPlan } from "../../shared/change.ts";
-import { withCluster } from "../../../access/connect.ts";
+import { withCluster } from "../../../tools/access/connect.ts";
 import { type CliContext, sayOnTerminal } from "../../context.ts";
 import type { DeployOptions } from "./deploy_command.ts";
 import { withStreamConfig } from "../../../stream/launch/instance.ts";

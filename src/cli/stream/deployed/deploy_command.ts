@@ -1,6 +1,6 @@
 /** The flags of `sluice stream deploy`. */
 
-import type { ConnectionOptions } from "../../../access/options.ts";
+import type { ConnectionOptions } from "../../../tools/access/options.ts";
 import { defineCommand, type ValuesOf } from "../../command.ts";
 import { dryRunFlag } from "../../shared/change.ts";
 import { connectionFlags } from "../../shared/connection/flags.ts";

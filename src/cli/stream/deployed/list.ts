@@ -1,6 +1,6 @@
 /** `sluice stream list`. */
 
-import { listPrograms } from "../../../admin/applications.ts";
+import { listPrograms } from "../../../tools/admin/applications.ts";
 import { message } from "@optique/core/message";
 import { defineCommand } from "../../command.ts";
 import { printResult } from "../../shared/terminal/output.ts";

@@ -1,6 +1,6 @@
 /** `sluice stream logs`. */
 
-import { programLogs } from "../../../admin/applications.ts";
+import { programLogs } from "../../../tools/admin/applications.ts";
 import { defineCommand } from "../../command.ts";
 import { connectionFlags } from "../../shared/connection/flags.ts";
 import { complain, print } from "../../context.ts";

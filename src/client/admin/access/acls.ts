@@ -1,11 +1,11 @@
 /** Reads and changes ACLs. */
 
-import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { describeAcls } from "../../../protocol/messages/29_describe_acls.ts";
-import { createAcls } from "../../../protocol/messages/30_create_acls.ts";
-import { deleteAcls } from "../../../protocol/messages/31_delete_acls.ts";
-import type { Acl } from "../../../security/acl/acl.ts";
-import type { AclFilter } from "../../../security/acl/filter.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { describeAcls } from "../../../common/protocol/messages/29_describe_acls.ts";
+import { createAcls } from "../../../common/protocol/messages/30_create_acls.ts";
+import { deleteAcls } from "../../../common/protocol/messages/31_delete_acls.ts";
+import type { Acl } from "../../../common/security/acl/acl.ts";
+import type { AclFilter } from "../../../common/security/acl/filter.ts";
 import type { Cluster } from "../../cluster.ts";
 import { BrokerError } from "../../errors.ts";
 import { callController } from "../call.ts";

@@ -1,10 +1,10 @@
 /** Asks the brokers which operations the user of a client may perform (KIP-430). */
 
-import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { metadata } from "../../../protocol/messages/03_metadata.ts";
-import { describeGroups } from "../../../protocol/messages/15_describe_groups.ts";
-import { describeCluster } from "../../../protocol/messages/60_describe_cluster.ts";
-import { AclOperation } from "../../../security/acl/names.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { metadata } from "../../../common/protocol/messages/03_metadata.ts";
+import { describeGroups } from "../../../common/protocol/messages/15_describe_groups.ts";
+import { describeCluster } from "../../../common/protocol/messages/60_describe_cluster.ts";
+import { AclOperation } from "../../../common/security/acl/names.ts";
 import type { Cluster } from "../../cluster.ts";
 import { BrokerError, mustSucceed } from "../../errors.ts";
 import { CoordinatorClient } from "../../group/coordinator_client.ts";

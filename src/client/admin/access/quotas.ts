@@ -1,7 +1,7 @@
 /** Reads and changes the quotas of clients. */
 
-import { describeClientQuotas } from "../../../protocol/messages/48_describe_client_quotas.ts";
-import { alterClientQuotas } from "../../../protocol/messages/49_alter_client_quotas.ts";
+import { describeClientQuotas } from "../../../common/protocol/messages/48_describe_client_quotas.ts";
+import { alterClientQuotas } from "../../../common/protocol/messages/49_alter_client_quotas.ts";
 import type { Cluster } from "../../cluster.ts";
 import { mustSucceed } from "../../errors.ts";
 import { callController } from "../call.ts";

@@ -3,11 +3,11 @@
  * text.
  */
 
-import { describeUserScramCredentials } from "../../../protocol/messages/50_describe_user_scram_credentials.ts";
+import { describeUserScramCredentials } from "../../../common/protocol/messages/50_describe_user_scram_credentials.ts";
 import {
   alterUserScramCredentials,
   type AlterUserScramCredentialsRequest,
-} from "../../../protocol/messages/51_alter_user_scram_credentials.ts";
+} from "../../../common/protocol/messages/51_alter_user_scram_credentials.ts";
 import {
   clientKeyOf,
   SALT_BYTES,
@@ -15,7 +15,7 @@ import {
   SCRAM_MECHANISMS,
   scramMechanismOfType,
   storedKeyOf,
-} from "../../../security/sasl/scram/scram_keys.ts";
+} from "../../../common/security/sasl/scram/scram_keys.ts";
 import type { Cluster } from "../../cluster.ts";
 import { mustSucceed } from "../../errors.ts";
 import { callController } from "../call.ts";

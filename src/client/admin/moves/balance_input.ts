@@ -1,16 +1,16 @@
 /** Collects the input of the balance planner from a cluster. */
 
-import { runSteps } from "../../../core/work/runner.ts";
-import { mapSteps, type PlainSteps } from "../../../core/work/steps.ts";
-import type { BalanceBroker, BalanceInput, BalancePartition } from "../../../placement/balance_plan.ts";
+import { runSteps } from "../../../common/core/work/runner.ts";
+import { mapSteps, type PlainSteps } from "../../../common/core/work/steps.ts";
+import type { BalanceBroker, BalanceInput, BalancePartition } from "../../../common/placement/balance_plan.ts";
 import type { Cluster, TopicMetadata } from "../../cluster.ts";
 import { keyOf } from "../../group/topic_partitions.ts";
 import { cordonedBrokers } from "../brokers.ts";
 import { describeCluster, describeLogDirs, type ReplicaSize } from "../cluster.ts";
 import { listReassignments, type Reassignment } from "./reassignments.ts";
 import { listTopics } from "../topics.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { AclOperation } from "../../../security/acl/names.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { AclOperation } from "../../../common/security/acl/names.ts";
 import { BrokerError } from "../../errors.ts";
 import { topicsAllowing } from "../access/permissions.ts";
 

@@ -1,7 +1,7 @@
 /** Moves of replicas between the log directories of their brokers (KIP-113). */
 
-import { alterReplicaLogDirs } from "../../../protocol/messages/34_alter_replica_log_dirs.ts";
-import type { Decoded } from "../../../protocol/schema.ts";
+import { alterReplicaLogDirs } from "../../../common/protocol/messages/34_alter_replica_log_dirs.ts";
+import type { Decoded } from "../../../common/protocol/schema.ts";
 import type { Cluster } from "../../cluster.ts";
 import { requestTopics, type TopicPartition } from "../../leaders.ts";
 import type { Outcome } from "../call.ts";

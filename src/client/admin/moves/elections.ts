@@ -1,6 +1,6 @@
 /** Requests elections of partition leaders (KIP-460). */
 
-import { electLeaders as electApi } from "../../../protocol/messages/43_elect_leaders.ts";
+import { electLeaders as electApi } from "../../../common/protocol/messages/43_elect_leaders.ts";
 import type { Cluster } from "../../cluster.ts";
 import { mustSucceed } from "../../errors.ts";
 import { partitionsByTopic, type TopicPartition } from "../../leaders.ts";

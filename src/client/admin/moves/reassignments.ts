@@ -3,17 +3,17 @@
  * factors of topics, which a running reassignment would otherwise inflate.
  */
 
-import { alterPartitionReassignments as alterApi } from "../../../protocol/messages/45_alter_partition_reassignments.ts";
-import { listPartitionReassignments as listApi } from "../../../protocol/messages/46_list_partition_reassignments.ts";
+import { alterPartitionReassignments as alterApi } from "../../../common/protocol/messages/45_alter_partition_reassignments.ts";
+import { listPartitionReassignments as listApi } from "../../../common/protocol/messages/46_list_partition_reassignments.ts";
 import { type Cluster, type PartitionMetadata, type TopicMetadata } from "../../cluster.ts";
 import { mustSucceed } from "../../errors.ts";
 import { comparePlaces, requestTopics, type TopicPartition } from "../../leaders.ts";
 import { callController, type Outcome } from "../call.ts";
 import { describeCluster } from "../cluster.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { keyOf } from "../../group/topic_partitions.ts";
-import { within } from "../../../platform/time/within.ts";
-import { asError } from "../../../core/errors.ts";
+import { within } from "../../../common/platform/time/within.ts";
+import { asError } from "../../../common/core/errors.ts";
 
 /** The wanted replicas of a partition: broker ids, the preferred leader first. Null cancels a running move. */
 export interface ReplicasWanted extends TopicPartition {

@@ -18,7 +18,7 @@ import {
   topicConfigValues,
 } from "../configs.ts";
 import { listReassignments } from "./reassignments.ts";
-import { mapConcurrently } from "../../../core/work/concurrently.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 
 const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"] as const;
 export const DISK_RATE = "replica.alter.log.dirs.io.max.bytes.per.second";

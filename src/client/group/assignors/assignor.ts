@@ -1,6 +1,6 @@
 /** The interface of assignors, which distribute the partitions of a consumer group. They run in the group's leader. */
 
-import { compareTexts } from "../../../core/collections/lists.ts";
+import { compareTexts } from "../../../common/core/collections/lists.ts";
 import type { Subscription, TopicPartitions } from "../consumer_protocol.ts";
 
 /** A group member, with the data that the group leader needs to assign partitions to it. */

@@ -6,8 +6,8 @@
  * second, the new owner gets the partition.
  */
 
-import { addTo } from "../../../core/collections/lists.ts";
-import { ByteWriter } from "../../../core/bytes/bytes.ts";
+import { addTo } from "../../../common/core/collections/lists.ts";
+import { ByteWriter } from "../../../common/core/bytes/bytes.ts";
 import { type Assignments, type Assignor, emptyAssignments, inOrder, subscribedTopics } from "./assignor.ts";
 import { CONTESTED, NOBODY, Ownership } from "./ownership.ts";
 import { balanceEqual, balanceUnequal } from "./sticky_balance.ts";

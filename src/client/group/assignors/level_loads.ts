@@ -8,7 +8,7 @@
  * graphs and load balancing", 2003).
  */
 
-import { addTo } from "../../../core/collections/lists.ts";
+import { addTo } from "../../../common/core/collections/lists.ts";
 import { NOBODY } from "./ownership.ts";
 
 /**

@@ -3,7 +3,7 @@
  * the claim with the newest generation wins (KIP-792). If two claims have the same generation, neither wins.
  */
 
-import { ByteReader } from "../../../core/bytes/bytes.ts";
+import { ByteReader } from "../../../common/core/bytes/bytes.ts";
 import { NO_GENERATION, type Subscription } from "../consumer_protocol.ts";
 import type { AssignorMember, PartitionCounts } from "./assignor.ts";
 

@@ -3,7 +3,7 @@
  * a topic.
  */
 
-import { addTo } from "../../../core/collections/lists.ts";
+import { addTo } from "../../../common/core/collections/lists.ts";
 import { type Assignments, type Assignor, emptyAssignments, inOrder, subscribedTopics } from "./assignor.ts";
 
 export const roundRobinAssignor: Assignor = {

@@ -3,7 +3,7 @@
  * partitions, up to its fair share. Then the remaining partitions go to the members that have the fewest.
  */
 
-import { addTo } from "../../../core/collections/lists.ts";
+import { addTo } from "../../../common/core/collections/lists.ts";
 import { leastLoaded, levelLoads } from "./level_loads.ts";
 import { NOBODY, type Ownership } from "./ownership.ts";
 

@@ -5,9 +5,9 @@
  * There is no timer here: `GroupConsumer` calls `runIfDue` while the application waits for records.
  */
 
-import { messageOf } from "../../../core/errors.ts";
-import { WarningLimiter } from "../../../core/warning_limiter.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
 import { BrokerError, isConnectionError, isRetriable } from "../../errors.ts";
 import { ONCE_IF_LASTING } from "../../warnings.ts";

@@ -6,12 +6,12 @@
  * is called only inside `next` or `close`.
  */
 
-import { isSameList } from "../../../core/collections/lists.ts";
-import { messageOf } from "../../../core/errors.ts";
-import { WarningLimiter } from "../../../core/warning_limiter.ts";
-import { Gate } from "../../../core/work/gate.ts";
-import { Alarm } from "../../../platform/time/alarm.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { isSameList } from "../../../common/core/collections/lists.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
+import { Gate } from "../../../common/core/work/gate.ts";
+import { Alarm } from "../../../common/platform/time/alarm.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
 import type { FetchedRecords } from "../../consumer/fetched.ts";
 import type { Position } from "../../consumer/positions.ts";

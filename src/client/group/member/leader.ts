@@ -1,6 +1,6 @@
 /** The work of a group's leader: assigns partitions, and checks whether topics have new partitions. */
 
-import { messageOf } from "../../../core/errors.ts";
+import { messageOf } from "../../../common/core/errors.ts";
 import type { Cluster } from "../../cluster.ts";
 import type { Assignments, Assignor, AssignorMember } from "../assignors/assignor.ts";
 

@@ -6,11 +6,11 @@
  * transactional offset commit, delays the others by at most 2 seconds, unless `requiresPositions` is set.
  */
 
-import { asError, messageOf } from "../../../core/errors.ts";
-import { WarningLimiter } from "../../../core/warning_limiter.ts";
-import { Gate } from "../../../core/work/gate.ts";
-import { Retries } from "../../../platform/time/retries.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { asError, messageOf } from "../../../common/core/errors.ts";
+import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
+import { Gate } from "../../../common/core/work/gate.ts";
+import { Retries } from "../../../common/platform/time/retries.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Cluster } from "../../cluster.ts";
 import type { FetchedRecords } from "../../consumer/fetched.ts";
 import { Fetcher } from "../../consumer/fetcher.ts";

@@ -3,17 +3,17 @@
  * its own removal, and leaves. It does not read records. KIP-62, KIP-345, KIP-394, KIP-559, KIP-800, KIP-814.
  */
 
-import { DecodeError, messageOf } from "../../../core/errors.ts";
-import { WarningLimiter } from "../../../core/warning_limiter.ts";
-import { NetworkError } from "../../../platform/network/network.ts";
-import type { Timer } from "../../../platform/platform.ts";
-import { ErrorCode, errorInfo } from "../../../protocol/error_codes.ts";
-import { joinGroup } from "../../../protocol/messages/11_join_group.ts";
-import { heartbeat } from "../../../protocol/messages/12_heartbeat.ts";
-import { leaveGroup } from "../../../protocol/messages/13_leave_group.ts";
-import { syncGroup } from "../../../protocol/messages/14_sync_group.ts";
-import type { Decoded } from "../../../protocol/schema.ts";
-import { Retries } from "../../../platform/time/retries.ts";
+import { DecodeError, messageOf } from "../../../common/core/errors.ts";
+import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
+import { NetworkError } from "../../../common/platform/network/network.ts";
+import type { Timer } from "../../../common/platform/platform.ts";
+import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
+import { joinGroup } from "../../../common/protocol/messages/11_join_group.ts";
+import { heartbeat } from "../../../common/protocol/messages/12_heartbeat.ts";
+import { leaveGroup } from "../../../common/protocol/messages/13_leave_group.ts";
+import { syncGroup } from "../../../common/protocol/messages/14_sync_group.ts";
+import type { Decoded } from "../../../common/protocol/schema.ts";
+import { Retries } from "../../../common/platform/time/retries.ts";
 import type { Cluster } from "../../cluster.ts";
 import { BrokerError, isTransient } from "../../errors.ts";
 import { EVERY_MINUTE, SILENT_MS } from "../../warnings.ts";

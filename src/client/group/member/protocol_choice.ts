@@ -1,6 +1,6 @@
 /** Chooses the protocol with which a member joins its group. */
 
-import { describeGroups } from "../../../protocol/messages/15_describe_groups.ts";
+import { describeGroups } from "../../../common/protocol/messages/15_describe_groups.ts";
 import { featureLevel } from "../../features.ts";
 import type { Cluster } from "../../cluster.ts";
 import { CoordinatorClient } from "../coordinator_client.ts";

@@ -4,7 +4,7 @@
  * This is bookkeeping only; it sends no requests.
  */
 
-import { assert } from "../../../core/assert.ts";
+import { assert } from "../../../common/core/assert.ts";
 import type { FetchedRecords } from "../../consumer/fetched.ts";
 import { UNKNOWN_OFFSET } from "../../consumer/reading.ts";
 import type { TopicPartition } from "../../leaders.ts";

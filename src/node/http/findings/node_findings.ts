@@ -3,18 +3,18 @@
  * so that the command agrees with the probes and the alert rules.
  */
 
-import type { Broker } from "../../../broker/broker.ts";
-import { sum } from "../../../core/collections/lists.ts";
-import { runSteps } from "../../../core/work/runner.ts";
-import { mapSteps, type PlainSteps } from "../../../core/work/steps.ts";
-import type { HttpContext } from "../../../http/context.ts";
-import { sampleGroups } from "../../../http/metrics/routes.ts";
-import { maxLagSeconds } from "../../../metrics/catalog.ts";
-import type { GroupSample, NodeFinding } from "../../../metrics/samples.ts";
-import { THRESHOLDS } from "../../../metrics/thresholds.ts";
+import type { Broker } from "../../../engine/broker/broker.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
+import { runSteps } from "../../../common/core/work/runner.ts";
+import { mapSteps, type PlainSteps } from "../../../common/core/work/steps.ts";
+import type { HttpContext } from "../../../tools/http/context.ts";
+import { sampleGroups } from "../../../tools/http/metrics/routes.ts";
+import { maxLagSeconds } from "../../../common/metrics/catalog.ts";
+import type { GroupSample, NodeFinding } from "../../../common/metrics/samples.ts";
+import { THRESHOLDS } from "../../../common/metrics/thresholds.ts";
 import { type MemberStatus, statusText } from "../../cores/member_status.ts";
 import type { Trends } from "./trends.ts";
-import { counted } from "../../../core/text/amounts.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
 
 /** The health checks whose subjects `doctor` examines in more detail for the whole cluster. */
 const CHECKED_BY_DOCTOR = [

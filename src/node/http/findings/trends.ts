@@ -3,9 +3,9 @@
  * do. The findings are only notes, because they last for a while after their cause has gone.
  */
 
-import { sum } from "../../../core/collections/lists.ts";
-import type { HistogramSample, NodeFinding } from "../../../metrics/samples.ts";
-import { THRESHOLDS } from "../../../metrics/thresholds.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
+import type { HistogramSample, NodeFinding } from "../../../common/metrics/samples.ts";
+import { THRESHOLDS } from "../../../common/metrics/thresholds.ts";
 
 /** The numbers of events since the start of the node. */
 export interface EventCounts {

@@ -10,15 +10,15 @@
 import type { ClusterOptions } from "../../../client/cluster.ts";
 import { ClientConnection, type Send } from "../../../client/connection/connection.ts";
 import { UnreachableError } from "../../../client/errors.ts";
-import type { MetadataImage } from "../../../metadata/image.ts";
-import { MEMORY_HOST } from "../../../platform/network/compose_networks.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { ByteReader, ByteWriter } from "../../../core/bytes/bytes.ts";
-import { codecOf } from "../../../protocol/codec.ts";
-import { refusalOf } from "../../../protocol/refusals.ts";
-import type { Api, Decoded, Encodable, Message } from "../../../protocol/schema.ts";
-import type { Access, Asker } from "../../../server/access/access.ts";
-import type { AuditLog } from "../../../server/access/audit_log.ts";
+import type { MetadataImage } from "../../../common/metadata/image.ts";
+import { MEMORY_HOST } from "../../../common/platform/network/compose_networks.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { ByteReader, ByteWriter } from "../../../common/core/bytes/bytes.ts";
+import { codecOf } from "../../../common/protocol/codec.ts";
+import { refusalOf } from "../../../common/protocol/refusals.ts";
+import type { Api, Decoded, Encodable, Message } from "../../../common/protocol/schema.ts";
+import type { Access, Asker } from "../../../engine/server/access/access.ts";
+import type { AuditLog } from "../../../engine/server/access/audit_log.ts";
 import { Permissions } from "./permissions.ts";
 import { ruleFor } from "./rules.ts";
 

@@ -4,12 +4,12 @@
  * A node uses them to authorize an HTTP user's Kafka requests itself, if the target broker cannot do so.
  */
 
-import type { MetadataImage } from "../../../metadata/image.ts";
-import { lookupsOf } from "../../../metadata/lookups.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { CLUSTER_NAME, ResourceType } from "../../../security/acl/names.ts";
-import type { Permission } from "../../../security/acl/permissions.ts";
-import type { Access, Asker } from "../../../server/access/access.ts";
+import type { MetadataImage } from "../../../common/metadata/image.ts";
+import { lookupsOf } from "../../../common/metadata/lookups.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { CLUSTER_NAME, ResourceType } from "../../../common/security/acl/names.ts";
+import type { Permission } from "../../../common/security/acl/permissions.ts";
+import type { Access, Asker } from "../../../engine/server/access/access.ts";
 
 /** A topic in a message. The field that identifies it depends on the API and its version. */
 export interface TopicEntry {

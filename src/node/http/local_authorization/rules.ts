@@ -6,57 +6,57 @@
  * request is about. They match the checks of the broker's handlers, except that one denial refuses the whole request.
  */
 
-import { applicationChanges, mayWriteApplications } from "../../../broker/produce/application_records.ts";
-import { topicsOf } from "../../../coordinator/group/streams/topology.ts";
-import { ConfigResourceType } from "../../../metadata/image.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
-import { produce } from "../../../protocol/messages/00_produce.ts";
-import { fetch } from "../../../protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../../protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../../protocol/messages/03_metadata.ts";
-import { offsetCommit } from "../../../protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../../protocol/messages/09_offset_fetch.ts";
-import { joinGroup } from "../../../protocol/messages/11_join_group.ts";
-import { heartbeat } from "../../../protocol/messages/12_heartbeat.ts";
-import { leaveGroup } from "../../../protocol/messages/13_leave_group.ts";
-import { syncGroup } from "../../../protocol/messages/14_sync_group.ts";
-import { describeGroups } from "../../../protocol/messages/15_describe_groups.ts";
-import { listGroups } from "../../../protocol/messages/16_list_groups.ts";
-import { apiVersions } from "../../../protocol/messages/18_api_versions.ts";
-import { deleteRecords } from "../../../protocol/messages/21_delete_records.ts";
-import { initProducerId } from "../../../protocol/messages/22_init_producer_id.ts";
-import { addPartitionsToTxn } from "../../../protocol/messages/24_add_partitions_to_txn.ts";
-import { addOffsetsToTxn } from "../../../protocol/messages/25_add_offsets_to_txn.ts";
-import { endTxn } from "../../../protocol/messages/26_end_txn.ts";
-import { writeTxnMarkers } from "../../../protocol/messages/27_write_txn_markers.ts";
-import { txnOffsetCommit } from "../../../protocol/messages/28_txn_offset_commit.ts";
-import { describeConfigs } from "../../../protocol/messages/32_describe_configs.ts";
-import { describeLogDirs } from "../../../protocol/messages/35_describe_log_dirs.ts";
-import { deleteGroups } from "../../../protocol/messages/42_delete_groups.ts";
-import { incrementalAlterConfigs } from "../../../protocol/messages/44_incremental_alter_configs.ts";
-import { offsetDelete } from "../../../protocol/messages/47_offset_delete.ts";
-import { describeProducers } from "../../../protocol/messages/61_describe_producers.ts";
-import { describeTransactions } from "../../../protocol/messages/65_describe_transactions.ts";
-import { listTransactions } from "../../../protocol/messages/66_list_transactions.ts";
-import { consumerGroupDescribe } from "../../../protocol/messages/69_consumer_group_describe.ts";
-import { shareGroupDescribe } from "../../../protocol/messages/77_share_group_describe.ts";
-import { streamsGroupDescribe } from "../../../protocol/messages/89_streams_group_describe.ts";
-import { describeShareGroupOffsets } from "../../../protocol/messages/90_describe_share_group_offsets.ts";
-import { alterShareGroupOffsets } from "../../../protocol/messages/91_alter_share_group_offsets.ts";
-import { deleteShareGroupOffsets } from "../../../protocol/messages/92_delete_share_group_offsets.ts";
-import { listConnections } from "../../../protocol/own/list_connections.ts";
-import { shareJobs } from "../../../protocol/own/share_jobs.ts";
-import { APPLICATIONS_TOPIC } from "../../../protocol/records/stream_applications.ts";
-import type { Api, Decoded } from "../../../protocol/schema.ts";
-import { ResourceType } from "../../../security/acl/names.ts";
+import { applicationChanges, mayWriteApplications } from "../../../engine/broker/produce/application_records.ts";
+import { topicsOf } from "../../../engine/coordinator/group/streams/topology.ts";
+import { ConfigResourceType } from "../../../common/metadata/image.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { produce } from "../../../common/protocol/messages/00_produce.ts";
+import { fetch } from "../../../common/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../../common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../common/protocol/messages/03_metadata.ts";
+import { offsetCommit } from "../../../common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../../common/protocol/messages/09_offset_fetch.ts";
+import { joinGroup } from "../../../common/protocol/messages/11_join_group.ts";
+import { heartbeat } from "../../../common/protocol/messages/12_heartbeat.ts";
+import { leaveGroup } from "../../../common/protocol/messages/13_leave_group.ts";
+import { syncGroup } from "../../../common/protocol/messages/14_sync_group.ts";
+import { describeGroups } from "../../../common/protocol/messages/15_describe_groups.ts";
+import { listGroups } from "../../../common/protocol/messages/16_list_groups.ts";
+import { apiVersions } from "../../../common/protocol/messages/18_api_versions.ts";
+import { deleteRecords } from "../../../common/protocol/messages/21_delete_records.ts";
+import { initProducerId } from "../../../common/protocol/messages/22_init_producer_id.ts";
+import { addPartitionsToTxn } from "../../../common/protocol/messages/24_add_partitions_to_txn.ts";
+import { addOffsetsToTxn } from "../../../common/protocol/messages/25_add_offsets_to_txn.ts";
+import { endTxn } from "../../../common/protocol/messages/26_end_txn.ts";
+import { writeTxnMarkers } from "../../../common/protocol/messages/27_write_txn_markers.ts";
+import { txnOffsetCommit } from "../../../common/protocol/messages/28_txn_offset_commit.ts";
+import { describeConfigs } from "../../../common/protocol/messages/32_describe_configs.ts";
+import { describeLogDirs } from "../../../common/protocol/messages/35_describe_log_dirs.ts";
+import { deleteGroups } from "../../../common/protocol/messages/42_delete_groups.ts";
+import { incrementalAlterConfigs } from "../../../common/protocol/messages/44_incremental_alter_configs.ts";
+import { offsetDelete } from "../../../common/protocol/messages/47_offset_delete.ts";
+import { describeProducers } from "../../../common/protocol/messages/61_describe_producers.ts";
+import { describeTransactions } from "../../../common/protocol/messages/65_describe_transactions.ts";
+import { listTransactions } from "../../../common/protocol/messages/66_list_transactions.ts";
+import { consumerGroupDescribe } from "../../../common/protocol/messages/69_consumer_group_describe.ts";
+import { shareGroupDescribe } from "../../../common/protocol/messages/77_share_group_describe.ts";
+import { streamsGroupDescribe } from "../../../common/protocol/messages/89_streams_group_describe.ts";
+import { describeShareGroupOffsets } from "../../../common/protocol/messages/90_describe_share_group_offsets.ts";
+import { alterShareGroupOffsets } from "../../../common/protocol/messages/91_alter_share_group_offsets.ts";
+import { deleteShareGroupOffsets } from "../../../common/protocol/messages/92_delete_share_group_offsets.ts";
+import { listConnections } from "../../../common/protocol/own/list_connections.ts";
+import { shareJobs } from "../../../common/protocol/own/share_jobs.ts";
+import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
+import type { Api, Decoded } from "../../../common/protocol/schema.ts";
+import { ResourceType } from "../../../common/security/acl/names.ts";
 import {
   ClusterPermission,
   GroupPermission,
   type Permission,
   TopicPermission,
   TransactionPermission,
-} from "../../../security/acl/permissions.ts";
-import { configsError } from "../../../server/access/config_access.ts";
+} from "../../../common/security/acl/permissions.ts";
+import { configsError } from "../../../engine/server/access/config_access.ts";
 import type { Permissions, TopicEntry } from "./permissions.ts";
 
 interface Rule<Request, Response> {

@@ -1,10 +1,10 @@
 /** Combines the metrics pages of all brokers of a machine into one page, in which each series has a `node_id` label. */
 
-import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
-import { addTo } from "../../../core/collections/lists.ts";
-import type { PlainSteps } from "../../../core/work/steps.ts";
-import { machineMetrics } from "../../../metrics/catalog.ts";
-import { labelsText, type MetricsFormat, MetricsText } from "../../../metrics/text.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { addTo } from "../../../common/core/collections/lists.ts";
+import type { PlainSteps } from "../../../common/core/work/steps.ts";
+import { machineMetrics } from "../../../common/metrics/catalog.ts";
+import { labelsText, type MetricsFormat, MetricsText } from "../../../common/metrics/text.ts";
 
 interface BrokerPage {
   readonly core: number;

@@ -3,24 +3,24 @@
  * the whole machine. With `?node=N`, these paths and `/live` cover only that broker.
  */
 
-import { Problem } from "../../../admin/problem.ts";
-import { messageOf } from "../../../core/errors.ts";
-import { runSteps } from "../../../core/work/runner.ts";
-import type { HealthCheck } from "../../../http/health/source.ts";
-import { jsonResponse } from "../../../http/json.ts";
-import { pathOf } from "../../../http/origin/url.ts";
-import { problemResponse } from "../../../http/problem_response.ts";
-import type { SentHandler, SentInfo } from "../../../http/sender.ts";
-import { formatFor } from "../../../metrics/text.ts";
-import type { Http } from "../../../platform/http.ts";
-import type { Platform } from "../../../platform/platform.ts";
+import { Problem } from "../../../tools/admin/problem.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { runSteps } from "../../../common/core/work/runner.ts";
+import type { HealthCheck } from "../../../tools/http/health/source.ts";
+import { jsonResponse } from "../../../tools/http/json.ts";
+import { pathOf } from "../../../tools/http/origin/url.ts";
+import { problemResponse } from "../../../tools/http/problem_response.ts";
+import type { SentHandler, SentInfo } from "../../../tools/http/sender.ts";
+import { formatFor } from "../../../common/metrics/text.ts";
+import type { Http } from "../../../common/platform/http.ts";
+import type { Platform } from "../../../common/platform/platform.ts";
 import {
   asGetRequest,
   fetchResponseOf,
   type HttpRequest,
   type HttpResponse,
   withoutBody,
-} from "../../../platform/http_messages.ts";
+} from "../../../common/platform/http_messages.ts";
 import { type MemberStatus, statusText } from "../../cores/member_status.ts";
 import { forward, type Neighbours } from "../neighbours.ts";
 import { machinePage } from "./machine_metrics.ts";

@@ -1,6 +1,6 @@
 /** The records of a stream, grouped by key for aggregates. */
 
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import { aggregating, type Aggregation } from "../../steps/aggregates.ts";
 import { classes } from "../classes.ts";
 import { CogroupedStream } from "./cogrouped_stream.ts";

@@ -1,7 +1,7 @@
 /** Serdes for windowed keys, which consist of a record key and a time window. */
 
 import { checkArguments } from "../options.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import {
   type AnySerde,
   innerKeyOf,

@@ -3,7 +3,7 @@
  * base class that gives `count`, `reduce` and `aggregate` to grouped streams with and without windows.
  */
 
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import type { MakeStep } from "../../graph/node.ts";
 import { innerOf } from "../../serdes/serde.ts";
 import { type Aggregation, checkedInitializer, firstOf } from "../../steps/aggregates.ts";

@@ -1,7 +1,7 @@
 /** Defines and validates tumbling, hopping, sliding, session and unlimited windows. Also parses the DSL's durations. */
 
-import { parseDuration } from "../../../config/units.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { parseDuration } from "../../../common/config/units.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import { checkArguments, checked } from "../options.ts";
 
 /** Milliseconds, or text such as `500ms`, `10s`, `5m`, `1h`, `7d`. */

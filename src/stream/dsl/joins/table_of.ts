@@ -1,6 +1,6 @@
 /** Declares three kinds of operators: aggregates without windows, tables built from streams, and stream-table joins. */
 
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import type { MakeStep, TopicName } from "../../graph/node.ts";
 import type { Role } from "../../graph/proof/rules.ts";
 import { serdeAfter } from "../../serdes/serde.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { FetchedRecord, FetchedRecords } from "../../../client/consumer/fetched.ts";
-import { Deque } from "../../../core/collections/deque.ts";
+import { Deque } from "../../../common/core/collections/deque.ts";
 import type { SourceRecord } from "../../records.ts";
 import type { Task } from "../../task/task.ts";
 import { endsTask } from "../../task/task_error.ts";

@@ -12,9 +12,9 @@
  */
 
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
-import { toNumber } from "../../../core/bytes/long.ts";
-import { Deque } from "../../../core/collections/deque.ts";
-import { Heap } from "../../../core/collections/heap.ts";
+import { toNumber } from "../../../common/core/bytes/long.ts";
+import { Deque } from "../../../common/core/collections/deque.ts";
+import { Heap } from "../../../common/core/collections/heap.ts";
 import type { SourceRecord } from "../../records.ts";
 import type { Marks } from "../../task/marks.ts";
 import { orderIn } from "../../task/order_header.ts";

@@ -5,7 +5,7 @@
  * between.
  */
 
-import type { Clock } from "../../../platform/platform.ts";
+import type { Clock } from "../../../common/platform/platform.ts";
 
 /** The longest wait. The limit never reaches a record whose timestamp is in the future. */
 const MAX_WAIT_MS = 5_000;

@@ -3,7 +3,7 @@
  * still arrive on an input, so that a task which merges its inputs by time can continue.
  */
 
-import type { Timer } from "../../../platform/platform.ts";
+import type { Timer } from "../../../common/platform/platform.ts";
 import { logFailure } from "../background.ts";
 import type { Merge } from "./merge.ts";
 import type { ProgressParts } from "./progress.ts";

@@ -7,10 +7,10 @@
 
 import { abortTransaction, listTransactions } from "../../../client/admin/transactions.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { messageOf } from "../../../core/errors.ts";
-import { uuidFromRandom } from "../../../core/bytes/uuid.ts";
-import type { Random } from "../../../platform/platform.ts";
-import { Retries } from "../../../platform/time/retries.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { uuidFromRandom } from "../../../common/core/bytes/uuid.ts";
+import type { Random } from "../../../common/platform/platform.ts";
+import { Retries } from "../../../common/platform/time/retries.ts";
 
 /**
  * The transaction timeout in the request that aborts a dead instance's transaction, in milliseconds. Any valid value

@@ -5,7 +5,7 @@
 
 import { trimPartitions } from "../../../client/admin/topics.ts";
 import { RENEWAL_INTERVAL_MS } from "../../../client/group/member/commits.ts";
-import { messageOf } from "../../../core/errors.ts";
+import { messageOf } from "../../../common/core/errors.ts";
 import type { StreamOptions } from "../options.ts";
 import type { Outbox } from "./outbox.ts";
 import type { RunningTask } from "../running_task.ts";

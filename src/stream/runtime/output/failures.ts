@@ -1,9 +1,9 @@
 /** Builds the errors and dead-letter records for records whose processing fails, or whose output a broker rejects. */
 
 import { BrokerError } from "../../../client/errors.ts";
-import { messageOf } from "../../../core/errors.ts";
-import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Header, SinkRecord } from "../../records.ts";
 import type { Failure } from "../../task/attempts.ts";
 

@@ -5,7 +5,7 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
-import { Deque } from "../../../core/collections/deque.ts";
+import { Deque } from "../../../common/core/collections/deque.ts";
 import { copyOfRecord, type SinkRecord } from "../../records.ts";
 import type { Writer } from "./writer.ts";
 

@@ -20,7 +20,7 @@ import {
   TransactionalProducer,
   type TransactionalProducerOptions,
 } from "../../../client/transactions/transactional_producer.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { copyOfRecord, type SinkRecord } from "../../records.ts";
 import { MAX_RECORD_BYTES } from "../topics/topic_limits.ts";
 

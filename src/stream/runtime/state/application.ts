@@ -7,9 +7,9 @@
 
 import { createMissingTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { ZERO_UUID } from "../../../core/bytes/uuid.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { applicationTopic } from "../../../core/topic_names.ts";
+import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { applicationTopic } from "../../../common/core/topic_names.ts";
 import { type KnownStore, knownStores, storeChanges } from "../../graph/store_changes.ts";
 import { changelogsOf, internalTopics, joinedIn, type Topology } from "../../graph/topology.ts";
 import { APPLICATION_ENTRY, readEntries, writeEntry } from "../../../client/stream_application.ts";

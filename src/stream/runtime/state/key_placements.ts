@@ -6,8 +6,8 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { isRetriable } from "../../../client/errors.ts";
-import { messageOf } from "../../../core/errors.ts";
-import { NetworkError } from "../../../platform/network/network.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { NetworkError } from "../../../common/platform/network/network.ts";
 import { type KnownStore, knownStores } from "../../graph/store_changes.ts";
 import { joinedWith, type Topology } from "../../graph/topology.ts";
 import {
@@ -17,7 +17,7 @@ import {
   RegistryOutage,
 } from "../../serdes/schemas.ts";
 import { readEntries, writeEntry } from "../../../client/stream_application.ts";
-import { applicationTopic } from "../../../core/topic_names.ts";
+import { applicationTopic } from "../../../common/core/topic_names.ts";
 import { TaskError } from "../../task/task_error.ts";
 
 /** Each repartition topic has a record of its own, so that instances do not overwrite those of other topics. */

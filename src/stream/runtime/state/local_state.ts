@@ -6,8 +6,8 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../core/bytes/bytes.ts";
-import type { Database, Table } from "../../../platform/database.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import type { Database, Table } from "../../../common/platform/database.ts";
 import type { StateMemory } from "../../stores/rows/memory.ts";
 import { type StateSummary, TaskState } from "../../task/task_state.ts";
 import type { Subtopology, Topology } from "../../graph/topology.ts";

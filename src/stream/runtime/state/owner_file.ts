@@ -7,8 +7,8 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { readEntries, writeEntry } from "../../../client/stream_application.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { applicationTopic } from "../../../core/topic_names.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { applicationTopic } from "../../../common/core/topic_names.ts";
 import { topicsRead, type Topology } from "../../graph/topology.ts";
 import { isDenied, positionsOf } from "./state_checks.ts";
 

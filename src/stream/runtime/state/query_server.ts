@@ -17,8 +17,8 @@ import {
   type QueryResponse,
   type StoreQuery,
 } from "../../../client/stream_queries.ts";
-import { messageOf, UsageError } from "../../../core/errors.ts";
-import { Repeater } from "../../../platform/time/repeater.ts";
+import { messageOf, UsageError } from "../../../common/core/errors.ts";
+import { Repeater } from "../../../common/platform/time/repeater.ts";
 import type { GlobalTables } from "../../task/global_tables.ts";
 import { shownJson } from "../../key_texts.ts";
 import { type QueriedRow, rowsOf } from "../../store_queries.ts";

@@ -4,7 +4,7 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { RangeReader } from "../../../client/consumer/range_reader.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { TaskState } from "../../task/task_state.ts";
 import type { StoreDescription } from "../../graph/topology.ts";
 import type { LocalState } from "./local_state.ts";

@@ -9,7 +9,7 @@ import type { Cluster } from "../../../client/cluster.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
 import { placementOf, prevailingPartitioningOf, sharedHashes } from "../../../client/key_placement.ts";
 import { readEntries, writeEntry } from "../../../client/stream_application.ts";
-import { counted } from "../../../core/text/amounts.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
 import { type Move, movesOf, type Placement, placementInWords } from "../../graph/placements.ts";
 import type { KnownStore, StoreChanges } from "../../graph/store_changes.ts";
 import { internalTopics, joinedWith, type Topology } from "../../graph/topology.ts";

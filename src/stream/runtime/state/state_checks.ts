@@ -10,7 +10,7 @@ import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
 import { DEAD, GroupAdmin } from "../../../client/group/group_admin.ts";
 import { type CommittedOffset, fetchOffsets } from "../../../client/group/group_offsets.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
-import { ErrorCode } from "../../../protocol/error_codes.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Changelog } from "../../graph/topology.ts";
 import { BrokerError } from "../../../client/errors.ts";
 

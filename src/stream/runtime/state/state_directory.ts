@@ -3,10 +3,10 @@
  * share the root. Each instance locks the first NUMBER that is free.
  */
 
-import { messageOf, UsageError } from "../../../core/errors.ts";
-import type { Logger } from "../../../core/logger.ts";
-import { type Database, DatabaseError, type OpenDatabase } from "../../../platform/database.ts";
-import { type DirectoryLock, type Disk, DiskError } from "../../../platform/disk.ts";
+import { messageOf, UsageError } from "../../../common/core/errors.ts";
+import type { Logger } from "../../../common/core/logger.ts";
+import { type Database, DatabaseError, type OpenDatabase } from "../../../common/platform/database.ts";
+import { type DirectoryLock, type Disk, DiskError } from "../../../common/platform/disk.ts";
 
 /** The maximum number of instances of one application that can keep their state under the same root directory. */
 const MAX_INSTANCES = 1_000;

@@ -3,7 +3,7 @@
 import type { Cluster } from "../../../client/cluster.ts";
 import { PARTITIONER_NAMES, type PartitionerName } from "../../../client/partitioner.ts";
 import { readEntries, writeEntry } from "../../../client/stream_application.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import { knownStores } from "../../graph/store_changes.ts";
 import type { Topology } from "../../graph/topology.ts";
 import { hashEntry, isPlacedBy } from "./key_placements.ts";

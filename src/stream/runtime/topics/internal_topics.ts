@@ -3,11 +3,11 @@
  * partition count and the replication factor, and removes an outdated retention setting.
  */
 
-import { ErrorCode, errorInfo } from "../../../protocol/error_codes.ts";
+import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
 import { alterConfigs, ResourceType, topicConfigValues } from "../../../client/admin/configs.ts";
 import { createMissingTopics, type NewTopic } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import {
   type Changelog,
   changelogsOf,

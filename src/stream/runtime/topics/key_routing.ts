@@ -13,7 +13,7 @@ import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
 import { NO_KEYS, prevailingPartitioningOf, sharedHashes } from "../../../client/key_placement.ts";
 import { type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import { type KeyGroup, keyGroupsOf } from "../../graph/key_groups.ts";
 import { knownStores } from "../../graph/store_changes.ts";
 import { internalTopics, joinedIn, placingSerdeOf, type Topology } from "../../graph/topology.ts";

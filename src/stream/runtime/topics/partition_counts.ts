@@ -1,7 +1,7 @@
 /** The number of partitions of an application's topics, which determines the number of its tasks. */
 
-import { assert } from "../../../core/assert.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { assert } from "../../../common/core/assert.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import { joinedIn, repartitionOf, type Subtopology, type Topology } from "../../graph/topology.ts";
 
 /** The number of partitions by topic. */

@@ -2,7 +2,7 @@
 
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import { matches, type Topology } from "../../graph/topology.ts";
 import type { StreamOptions } from "../options.ts";
 

@@ -4,8 +4,8 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { statedPartitionerOf } from "../../../client/key_placement.ts";
 import { PARTITIONER_NAMES, type PartitionerName } from "../../../client/partitioner.ts";
 import { partsWithSubject } from "../../../client/topic_schemas.ts";
-import { UsageError } from "../../../core/errors.ts";
-import { mapConcurrently } from "../../../core/work/concurrently.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import type { Topology } from "../../graph/topology.ts";
 import { jsonSerde, plainSerde, serdeOf, textSerde } from "../../serdes/serde.ts";
 

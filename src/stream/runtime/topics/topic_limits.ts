@@ -7,7 +7,7 @@ import { anyBrokerConfigValue, topicConfigValues } from "../../../client/admin/c
 import type { Cluster } from "../../../client/cluster.ts";
 import { recordBytes } from "../../../client/producer/batch.ts";
 import type { ProducerOptions } from "../../../client/producer/options.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import type { SinkRecord } from "../../records.ts";
 
 /**

@@ -8,7 +8,7 @@ import type { Timed } from "../../stores/rows/cell.ts";
 import type { Joiner } from "./stream_joins.ts";
 import { madeBefore, type TableState } from "../tables.ts";
 import { unshared } from "../../serdes/values.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 
 export interface StreamTableJoin {
   readonly join: Joiner;

@@ -18,7 +18,7 @@ import type { TimeStore } from "../../stores/time_store.ts";
 import { adderOf, type Aggregation } from "../aggregates.ts";
 import { openWindows, type WindowState } from "./open_windows.ts";
 import { unshared } from "../../serdes/values.ts";
-import { UsageError } from "../../../core/errors.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 
 interface Incoming {
   readonly key: unknown;

@@ -13,7 +13,7 @@ import {
 } from "../../serdes/serde.ts";
 import { bytesOfNumber, bytesOfText, smallCopyOf } from "../../serdes/small_bytes.ts";
 import { isJson, storedText, valueOfStored } from "../../serdes/values.ts";
-import { exactValueOf } from "../../../schemas/json/values.ts";
+import { exactValueOf } from "../../../common/schemas/json/values.ts";
 
 /** A value with its timestamp. For an aggregate, this is the largest timestamp of the aggregated records. */
 export interface Timed<V> {

@@ -4,9 +4,9 @@
  * whole store, and `has` filters the keys by value.
  */
 
-import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
-import { Decimal } from "../../../schemas/decimal.ts";
-import { typeOf } from "../../../schemas/typed.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { Decimal } from "../../../common/schemas/decimal.ts";
+import { typeOf } from "../../../common/schemas/typed.ts";
 import { TYPED } from "../../serdes/values.ts";
 import { idOfBytes, type KeyCodec } from "./key_codec.ts";
 

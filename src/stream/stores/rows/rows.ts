@@ -4,7 +4,7 @@
  * evicted in between.
  */
 
-import type { Table } from "../../../platform/database.ts";
+import type { Table } from "../../../common/platform/database.ts";
 import type { Journal } from "../../task/journal.ts";
 import { bytesOfHeld, type Cell, type Held, heldBytes } from "./cell.ts";
 import { bytesOfId, idOfBytes } from "./key_codec.ts";

@@ -1,6 +1,6 @@
 /** A sorted set of row ids. It is split into chunks, so that an insertion or removal moves only a few ids. */
 
-import { partitionPoint } from "../../../core/collections/lists.ts";
+import { partitionPoint } from "../../../common/core/collections/lists.ts";
 
 const CHUNK_LENGTH = 256;
 

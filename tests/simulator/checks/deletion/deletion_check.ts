@@ -1,6 +1,6 @@
 /** Checks that the result of DeleteRecords also holds for the replicas in sync (KIP-107). */
 
-import type { PartitionImage } from "../../../../src/metadata/image.ts";
+import type { PartitionImage } from "../../../../src/common/metadata/image.ts";
 import type { SimCluster } from "../../cluster/sim_cluster.ts";
 import type { Findings } from "../../findings.ts";
 import type { Moment } from "../../model/partition_history.ts";

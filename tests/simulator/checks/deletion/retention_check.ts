@@ -1,7 +1,7 @@
 /** Size-based retention leaves at least `retention.bytes` of a log. Time-based retention depends on the clocks. */
 
-import type { Partition } from "../../../../src/broker/replica/partition.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
+import type { Partition } from "../../../../src/engine/broker/replica/partition.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
 import type { Findings } from "../../findings.ts";
 import { RETENTION_BYTES } from "../../cluster/node_config.ts";
 

@@ -1,12 +1,12 @@
 /** The offset ranges that a store holds for each partition, read from its objects alone, without any process. */
 
-import { BatchCursor, verifyBatch } from "../../../../src/records/batch.ts";
+import { BatchCursor, verifyBatch } from "../../../../src/common/records/batch.ts";
 import {
   baseOffsetOf,
   LOG,
   partitionPrefix,
   type TieredPartition,
-} from "../../../../src/tier/catalogue/object_keys.ts";
+} from "../../../../src/engine/tier/catalogue/object_keys.ts";
 import type { Bucket } from "../../store/bucket.ts";
 
 interface Range {

@@ -1,9 +1,9 @@
 /** Checks that the store has all data that the disks may delete, and that all data in the store is of use (KIP-405). */
 
-import type { Partition } from "../../../../src/broker/replica/partition.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import { storeUseOf } from "../../../../src/metadata/store_use.ts";
-import { History } from "../../../../src/tier/history/history.ts";
+import type { Partition } from "../../../../src/engine/broker/replica/partition.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import { storeUseOf } from "../../../../src/common/metadata/store_use.ts";
+import { History } from "../../../../src/engine/tier/history/history.ts";
 import {
   DISCARDS,
   INDEXES,
@@ -12,7 +12,7 @@ import {
   offsetOfStart,
   SUMMARY,
   topicIdOfFolder,
-} from "../../../../src/tier/catalogue/object_keys.ts";
+} from "../../../../src/engine/tier/catalogue/object_keys.ts";
 import type { SimCluster } from "../../cluster/sim_cluster.ts";
 import type { Findings } from "../../findings.ts";
 import { StoredRanges } from "./stored_ranges.ts";

@@ -1,7 +1,7 @@
 /** Compares the registration of a broker in the metadata with its process (KIP-631). */
 
-import type { MetadataChange } from "../../../../src/metadata/change.ts";
-import type { BrokerImage, MetadataImage } from "../../../../src/metadata/image.ts";
+import type { MetadataChange } from "../../../../src/common/metadata/change.ts";
+import type { BrokerImage, MetadataImage } from "../../../../src/common/metadata/image.ts";
 import type { SimCluster } from "../../cluster/sim_cluster.ts";
 import type { Findings } from "../../findings.ts";
 

@@ -4,8 +4,8 @@
  * Only when both its datagrams and its connection to the controller fail, nobody can tell that it is alive.
  */
 
-import type { MetadataChange } from "../../../../src/metadata/change.ts";
-import type { MetadataImage } from "../../../../src/metadata/image.ts";
+import type { MetadataChange } from "../../../../src/common/metadata/change.ts";
+import type { MetadataImage } from "../../../../src/common/metadata/image.ts";
 import type { SimCluster } from "../../cluster/sim_cluster.ts";
 import type { SimNode } from "../../cluster/sim_node.ts";
 import type { World } from "../../world.ts";

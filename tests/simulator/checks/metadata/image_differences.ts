@@ -3,9 +3,9 @@
  * once need no second comparison.
  */
 
-import { emptyImage, type MetadataImage, type TopicImage } from "../../../../src/metadata/image.ts";
-import { snapshotRecords } from "../../../../src/metadata/replay/image_snapshot.ts";
-import { PersistentMap } from "../../../../src/metadata/persistent_map.ts";
+import { emptyImage, type MetadataImage, type TopicImage } from "../../../../src/common/metadata/image.ts";
+import { snapshotRecords } from "../../../../src/common/metadata/replay/image_snapshot.ts";
+import { PersistentMap } from "../../../../src/common/metadata/persistent_map.ts";
 import { isAlike } from "../likeness.ts";
 
 /** Immutable parts of images, each mapped to the part that it last compared equal to. */

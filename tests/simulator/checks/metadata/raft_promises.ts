@@ -4,11 +4,11 @@
  * moment it leaves the machine, and the votes of an epoch with each other.
  */
 
-import type { FetchRequest } from "../../../../src/protocol/messages/01_fetch.ts";
-import type { VoteRequest } from "../../../../src/protocol/messages/52_vote.ts";
-import { METADATA_TOPIC_ID } from "../../../../src/core/bytes/uuid.ts";
-import { METADATA_LOG } from "../../../../src/quorum/files/metadata_log.ts";
-import { BatchCursor } from "../../../../src/records/batch.ts";
+import type { FetchRequest } from "../../../../src/common/protocol/messages/01_fetch.ts";
+import type { VoteRequest } from "../../../../src/common/protocol/messages/52_vote.ts";
+import { METADATA_TOPIC_ID } from "../../../../src/common/core/bytes/uuid.ts";
+import { METADATA_LOG } from "../../../../src/engine/quorum/files/metadata_log.ts";
+import { BatchCursor } from "../../../../src/common/records/batch.ts";
 import { Directory } from "../../disk/directory.ts";
 import { FileContent } from "../../disk/file_content.ts";
 import type { Findings } from "../../findings.ts";

@@ -1,6 +1,6 @@
 /** A member of the consumer protocol (KIP-848). */
 
-import { consumerGroupHeartbeat } from "../../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
+import { consumerGroupHeartbeat } from "../../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
 import { HeartbeatMembership, REBALANCE_TIMEOUT_MS, type Told } from "./heartbeat_membership.ts";
 
 export class ConsumerMembership extends HeartbeatMembership {

@@ -1,7 +1,7 @@
 /** Fetches the committed offsets of a group, as its members, tools and transactional loops do. */
 
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { offsetFetch } from "../../../../src/protocol/messages/09_offset_fetch.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { offsetFetch } from "../../../../src/common/protocol/messages/09_offset_fetch.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import type { Session } from "../session.ts";
 

@@ -1,7 +1,7 @@
 /** A member of a consumer group: joins, takes its assignment, reads, commits, and sometimes leaves. */
 
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { offsetCommit } from "../../../../src/protocol/messages/08_offset_commit.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { offsetCommit } from "../../../../src/common/protocol/messages/08_offset_commit.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import type { ClientOptions } from "../client_context.ts";
 import { fetchOnce } from "../fetch_once.ts";

@@ -1,17 +1,17 @@
 /** How a member gets its assignment: FindCoordinator, JoinGroup and SyncGroup, as the group leader or not. */
 
-import { ByteReader, ByteWriter } from "../../../../src/core/bytes/bytes.ts";
-import { codecOf } from "../../../../src/protocol/codec.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { joinGroup } from "../../../../src/protocol/messages/11_join_group.ts";
-import { heartbeat } from "../../../../src/protocol/messages/12_heartbeat.ts";
-import { leaveGroup } from "../../../../src/protocol/messages/13_leave_group.ts";
-import { syncGroup } from "../../../../src/protocol/messages/14_sync_group.ts";
+import { ByteReader, ByteWriter } from "../../../../src/common/core/bytes/bytes.ts";
+import { codecOf } from "../../../../src/common/protocol/codec.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { joinGroup } from "../../../../src/common/protocol/messages/11_join_group.ts";
+import { heartbeat } from "../../../../src/common/protocol/messages/12_heartbeat.ts";
+import { leaveGroup } from "../../../../src/common/protocol/messages/13_leave_group.ts";
+import { syncGroup } from "../../../../src/common/protocol/messages/14_sync_group.ts";
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
-} from "../../../../src/protocol/records/groups/consumer_protocol.ts";
-import type { Decoded, Encodable, Message } from "../../../../src/protocol/schema.ts";
+} from "../../../../src/common/protocol/records/groups/consumer_protocol.ts";
+import type { Decoded, Encodable, Message } from "../../../../src/common/protocol/schema.ts";
 import { Membership } from "./membership.ts";
 
 const SESSION_TIMEOUT_MS = 2500;

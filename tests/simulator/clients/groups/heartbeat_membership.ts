@@ -1,6 +1,6 @@
 /** How a member of a consumer or streams group gets its assignment: through heartbeats alone. */
 
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { Membership } from "./membership.ts";
 
 export const REBALANCE_TIMEOUT_MS = 5000;

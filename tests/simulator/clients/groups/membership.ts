@@ -1,6 +1,6 @@
 /** A client's membership in its group, in either protocol. */
 
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import type { ClientOptions } from "../client_context.ts";
 import type { Session } from "../session.ts";

@@ -2,9 +2,9 @@
  * Commits, deletes and looks up offsets in a group without members, as tools and consumers with manual assignment do.
  */
 
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { offsetCommit } from "../../../../src/protocol/messages/08_offset_commit.ts";
-import { offsetDelete } from "../../../../src/protocol/messages/47_offset_delete.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { offsetCommit } from "../../../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetDelete } from "../../../../src/common/protocol/messages/47_offset_delete.ts";
 import { KeptOffset, NONE } from "../../model/kept_offset.ts";
 import type { Moment } from "../../model/partition_history.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";

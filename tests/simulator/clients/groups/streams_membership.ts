@@ -3,7 +3,7 @@
  * changelog, as for a table. It reads the partitions of its active tasks, and only reports its standbys.
  */
 
-import { streamsGroupHeartbeat } from "../../../../src/protocol/messages/88_streams_group_heartbeat.ts";
+import { streamsGroupHeartbeat } from "../../../../src/common/protocol/messages/88_streams_group_heartbeat.ts";
 import { internal, topologyOf } from "../../../harness/streams_groups/thread.ts";
 import { HeartbeatMembership, REBALANCE_TIMEOUT_MS, type Told } from "./heartbeat_membership.ts";
 

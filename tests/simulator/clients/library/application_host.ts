@@ -1,12 +1,12 @@
 /** The process of an application that uses `sluice/client`. It can compute, and it watches what the client writes. */
 
 import type { ClusterOptions } from "../../../../src/client/cluster.ts";
-import type { Logger } from "../../../../src/core/logger.ts";
+import type { Logger } from "../../../../src/common/core/logger.ts";
 import type { ClientAccess } from "../../../../src/package/client/access.ts";
 import { connectWith } from "../../../../src/package/client/client.ts";
 import type { Client, ConnectOptions } from "../../../../src/package/client/index.d.cts";
-import type { Network } from "../../../../src/platform/network/network.ts";
-import type { Clock, Timer, Timers } from "../../../../src/platform/platform.ts";
+import type { Network } from "../../../../src/common/platform/network/network.ts";
+import type { Clock, Timer, Timers } from "../../../../src/common/platform/platform.ts";
 import type { Life } from "../../life.ts";
 import type { Boot } from "../../machine.ts";
 import { SimLogger } from "../../sim_logger.ts";

@@ -3,11 +3,11 @@
  * partitions. It has one replica, so its partitions go offline with their brokers. Quotas come and go, too.
  */
 
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { createTopics } from "../../../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../../../src/protocol/messages/20_delete_topics.ts";
-import { createPartitions } from "../../../../src/protocol/messages/37_create_partitions.ts";
-import { alterClientQuotas } from "../../../../src/protocol/messages/49_alter_client_quotas.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { createTopics } from "../../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../../../src/common/protocol/messages/20_delete_topics.ts";
+import { createPartitions } from "../../../../src/common/protocol/messages/37_create_partitions.ts";
+import { alterClientQuotas } from "../../../../src/common/protocol/messages/49_alter_client_quotas.ts";
 import { APPLICATION } from "../../model/topic_catalog.ts";
 import { SessionClient } from "../client.ts";
 

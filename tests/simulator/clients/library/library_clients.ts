@@ -3,7 +3,7 @@
  */
 
 import type { Prng } from "../../prng.ts";
-import { ConfigResourceType } from "../../../../src/metadata/image.ts";
+import { ConfigResourceType } from "../../../../src/common/metadata/image.ts";
 import { GroupProgress } from "../../model/group_progress.ts";
 import { SentRecords } from "../../model/sent_records.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";

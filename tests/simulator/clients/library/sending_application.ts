@@ -2,7 +2,7 @@
 
 import { partitionOfKey } from "../../../../src/client/partitioner.ts";
 import { SILENT_MS } from "../../../../src/client/warnings.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { isKafkaError } from "../../../../src/package/client/index.cjs";
 import type { Client, ConnectOptions, Sent } from "../../../../src/package/client/index.d.cts";
 import { RECORD_NAME, recordName } from "../../model/sent_records.ts";

@@ -1,14 +1,14 @@
 /** Creates and deletes topics, changes configs, deletes records, and lists topics. */
 
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { listOffsets } from "../../../../src/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../../../src/protocol/messages/03_metadata.ts";
-import { createTopics } from "../../../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../../../src/protocol/messages/20_delete_topics.ts";
-import { deleteRecords } from "../../../../src/protocol/messages/21_delete_records.ts";
-import { describeConfigs } from "../../../../src/protocol/messages/32_describe_configs.ts";
-import { incrementalAlterConfigs } from "../../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { listOffsets } from "../../../../src/common/protocol/messages/02_list_offsets.ts";
+import { metadata } from "../../../../src/common/protocol/messages/03_metadata.ts";
+import { createTopics } from "../../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../../../src/common/protocol/messages/20_delete_topics.ts";
+import { deleteRecords } from "../../../../src/common/protocol/messages/21_delete_records.ts";
+import { describeConfigs } from "../../../../src/common/protocol/messages/32_describe_configs.ts";
+import { incrementalAlterConfigs } from "../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { DeletionCheck } from "../../checks/deletion/deletion_check.ts";
 import type { KnownTopic, TopicKind } from "../../model/topic_catalog.ts";
 import { drawTopicConfigs } from "../../cluster/node_config.ts";

@@ -1,10 +1,10 @@
 /** Moves replicas and leaders, and adds partitions, as an administrator does. */
 
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { alterReplicaLogDirs } from "../../../../src/protocol/messages/34_alter_replica_log_dirs.ts";
-import { createPartitions } from "../../../../src/protocol/messages/37_create_partitions.ts";
-import { electLeaders } from "../../../../src/protocol/messages/43_elect_leaders.ts";
-import { alterPartitionReassignments } from "../../../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { alterReplicaLogDirs } from "../../../../src/common/protocol/messages/34_alter_replica_log_dirs.ts";
+import { createPartitions } from "../../../../src/common/protocol/messages/37_create_partitions.ts";
+import { electLeaders } from "../../../../src/common/protocol/messages/43_elect_leaders.ts";
+import { alterPartitionReassignments } from "../../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { LOG_DIRS } from "../../cluster/node_config.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import { PASSING } from "./admin.ts";

@@ -4,11 +4,11 @@
  * time stays.
  */
 
-import type { NodeId } from "../../../../src/core/ids.ts";
-import type { PartitionImage } from "../../../../src/metadata/image.ts";
-import { alterPartitionReassignments } from "../../../../src/protocol/messages/45_alter_partition_reassignments.ts";
-import { unregisterBroker } from "../../../../src/protocol/messages/64_unregister_broker.ts";
-import { removeRaftVoter } from "../../../../src/protocol/messages/81_remove_raft_voter.ts";
+import type { NodeId } from "../../../../src/common/core/ids.ts";
+import type { PartitionImage } from "../../../../src/common/metadata/image.ts";
+import { alterPartitionReassignments } from "../../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
+import { unregisterBroker } from "../../../../src/common/protocol/messages/64_unregister_broker.ts";
+import { removeRaftVoter } from "../../../../src/common/protocol/messages/81_remove_raft_voter.ts";
 import type { SimNode } from "../../cluster/sim_node.ts";
 import type { ClientOptions } from "../client_context.ts";
 import { Session } from "../session.ts";

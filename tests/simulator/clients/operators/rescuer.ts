@@ -3,8 +3,8 @@
  * may do that.
  */
 
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { electLeaders } from "../../../../src/protocol/messages/43_elect_leaders.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { electLeaders } from "../../../../src/common/protocol/messages/43_elect_leaders.ts";
 import { SessionClient } from "../client.ts";
 
 const UNCLEAN = 1;

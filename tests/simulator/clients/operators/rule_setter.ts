@@ -1,9 +1,9 @@
 /** Adds random fault rules to the brokers while faults happen, as a test would, and clears them afterwards. */
 
-import { ErrorCode, errorInfo, type ErrorName } from "../../../../src/protocol/error_codes.ts";
-import { errorsOf, FAULT_APIS, problemOfRule } from "../../../../src/protocol/fault_apis.ts";
-import { alterFaults, type FaultRule } from "../../../../src/protocol/own/test_controls.ts";
-import type { Encodable } from "../../../../src/protocol/schema.ts";
+import { ErrorCode, errorInfo, type ErrorName } from "../../../../src/common/protocol/error_codes.ts";
+import { errorsOf, FAULT_APIS, problemOfRule } from "../../../../src/common/protocol/fault_apis.ts";
+import { alterFaults, type FaultRule } from "../../../../src/common/protocol/own/test_controls.ts";
+import type { Encodable } from "../../../../src/common/protocol/schema.ts";
 import { Client } from "../client.ts";
 import type { ClientOptions } from "../client_context.ts";
 import { Session } from "../session.ts";

@@ -5,10 +5,10 @@
 
 import type { Cluster } from "../../../../src/client/cluster.ts";
 import { fetchOnce } from "../../../../src/client/consumer/fetch_once.ts";
-import { textOf } from "../../../../src/core/bytes/bytes.ts";
-import type { TopicImage } from "../../../../src/metadata/image.ts";
-import { createTopics } from "../../../../src/protocol/messages/19_create_topics.ts";
-import { deleteTopics } from "../../../../src/protocol/messages/20_delete_topics.ts";
+import { textOf } from "../../../../src/common/core/bytes/bytes.ts";
+import type { TopicImage } from "../../../../src/common/metadata/image.ts";
+import { createTopics } from "../../../../src/common/protocol/messages/19_create_topics.ts";
+import { deleteTopics } from "../../../../src/common/protocol/messages/20_delete_topics.ts";
 import type { Boot } from "../../machine.ts";
 import type { Job, Jobs } from "../../model/jobs.ts";
 import { APPLICATION } from "../../model/topic_catalog.ts";

@@ -2,7 +2,7 @@
 
 import type { Cluster } from "../../../../src/client/cluster.ts";
 import { fetchOnce } from "../../../../src/client/consumer/fetch_once.ts";
-import { textOf } from "../../../../src/core/bytes/bytes.ts";
+import { textOf } from "../../../../src/common/core/bytes/bytes.ts";
 import type { Boot } from "../../machine.ts";
 import type { Job, Jobs } from "../../model/jobs.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";

@@ -2,9 +2,9 @@
  * The clients of a share group (KIP-932): the producer of its jobs, its workers, and the reader of its dead letters.
  */
 
-import { ConfigResourceType } from "../../../../src/metadata/image.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { incrementalAlterConfigs } from "../../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { ConfigResourceType } from "../../../../src/common/metadata/image.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { incrementalAlterConfigs } from "../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { Jobs } from "../../model/jobs.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import type { Client } from "../client.ts";

@@ -7,7 +7,7 @@ import type { Cluster } from "../../../../src/client/cluster.ts";
 import type { Delivery, Outcome } from "../../../../src/client/share/deliveries.ts";
 import type { Deferral } from "../../../../src/client/share/job_slots.ts";
 import { type JobLock, ShareWorker } from "../../../../src/client/share/worker.ts";
-import { textOf } from "../../../../src/core/bytes/bytes.ts";
+import { textOf } from "../../../../src/common/core/bytes/bytes.ts";
 import { SHARE_LOCK_MS } from "../../cluster/node_config.ts";
 import type { Boot } from "../../machine.ts";
 import type { Job, Jobs } from "../../model/jobs.ts";

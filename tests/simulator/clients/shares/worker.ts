@@ -4,14 +4,14 @@
  */
 
 import type { ClientConnection } from "../../../../src/client/connection/connection.ts";
-import { AcknowledgeType } from "../../../../src/coordinator/share/acknowledgements.ts";
-import { textOf } from "../../../../src/core/bytes/bytes.ts";
-import { ErrorCode, errorInfo } from "../../../../src/protocol/error_codes.ts";
-import { shareGroupHeartbeat } from "../../../../src/protocol/messages/76_share_group_heartbeat.ts";
-import { shareFetch } from "../../../../src/protocol/messages/78_share_fetch.ts";
-import { shareAcknowledge } from "../../../../src/protocol/messages/79_share_acknowledge.ts";
-import { batches } from "../../../../src/records/batch.ts";
-import { recordsOf } from "../../../../src/records/record.ts";
+import { AcknowledgeType } from "../../../../src/engine/coordinator/share/acknowledgements.ts";
+import { textOf } from "../../../../src/common/core/bytes/bytes.ts";
+import { ErrorCode, errorInfo } from "../../../../src/common/protocol/error_codes.ts";
+import { shareGroupHeartbeat } from "../../../../src/common/protocol/messages/76_share_group_heartbeat.ts";
+import { shareFetch } from "../../../../src/common/protocol/messages/78_share_fetch.ts";
+import { shareAcknowledge } from "../../../../src/common/protocol/messages/79_share_acknowledge.ts";
+import { batches } from "../../../../src/common/records/batch.ts";
+import { recordsOf } from "../../../../src/common/records/record.ts";
 import type { Delivery, Job, Jobs } from "../../model/jobs.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import { SHARE_LOCK_MS } from "../../cluster/node_config.ts";

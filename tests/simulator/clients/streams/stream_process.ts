@@ -1,7 +1,7 @@
 /** An instance of the application in a process of its own. */
 
 import type { Cluster } from "../../../../src/client/cluster.ts";
-import { messageOf } from "../../../../src/core/errors.ts";
+import { messageOf } from "../../../../src/common/core/errors.ts";
 import { StreamInstance } from "../../../../src/stream/runtime/instance.ts";
 import type { StreamOptions } from "../../../../src/stream/runtime/options.ts";
 import type { Life } from "../../life.ts";

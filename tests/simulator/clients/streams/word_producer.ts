@@ -2,7 +2,7 @@
 
 import type { Cluster } from "../../../../src/client/cluster.ts";
 import { Producer } from "../../../../src/client/producer/producer.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import type { Boot } from "../../machine.ts";
 import type { Counts } from "../../model/counts.ts";
 import { Client } from "../client.ts";

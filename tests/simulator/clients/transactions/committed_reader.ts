@@ -1,9 +1,9 @@
 /** Reads the committed records of one partition (KIP-98), from the leader or a replica that is near (KIP-392). */
 
-import type { Long } from "../../../../src/core/bytes/long.ts";
+import type { Long } from "../../../../src/common/core/bytes/long.ts";
 import { FetchedRecords } from "../../../../src/client/consumer/fetched.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { fetch } from "../../../../src/protocol/messages/01_fetch.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { fetch } from "../../../../src/common/protocol/messages/01_fetch.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import type { ReadCommitted } from "../../model/transactions.ts";
 import { nameOfRecord } from "../batches.ts";

@@ -3,14 +3,14 @@
  * itself (KIP-98), or uses a new epoch for each transaction (KIP-890).
  */
 
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { produce } from "../../../../src/protocol/messages/00_produce.ts";
-import { initProducerId } from "../../../../src/protocol/messages/22_init_producer_id.ts";
-import { addPartitionsToTxn } from "../../../../src/protocol/messages/24_add_partitions_to_txn.ts";
-import { addOffsetsToTxn } from "../../../../src/protocol/messages/25_add_offsets_to_txn.ts";
-import { endTxn } from "../../../../src/protocol/messages/26_end_txn.ts";
-import { txnOffsetCommit } from "../../../../src/protocol/messages/28_txn_offset_commit.ts";
-import type { Api, Decoded, Encodable } from "../../../../src/protocol/schema.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { produce } from "../../../../src/common/protocol/messages/00_produce.ts";
+import { initProducerId } from "../../../../src/common/protocol/messages/22_init_producer_id.ts";
+import { addPartitionsToTxn } from "../../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
+import { addOffsetsToTxn } from "../../../../src/common/protocol/messages/25_add_offsets_to_txn.ts";
+import { endTxn } from "../../../../src/common/protocol/messages/26_end_txn.ts";
+import { txnOffsetCommit } from "../../../../src/common/protocol/messages/28_txn_offset_commit.ts";
+import type { Api, Decoded, Encodable } from "../../../../src/common/protocol/schema.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";
 import { batchOfValues } from "../batches.ts";
 import type { ClientOptions } from "../client_context.ts";

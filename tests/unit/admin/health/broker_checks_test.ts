@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { brokerFindings } from "../../../../src/admin/health/broker_checks.ts";
+import { brokerFindings } from "../../../../src/tools/admin/health/broker_checks.ts";
 import type { BrokerOverview, ClusterOverview } from "../../../../src/client/admin/overview.ts";
 import type { Cluster } from "../../../../src/client/cluster.ts";
-import { NetworkError } from "../../../../src/platform/network/network.ts";
-import type { Api } from "../../../../src/protocol/schema.ts";
+import { NetworkError } from "../../../../src/common/platform/network/network.ts";
+import type { Api } from "../../../../src/common/protocol/schema.ts";
 
 const NOW_MS = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;

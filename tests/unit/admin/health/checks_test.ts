@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { findingsOf } from "../../../../src/admin/health/checks.ts";
+import { findingsOf } from "../../../../src/tools/admin/health/checks.ts";
 import type { ClusterOverview } from "../../../../src/client/admin/overview.ts";
 import type { Cluster } from "../../../../src/client/cluster.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { NetworkError } from "../../../../src/platform/network/network.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { Api } from "../../../../src/protocol/schema.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { NetworkError } from "../../../../src/common/platform/network/network.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { Api } from "../../../../src/common/protocol/schema.ts";
 
 type LogDir = Partial<
   {

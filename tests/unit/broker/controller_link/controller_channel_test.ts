@@ -1,17 +1,17 @@
 /** How a broker finds the active controller, and changes to the next one. */
 
 import assert from "node:assert/strict";
-import { ControllerChannel } from "../../../../src/broker/controller_link/controller_channel.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
-import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
-import type { Address } from "../../../../src/platform/network/network.ts";
-import type { Timers } from "../../../../src/platform/platform.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { unregisterBroker } from "../../../../src/protocol/messages/64_unregister_broker.ts";
-import { handlerTable } from "../../../../src/server/shared_apis/api_versions.ts";
-import { handler } from "../../../../src/server/handlers.ts";
-import { Server } from "../../../../src/server/server.ts";
+import { ControllerChannel } from "../../../../src/engine/broker/controller_link/controller_channel.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
+import type { Address } from "../../../../src/common/platform/network/network.ts";
+import type { Timers } from "../../../../src/common/platform/platform.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { unregisterBroker } from "../../../../src/common/protocol/messages/64_unregister_broker.ts";
+import { handlerTable } from "../../../../src/engine/server/shared_apis/api_versions.ts";
+import { handler } from "../../../../src/engine/server/handlers.ts";
+import { Server } from "../../../../src/engine/server/server.ts";
 import { until } from "../../../harness/eventually.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 import { NO_JITTER } from "../../../harness/no_jitter.ts";

@@ -1,17 +1,17 @@
 /** A broker's heartbeats: when they are sent, and what follows from the answers (KIP-631). */
 
 import assert from "node:assert/strict";
-import type { ControllerChannel } from "../../../../src/broker/controller_link/controller_channel.ts";
-import { BrokerLifecycle } from "../../../../src/broker/controller_link/lifecycle.ts";
-import { MetadataCache } from "../../../../src/broker/metadata/metadata_cache.ts";
-import type { NodeId, Offset, Uuid } from "../../../../src/core/ids.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { METADATA_VERSION, MetadataVersion } from "../../../../src/metadata/features.ts";
-import type { BrokerImage, MetadataImage } from "../../../../src/metadata/image.ts";
-import { NetworkError } from "../../../../src/platform/network/network.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { BrokerHeartbeatRequest } from "../../../../src/protocol/messages/63_broker_heartbeat.ts";
-import type { Api } from "../../../../src/protocol/schema.ts";
+import type { ControllerChannel } from "../../../../src/engine/broker/controller_link/controller_channel.ts";
+import { BrokerLifecycle } from "../../../../src/engine/broker/controller_link/lifecycle.ts";
+import { MetadataCache } from "../../../../src/engine/broker/metadata/metadata_cache.ts";
+import type { NodeId, Offset, Uuid } from "../../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { METADATA_VERSION, MetadataVersion } from "../../../../src/common/metadata/features.ts";
+import type { BrokerImage, MetadataImage } from "../../../../src/common/metadata/image.ts";
+import { NetworkError } from "../../../../src/common/platform/network/network.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { BrokerHeartbeatRequest } from "../../../../src/common/protocol/messages/63_broker_heartbeat.ts";
+import type { Api } from "../../../../src/common/protocol/schema.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 import { NO_JITTER } from "../../../harness/no_jitter.ts";
 

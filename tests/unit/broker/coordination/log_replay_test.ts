@@ -1,8 +1,8 @@
 /** Clients wait for the replay of a coordinator's log, so it must not need many event-loop iterations. */
 
 import assert from "node:assert/strict";
-import { replayLog } from "../../../../src/broker/coordination/log_replay.ts";
-import { runSteps } from "../../../../src/core/work/runner.ts";
+import { replayLog } from "../../../../src/engine/broker/coordination/log_replay.ts";
+import { runSteps } from "../../../../src/common/core/work/runner.ts";
 import { logOf } from "../../../harness/tier_world.ts";
 
 Deno.test("replaying 2,500 batches yields to the event loop fewer than 50 times, even if every clock reading advances 10 ms", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { partitionForName } from "../../../../src/core/bytes/java_hash.ts";
+import { partitionForName } from "../../../../src/common/core/bytes/java_hash.ts";
 
 Deno.test("groups: a group id maps to the same __consumer_offsets partition as in Apache Kafka", () => {
   // Utils.abs(id.hashCode()) % 50 of Kafka 4.4.0. A mask instead of the absolute value puts every group with a negative

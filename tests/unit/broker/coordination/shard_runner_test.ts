@@ -1,22 +1,22 @@
 /** How the records of a group shard get into the log: together, in order, and with the log's refusals answered. */
 
 import assert from "node:assert/strict";
-import { GroupCounters, GroupRunner } from "../../../../src/broker/groups/group_runner.ts";
-import { decodeGroupRecord, encodeGroupRecord } from "../../../../src/broker/groups/group_records.ts";
-import { emptyImage } from "../../../../src/metadata/image.ts";
-import type { Partition } from "../../../../src/broker/replica/partition.ts";
-import { offsetTombstone } from "../../../../src/coordinator/group/records.ts";
+import { GroupCounters, GroupRunner } from "../../../../src/engine/broker/groups/group_runner.ts";
+import { decodeGroupRecord, encodeGroupRecord } from "../../../../src/engine/broker/groups/group_records.ts";
+import { emptyImage } from "../../../../src/common/metadata/image.ts";
+import type { Partition } from "../../../../src/engine/broker/replica/partition.ts";
+import { offsetTombstone } from "../../../../src/engine/coordinator/group/records.ts";
 import { defaultGroupConfig } from "../../../harness/group_config.ts";
-import { type Logger, silentLogger } from "../../../../src/core/logger.ts";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import type { AppendResult } from "../../../../src/log/append/append_result.ts";
-import { systemClock, systemTimers } from "../../../../src/platform/adapters/system_time.ts";
-import type { Timers } from "../../../../src/platform/platform.ts";
-import { ErrorCode, errorInfo } from "../../../../src/protocol/error_codes.ts";
-import type { OffsetCommitResponse } from "../../../../src/protocol/messages/08_offset_commit.ts";
-import { BatchView } from "../../../../src/records/batch.ts";
-import { recordsOf } from "../../../../src/records/record.ts";
-import { GroupHistory } from "../../../../src/broker/groups/group_history.ts";
+import { type Logger, silentLogger } from "../../../../src/common/core/logger.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import type { AppendResult } from "../../../../src/engine/log/append/append_result.ts";
+import { systemClock, systemTimers } from "../../../../src/common/platform/adapters/system_time.ts";
+import type { Timers } from "../../../../src/common/platform/platform.ts";
+import { ErrorCode, errorInfo } from "../../../../src/common/protocol/error_codes.ts";
+import type { OffsetCommitResponse } from "../../../../src/common/protocol/messages/08_offset_commit.ts";
+import { BatchView } from "../../../../src/common/records/batch.ts";
+import { recordsOf } from "../../../../src/common/records/record.ts";
+import { GroupHistory } from "../../../../src/engine/broker/groups/group_history.ts";
 
 /** A partition that keeps batches, and refuses or delays them when a test wants it to. */
 class FakePartition {

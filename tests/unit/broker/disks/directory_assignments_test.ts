@@ -1,15 +1,15 @@
 /** A broker reports in which log directories its replicas are (KIP-858). */
 
 import assert from "node:assert/strict";
-import type { ControllerChannel } from "../../../../src/broker/controller_link/controller_channel.ts";
-import { DirectoryAssignments } from "../../../../src/broker/disks/directory_assignments.ts";
-import type { Partition } from "../../../../src/broker/replica/partition.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import type { MetadataChange } from "../../../../src/metadata/change.ts";
-import type { MetadataImage } from "../../../../src/metadata/image.ts";
-import type { AssignReplicasToDirsRequest } from "../../../../src/protocol/messages/73_assign_replicas_to_dirs.ts";
+import type { ControllerChannel } from "../../../../src/engine/broker/controller_link/controller_channel.ts";
+import { DirectoryAssignments } from "../../../../src/engine/broker/disks/directory_assignments.ts";
+import type { Partition } from "../../../../src/engine/broker/replica/partition.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import type { MetadataChange } from "../../../../src/common/metadata/change.ts";
+import type { MetadataImage } from "../../../../src/common/metadata/image.ts";
+import type { AssignReplicasToDirsRequest } from "../../../../src/common/protocol/messages/73_assign_replicas_to_dirs.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 import { NO_JITTER } from "../../../harness/no_jitter.ts";
 

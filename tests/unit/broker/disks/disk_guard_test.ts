@@ -1,10 +1,10 @@
 /** Producers are refused before the disk is full, and admitted when there is space again (issue: full disks). */
 
 import assert from "node:assert/strict";
-import { DiskGuard } from "../../../../src/broker/disks/disk_guard.ts";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import type { Timers } from "../../../../src/platform/platform.ts";
+import { DiskGuard } from "../../../../src/engine/broker/disks/disk_guard.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import type { Timers } from "../../../../src/common/platform/platform.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
 const MiB = 1024 * 1024;

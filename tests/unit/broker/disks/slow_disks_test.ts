@@ -1,12 +1,12 @@
 /** Disks that take very long are noticed by what is synced anyway. */
 
 import assert from "node:assert/strict";
-import { SlowDisks } from "../../../../src/broker/disks/slow_disks.ts";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { DiskLatency } from "../../../../src/log/files/disk_latency.ts";
+import { SlowDisks } from "../../../../src/engine/broker/disks/slow_disks.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { DiskLatency } from "../../../../src/engine/log/files/disk_latency.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
-import { PauseClock } from "../../../../src/platform/time/pauses.ts";
+import { PauseClock } from "../../../../src/common/platform/time/pauses.ts";
 
 function watchDisks() {
   const time = new ManualTime();

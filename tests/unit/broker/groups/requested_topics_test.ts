@@ -1,9 +1,9 @@
 /** The answers about one commit, of which the group gives some and the broker the others. */
 
 import assert from "node:assert/strict";
-import { merge } from "../../../../src/broker/groups/requested_topics.ts";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { merge } from "../../../../src/engine/broker/groups/requested_topics.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 
 const answered = (name: string, ...partitions: (readonly [index: number, errorCode: number])[]) => ({
   name,

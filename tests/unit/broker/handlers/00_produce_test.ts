@@ -1,16 +1,16 @@
 /** What a producer is told when an append cannot be acknowledged after all. */
 
 import assert from "node:assert/strict";
-import type { BrokerContext } from "../../../../src/broker/context.ts";
-import { produceHandler } from "../../../../src/broker/handlers/00_produce.ts";
-import { BrokerCounters, Traffic } from "../../../../src/metrics/traffic.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { ProduceRequest, ProduceResponse } from "../../../../src/protocol/messages/00_produce.ts";
+import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
+import { produceHandler } from "../../../../src/engine/broker/handlers/00_produce.ts";
+import { BrokerCounters, Traffic } from "../../../../src/common/metrics/traffic.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { ProduceRequest, ProduceResponse } from "../../../../src/common/protocol/messages/00_produce.ts";
 import { batch } from "../../../harness/batches.ts";
 import { plainAdmission } from "../../../harness/replica.ts";
 import { answerOf } from "../../../harness/handler.ts";
 import { noQuotas, openAccess } from "../../../harness/access.ts";
-import type { OffsetWaiter } from "../../../../src/broker/replica/offset_waiters.ts";
+import type { OffsetWaiter } from "../../../../src/engine/broker/replica/offset_waiters.ts";
 
 const FAST_DISK = { diskDelayMs: () => 0 };
 

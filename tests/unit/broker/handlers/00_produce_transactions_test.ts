@@ -1,15 +1,15 @@
 /** What a transaction may write to some partitions while the coordinator is asked about another (KIP-890). */
 
 import assert from "node:assert/strict";
-import type { BrokerContext } from "../../../../src/broker/context.ts";
-import { produceHandler } from "../../../../src/broker/handlers/00_produce.ts";
-import type { AppendOptions } from "../../../../src/log/append/append_result.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { BrokerCounters, Traffic } from "../../../../src/metrics/traffic.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { ProduceResponse } from "../../../../src/protocol/messages/00_produce.ts";
-import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
-import type { Access } from "../../../../src/server/access/access.ts";
+import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
+import { produceHandler } from "../../../../src/engine/broker/handlers/00_produce.ts";
+import type { AppendOptions } from "../../../../src/engine/log/append/append_result.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { BrokerCounters, Traffic } from "../../../../src/common/metrics/traffic.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { ProduceResponse } from "../../../../src/common/protocol/messages/00_produce.ts";
+import { txnMarkerBatch } from "../../../../src/common/records/txn_marker.ts";
+import type { Access } from "../../../../src/engine/server/access/access.ts";
 import { openAccess } from "../../../harness/access.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { plainAdmission } from "../../../harness/replica.ts";

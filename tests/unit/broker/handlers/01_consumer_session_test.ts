@@ -1,16 +1,16 @@
 /** What an incremental fetch of a consumer costs, and that it is told all the same (KIP-227). */
 
-import { ANONYMOUS } from "../../../../src/security/principal.ts";
+import { ANONYMOUS } from "../../../../src/common/security/principal.ts";
 import assert from "node:assert/strict";
-import type { BrokerContext } from "../../../../src/broker/context.ts";
-import { FetchSessions } from "../../../../src/broker/fetch/session.ts";
-import { fetchHandler } from "../../../../src/broker/handlers/01_fetch.ts";
-import { BrokerCounters } from "../../../../src/metrics/traffic.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
+import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
+import { FetchSessions } from "../../../../src/engine/broker/fetch/session.ts";
+import { fetchHandler } from "../../../../src/engine/broker/handlers/01_fetch.ts";
+import { BrokerCounters } from "../../../../src/common/metrics/traffic.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { FetchRequest, FetchResponse } from "../../../../src/protocol/messages/01_fetch.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { FetchRequest, FetchResponse } from "../../../../src/common/protocol/messages/01_fetch.ts";
 import { noQuotas, openAccess } from "../../../harness/access.ts";
 import { batchOf, ManualTime } from "../../../harness/log_world.ts";
 import { answerOf } from "../../../harness/handler.ts";

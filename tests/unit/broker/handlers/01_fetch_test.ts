@@ -1,15 +1,15 @@
 /** What a Fetch that waits leaves behind: nothing, for consumers poll the same connection for days. */
 
 import assert from "node:assert/strict";
-import type { BrokerContext } from "../../../../src/broker/context.ts";
-import { BrokerCounters, Traffic } from "../../../../src/metrics/traffic.ts";
-import { FetchSessions } from "../../../../src/broker/fetch/session.ts";
-import { FetchPlace } from "../../../../src/broker/fetch/watch.ts";
-import { fetchHandler } from "../../../../src/broker/handlers/01_fetch.ts";
+import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
+import { BrokerCounters, Traffic } from "../../../../src/common/metrics/traffic.ts";
+import { FetchSessions } from "../../../../src/engine/broker/fetch/session.ts";
+import { FetchPlace } from "../../../../src/engine/broker/fetch/watch.ts";
+import { fetchHandler } from "../../../../src/engine/broker/handlers/01_fetch.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { STORAGE_ERROR } from "../../../../src/log/read/log_read.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { FetchRequest, FetchResponse } from "../../../../src/protocol/messages/01_fetch.ts";
+import { STORAGE_ERROR } from "../../../../src/engine/log/read/log_read.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { FetchRequest, FetchResponse } from "../../../../src/common/protocol/messages/01_fetch.ts";
 import { answerOf } from "../../../harness/handler.ts";
 import { noQuotas, openAccess } from "../../../harness/access.ts";
 

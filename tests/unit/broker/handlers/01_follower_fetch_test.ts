@@ -1,19 +1,19 @@
 /** What a follower's fetch costs its leader, and what it is told (KIP-227, KIP-392, KIP-903). */
 
-import { ANONYMOUS } from "../../../../src/security/principal.ts";
+import { ANONYMOUS } from "../../../../src/common/security/principal.ts";
 import assert from "node:assert/strict";
-import type { BrokerContext } from "../../../../src/broker/context.ts";
-import { planFetch } from "../../../../src/broker/fetch/plan.ts";
-import { FetchSessions } from "../../../../src/broker/fetch/session.ts";
-import { fetchHandler } from "../../../../src/broker/handlers/01_fetch.ts";
-import { BrokerCounters } from "../../../../src/metrics/traffic.ts";
-import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
+import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
+import { planFetch } from "../../../../src/engine/broker/fetch/plan.ts";
+import { FetchSessions } from "../../../../src/engine/broker/fetch/session.ts";
+import { fetchHandler } from "../../../../src/engine/broker/handlers/01_fetch.ts";
+import { BrokerCounters } from "../../../../src/common/metrics/traffic.ts";
+import { ByteQuota } from "../../../../src/common/core/work/byte_quota.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import type { ReadRecords } from "../../../../src/log/read/log_read.ts";
-import { enforceRetention } from "../../../../src/log/retention/retention.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { FetchRequest, FetchResponse } from "../../../../src/protocol/messages/01_fetch.ts";
+import type { ReadRecords } from "../../../../src/engine/log/read/log_read.ts";
+import { enforceRetention } from "../../../../src/engine/log/retention/retention.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { FetchRequest, FetchResponse } from "../../../../src/common/protocol/messages/01_fetch.ts";
 import { batchOf, ManualTime, retentionAt } from "../../../harness/log_world.ts";
 import { plainAdmission, replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
 import { answerOf } from "../../../harness/handler.ts";

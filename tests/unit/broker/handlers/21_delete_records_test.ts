@@ -1,12 +1,12 @@
 /** What DeleteRecords answers (KIP-107). */
 
 import assert from "node:assert/strict";
-import type { BrokerContext } from "../../../../src/broker/context.ts";
-import { deleteRecordsHandler } from "../../../../src/broker/handlers/21_delete_records.ts";
-import { nodeId } from "../../../../src/core/ids.ts";
-import { emptyImage } from "../../../../src/metadata/image.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { DeleteRecordsResponse } from "../../../../src/protocol/messages/21_delete_records.ts";
+import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
+import { deleteRecordsHandler } from "../../../../src/engine/broker/handlers/21_delete_records.ts";
+import { nodeId } from "../../../../src/common/core/ids.ts";
+import { emptyImage } from "../../../../src/common/metadata/image.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { DeleteRecordsResponse } from "../../../../src/common/protocol/messages/21_delete_records.ts";
 import { answerOf } from "../../../harness/handler.ts";
 import { batchOf } from "../../../harness/log_world.ts";
 import { appendTo, replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";

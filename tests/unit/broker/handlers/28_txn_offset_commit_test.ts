@@ -1,10 +1,10 @@
 /** What a client is told when the transaction's coordinator cannot say whether offsets may be committed (KIP-890). */
 
 import assert from "node:assert/strict";
-import type { BrokerContext } from "../../../../src/broker/context.ts";
-import { txnOffsetCommitHandler } from "../../../../src/broker/handlers/28_txn_offset_commit.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { TxnOffsetCommitResponse } from "../../../../src/protocol/messages/28_txn_offset_commit.ts";
+import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
+import { txnOffsetCommitHandler } from "../../../../src/engine/broker/handlers/28_txn_offset_commit.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { TxnOffsetCommitResponse } from "../../../../src/common/protocol/messages/28_txn_offset_commit.ts";
 import { openAccess } from "../../../harness/access.ts";
 import { answerOf } from "../../../harness/handler.ts";
 

@@ -1,8 +1,8 @@
 /** What waits for the metadata of a broker. */
 
 import assert from "node:assert/strict";
-import { MetadataCache } from "../../../../src/broker/metadata/metadata_cache.ts";
-import { currentPlatform } from "../../../../src/platform/adapters/current.ts";
+import { MetadataCache } from "../../../../src/engine/broker/metadata/metadata_cache.ts";
+import { currentPlatform } from "../../../../src/common/platform/adapters/current.ts";
 
 Deno.test("whenCaughtUp resolves without waiting for metadata records that are committed after the call", async () => {
   const { timers } = await currentPlatform();

@@ -1,10 +1,10 @@
 /** Descriptions of topics are kept between Metadata requests, and must follow every change. */
 
 import assert from "node:assert/strict";
-import { MetadataCache } from "../../../../src/broker/metadata/metadata_cache.ts";
-import { TopicDescriptions } from "../../../../src/broker/metadata/topic_descriptions.ts";
-import { nodeId } from "../../../../src/core/ids.ts";
-import type { BrokerImage, TopicImage } from "../../../../src/metadata/image.ts";
+import { MetadataCache } from "../../../../src/engine/broker/metadata/metadata_cache.ts";
+import { TopicDescriptions } from "../../../../src/engine/broker/metadata/topic_descriptions.ts";
+import { nodeId } from "../../../../src/common/core/ids.ts";
+import type { BrokerImage, TopicImage } from "../../../../src/common/metadata/image.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
 function topicLedBy(leader: number): TopicImage {

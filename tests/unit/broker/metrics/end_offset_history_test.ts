@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { EndOffsetHistory } from "../../../../src/broker/metrics/end_offset_history.ts";
+import { EndOffsetHistory } from "../../../../src/engine/broker/metrics/end_offset_history.ts";
 
 Deno.test("a record's arrival time is estimated between the two samples around its offset", () => {
   const partition = { highWatermark: 100 };

@@ -1,8 +1,8 @@
 /** A coordinator that follows a tiered partition takes the offsets from the leader, and the age from the best source. */
 
 import assert from "node:assert/strict";
-import { BrokerMetrics, type MeasuredParts } from "../../../../src/broker/metrics/broker_metrics.ts";
-import { LogActivity } from "../../../../src/log/log_context.ts";
+import { BrokerMetrics, type MeasuredParts } from "../../../../src/engine/broker/metrics/broker_metrics.ts";
+import { LogActivity } from "../../../../src/engine/log/log_context.ts";
 
 Deno.test("a group's time lag does not decrease when a follower's segments move to remote storage", () => {
   const startMs = Date.UTC(2026, 0);

@@ -1,9 +1,9 @@
 /** How old a record is by what segments and their indexes in memory say. */
 
 import assert from "node:assert/strict";
-import { timestampBefore } from "../../../../src/broker/metrics/record_age.ts";
-import { TimeIndex } from "../../../../src/log/segments/time_index.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
+import { timestampBefore } from "../../../../src/engine/broker/metrics/record_age.ts";
+import { TimeIndex } from "../../../../src/engine/log/segments/time_index.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
 
 const START_MS = Date.UTC(2026, 0);
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { BrokerMetrics } from "../../../../src/broker/metrics/broker_metrics.ts";
-import { lagsByGroup } from "../../../../src/broker/metrics/share_catalog.ts";
+import { BrokerMetrics } from "../../../../src/engine/broker/metrics/broker_metrics.ts";
+import { lagsByGroup } from "../../../../src/engine/broker/metrics/share_catalog.ts";
 
 Deno.test("share lag uses the leader's end offset while the local replica is out of sync, and is absent while unknown", () => {
   const states = [{ key: { groupId: "g", partition: 0 }, startOffset: 10, deliveryCompleteCount: 0 }];

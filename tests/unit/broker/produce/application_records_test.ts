@@ -1,12 +1,12 @@
 /** Brokers run what is in the topic of deployed applications, so each record there names who has really sent it. */
 
 import assert from "node:assert/strict";
-import { signedBatch } from "../../../../src/broker/produce/application_records.ts";
-import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
-import { SENT_BY } from "../../../../src/protocol/records/stream_applications.ts";
-import { BatchCursor } from "../../../../src/records/batch.ts";
-import { BatchBuilder, type BatchOptions } from "../../../../src/records/batch_builder.ts";
-import { recordsOf } from "../../../../src/records/record.ts";
+import { signedBatch } from "../../../../src/engine/broker/produce/application_records.ts";
+import { encodeUtf8, textOf } from "../../../../src/common/core/bytes/bytes.ts";
+import { SENT_BY } from "../../../../src/common/protocol/records/stream_applications.ts";
+import { BatchCursor } from "../../../../src/common/records/batch.ts";
+import { BatchBuilder, type BatchOptions } from "../../../../src/common/records/batch_builder.ts";
+import { recordsOf } from "../../../../src/common/records/record.ts";
 
 const alice = { type: "User", name: "alice" };
 

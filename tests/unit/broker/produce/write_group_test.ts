@@ -1,9 +1,9 @@
 /** A write group with several partitions, of which one fails. */
 
 import assert from "node:assert/strict";
-import type { Offer } from "../../../../src/broker/produce/admission.ts";
-import { WriteGroup } from "../../../../src/broker/produce/write_group.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
+import type { Offer } from "../../../../src/engine/broker/produce/admission.ts";
+import { WriteGroup } from "../../../../src/engine/broker/produce/write_group.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
 import { batchOf } from "../../../harness/log_world.ts";
 import { appendTo, replicaOn, stateOf } from "../../../harness/replica.ts";
 

@@ -1,10 +1,10 @@
 /** The end check that a leader repeats for a follower that was down during the election. */
 
 import assert from "node:assert/strict";
-import { checkEnd } from "../../../../src/broker/repair/end_check.ts";
-import type { ReplicaResponse } from "../../../../src/broker/repair/other_replicas.ts";
-import { nodeId } from "../../../../src/core/ids.ts";
-import { setPartitionLeaderEpoch } from "../../../../src/records/batch.ts";
+import { checkEnd } from "../../../../src/engine/broker/repair/end_check.ts";
+import type { ReplicaResponse } from "../../../../src/engine/broker/repair/other_replicas.ts";
+import { nodeId } from "../../../../src/common/core/ids.ts";
+import { setPartitionLeaderEpoch } from "../../../../src/common/records/batch.ts";
 import { batchOf } from "../../../harness/log_world.ts";
 import { appendTo, fetchFrom, replicaOn, stateOf } from "../../../harness/replica.ts";
 

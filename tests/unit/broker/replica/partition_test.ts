@@ -1,9 +1,9 @@
 /** How a leader moves the high watermark and wishes for ISRs, and how roles change (KIP-497, KIP-903, KIP-966). */
 
 import assert from "node:assert/strict";
-import type { Partition } from "../../../../src/broker/replica/partition.ts";
-import { nodeId } from "../../../../src/core/ids.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import type { Partition } from "../../../../src/engine/broker/replica/partition.ts";
+import { nodeId } from "../../../../src/common/core/ids.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { appendTo, fetchFrom, replicaOn, stateOf } from "../../../harness/replica.ts";
 import { batchOf } from "../../../harness/log_world.ts";
 

@@ -1,21 +1,21 @@
 /** Logs that cannot be opened, or not yet. */
 
 import assert from "node:assert/strict";
-import { MetadataCache } from "../../../../src/broker/metadata/metadata_cache.ts";
-import { type ReplicaEvents, ReplicaManager } from "../../../../src/broker/replica/replica_manager.ts";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { nodeId, type Uuid } from "../../../../src/core/ids.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
-import type { MetadataChange } from "../../../../src/metadata/change.ts";
+import { MetadataCache } from "../../../../src/engine/broker/metadata/metadata_cache.ts";
+import { type ReplicaEvents, ReplicaManager } from "../../../../src/engine/broker/replica/replica_manager.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { nodeId, type Uuid } from "../../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
+import type { MetadataChange } from "../../../../src/common/metadata/change.ts";
 import {
   type BrokerImage,
   emptyImage,
   type PartitionImage,
   type TopicImage,
-} from "../../../../src/metadata/image.ts";
-import { DiskError, type DiskErrorCode } from "../../../../src/platform/disk.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+} from "../../../../src/common/metadata/image.ts";
+import { DiskError, type DiskErrorCode } from "../../../../src/common/platform/disk.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import {
   manualPlatform,

@@ -1,12 +1,12 @@
 /** How wishes for other ISRs get to the controller, and what becomes of its answers (KIP-497, KIP-704). */
 
 import assert from "node:assert/strict";
-import { BrokerCounters } from "../../../../src/metrics/traffic.ts";
-import type { ControllerChannel } from "../../../../src/broker/controller_link/controller_channel.ts";
-import { IsrManager } from "../../../../src/broker/replication/isr_manager.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { AlterPartitionRequest } from "../../../../src/protocol/messages/56_alter_partition.ts";
+import { BrokerCounters } from "../../../../src/common/metrics/traffic.ts";
+import type { ControllerChannel } from "../../../../src/engine/broker/controller_link/controller_channel.ts";
+import { IsrManager } from "../../../../src/engine/broker/replication/isr_manager.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { AlterPartitionRequest } from "../../../../src/common/protocol/messages/56_alter_partition.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 import { appendTo, fetchFrom, replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
 import { NO_JITTER } from "../../../harness/no_jitter.ts";

@@ -1,26 +1,26 @@
 /** How a follower copies what its leader has, whatever the leader answers (KIP-227, KIP-279, KIP-595). */
 
 import assert from "node:assert/strict";
-import type { ReplicaResponse } from "../../../../src/broker/repair/other_replicas.ts";
-import type { Partition } from "../../../../src/broker/replica/partition.ts";
-import { LeaderFetcher } from "../../../../src/broker/replication/leader_fetcher.ts";
-import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { nodeId, type Uuid } from "../../../../src/core/ids.ts";
-import type { LogConfig } from "../../../../src/log/log_config.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { fetch, type FetchRequest, type FetchResponse } from "../../../../src/protocol/messages/01_fetch.ts";
-import { fetchSnapshot } from "../../../../src/protocol/messages/59_fetch_snapshot.ts";
-import { listOffsets } from "../../../../src/protocol/messages/02_list_offsets.ts";
-import { handlerTable } from "../../../../src/server/shared_apis/api_versions.ts";
-import { handler } from "../../../../src/server/handlers.ts";
-import { Server } from "../../../../src/server/server.ts";
+import type { ReplicaResponse } from "../../../../src/engine/broker/repair/other_replicas.ts";
+import type { Partition } from "../../../../src/engine/broker/replica/partition.ts";
+import { LeaderFetcher } from "../../../../src/engine/broker/replication/leader_fetcher.ts";
+import { ByteQuota } from "../../../../src/common/core/work/byte_quota.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { nodeId, type Uuid } from "../../../../src/common/core/ids.ts";
+import type { LogConfig } from "../../../../src/engine/log/log_config.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { fetch, type FetchRequest, type FetchResponse } from "../../../../src/common/protocol/messages/01_fetch.ts";
+import { fetchSnapshot } from "../../../../src/common/protocol/messages/59_fetch_snapshot.ts";
+import { listOffsets } from "../../../../src/common/protocol/messages/02_list_offsets.ts";
+import { handlerTable } from "../../../../src/engine/server/shared_apis/api_versions.ts";
+import { handler } from "../../../../src/engine/server/handlers.ts";
+import { Server } from "../../../../src/engine/server/server.ts";
 import { batchOf, ManualTime } from "../../../harness/log_world.ts";
 import { NO_JITTER } from "../../../harness/no_jitter.ts";
 import { replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
-import { LeaderContact } from "../../../../src/broker/replication/leader_contact.ts";
+import { LeaderContact } from "../../../../src/engine/broker/replication/leader_contact.ts";
 
 type Data = FetchResponse["responses"][number]["partitions"][number];
 

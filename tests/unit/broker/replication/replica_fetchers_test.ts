@@ -1,10 +1,10 @@
 /** `num.replica.fetchers` shares the partitions of a leader among several connections. */
 
 import assert from "node:assert/strict";
-import type { NodeId } from "../../../../src/core/ids.ts";
-import type { Partition } from "../../../../src/broker/replica/partition.ts";
-import type { LeaderFetcher } from "../../../../src/broker/replication/leader_fetcher.ts";
-import { ReplicaFetchers } from "../../../../src/broker/replication/replica_fetchers.ts";
+import type { NodeId } from "../../../../src/common/core/ids.ts";
+import type { Partition } from "../../../../src/engine/broker/replica/partition.ts";
+import type { LeaderFetcher } from "../../../../src/engine/broker/replication/leader_fetcher.ts";
+import { ReplicaFetchers } from "../../../../src/engine/broker/replication/replica_fetchers.ts";
 
 /** What {@link ReplicaFetchers} uses of a fetcher. */
 class Fetcher {

@@ -1,9 +1,9 @@
 /** The bucket of the replication quota, and which replicas it is for (KIP-73). */
 
 import assert from "node:assert/strict";
-import { throttledSides } from "../../../../src/broker/replication/replication_quota.ts";
-import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
-import type { TopicConfig } from "../../../../src/config/table.ts";
+import { throttledSides } from "../../../../src/engine/broker/replication/replication_quota.ts";
+import { ByteQuota } from "../../../../src/common/core/work/byte_quota.ts";
+import type { TopicConfig } from "../../../../src/common/config/table.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
 function quotaOf(rate: number) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { DeadLetterWriter } from "../../../../src/broker/shares/dead_letters.ts";
-import { DeadLetterConfig } from "../../../../src/core/dead_letters.ts";
+import { DeadLetterWriter } from "../../../../src/engine/broker/shares/dead_letters.ts";
+import { DeadLetterConfig } from "../../../../src/common/core/dead_letters.ts";
 import { Prng } from "../../../simulator/prng.ts";
 
 Deno.test("each dead-letter record gets five write attempts, even after an earlier record was dropped", async () => {

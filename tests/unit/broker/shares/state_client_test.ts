@@ -1,9 +1,9 @@
 /** The requests for the state of a share group with many partitions. */
 
 import assert from "node:assert/strict";
-import { StateClient } from "../../../../src/broker/shares/state_client.ts";
-import type { ShareKey } from "../../../../src/coordinator/share/state_requests.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
+import { StateClient } from "../../../../src/engine/broker/shares/state_client.ts";
+import type { ShareKey } from "../../../../src/engine/coordinator/share/state_requests.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { testPlatform } from "../../../harness/platform.ts";
 
 Deno.test("the states of many share partitions are requested in parts, and returned in order", async () => {

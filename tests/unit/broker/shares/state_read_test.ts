@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { readState } from "../../../../src/broker/shares/state_read.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { readState } from "../../../../src/engine/broker/shares/state_read.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 
 Deno.test("lost share state is not reinitialized while the log start offset is unknown: the read gets COORDINATOR_NOT_AVAILABLE", async () => {
   const starts: number[] = [];

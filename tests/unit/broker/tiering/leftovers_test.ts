@@ -1,19 +1,19 @@
 /** What a store has of topics that were deleted while nobody could remove it. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import type { NodeId, Uuid } from "../../../../src/core/ids.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import type { MetadataCache } from "../../../../src/broker/metadata/metadata_cache.ts";
-import type { ReplicaManager } from "../../../../src/broker/replica/replica_manager.ts";
-import type { Partition } from "../../../../src/broker/replica/partition.ts";
-import type { MetadataChange } from "../../../../src/metadata/change.ts";
-import { Leftovers } from "../../../../src/broker/tiering/leftovers.ts";
-import { FolderStore } from "../../../../src/tier/store/folder_store.ts";
-import { MarkedStore } from "../../../../src/tier/store/marked_store.ts";
-import { contentOf, StoreError } from "../../../../src/tier/store/object_store.ts";
-import { StoreNote } from "../../../../src/tier/store/store_note.ts";
-import { StoreScheduler } from "../../../../src/tier/store_scheduler.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import type { NodeId, Uuid } from "../../../../src/common/core/ids.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import type { MetadataCache } from "../../../../src/engine/broker/metadata/metadata_cache.ts";
+import type { ReplicaManager } from "../../../../src/engine/broker/replica/replica_manager.ts";
+import type { Partition } from "../../../../src/engine/broker/replica/partition.ts";
+import type { MetadataChange } from "../../../../src/common/metadata/change.ts";
+import { Leftovers } from "../../../../src/engine/broker/tiering/leftovers.ts";
+import { FolderStore } from "../../../../src/engine/tier/store/folder_store.ts";
+import { MarkedStore } from "../../../../src/engine/tier/store/marked_store.ts";
+import { contentOf, StoreError } from "../../../../src/engine/tier/store/object_store.ts";
+import { StoreNote } from "../../../../src/engine/tier/store/store_note.ts";
+import { StoreScheduler } from "../../../../src/engine/tier/store_scheduler.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { manualPlatform, ManualTime } from "../../../harness/log_world.ts";
 import { soleWriter } from "../../../harness/store_permissions.ts";

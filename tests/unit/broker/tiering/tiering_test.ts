@@ -1,15 +1,15 @@
 /** What a broker's partitions have of their store from its start to its end. */
 
 import assert from "node:assert/strict";
-import { MetadataCache } from "../../../../src/broker/metadata/metadata_cache.ts";
-import type { ReplicaManager } from "../../../../src/broker/replica/replica_manager.ts";
-import { Tiering } from "../../../../src/broker/tiering/tiering.ts";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { nodeId } from "../../../../src/core/ids.ts";
-import { type ObjectStore, StoreError } from "../../../../src/tier/store/object_store.ts";
-import type { LogConfig } from "../../../../src/log/log_config.ts";
-import type { MetadataChange } from "../../../../src/metadata/change.ts";
+import { MetadataCache } from "../../../../src/engine/broker/metadata/metadata_cache.ts";
+import type { ReplicaManager } from "../../../../src/engine/broker/replica/replica_manager.ts";
+import { Tiering } from "../../../../src/engine/broker/tiering/tiering.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { nodeId } from "../../../../src/common/core/ids.ts";
+import { type ObjectStore, StoreError } from "../../../../src/engine/tier/store/object_store.ts";
+import type { LogConfig } from "../../../../src/engine/log/log_config.ts";
+import type { MetadataChange } from "../../../../src/common/metadata/change.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { until } from "../../../harness/eventually.ts";
 import { manualPlatform } from "../../../harness/log_world.ts";

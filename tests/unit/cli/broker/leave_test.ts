@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { cancelDecommission, decommissionSelf } from "../../../../src/cli/shared/node/leave.ts";
 import type { Run } from "../../../../src/cli/shared/node/run.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
-import { incrementalAlterConfigs } from "../../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
+import { incrementalAlterConfigs } from "../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { temporaryDirectory } from "../../../harness/broker.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 import { FakeProcess } from "../fake_process.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { stopRequests } from "../../../../src/cli/shared/node/run.ts";
 import type { CliContext } from "../../../../src/cli/context.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
 
 Deno.test("two signals in quick succession stop a broker cleanly, and a later signal forces an exit with code 130", async () => {
   let nowMs = 0;

@@ -1,9 +1,9 @@
 /** `sluice cluster disks --move` while a broker restarts, gives up a move, or has no room. */
 
 import assert from "node:assert/strict";
-import { describeConfigs } from "../../../../src/protocol/messages/32_describe_configs.ts";
-import { alterReplicaLogDirs } from "../../../../src/protocol/messages/34_alter_replica_log_dirs.ts";
-import { describeLogDirs } from "../../../../src/protocol/messages/35_describe_log_dirs.ts";
+import { describeConfigs } from "../../../../src/common/protocol/messages/32_describe_configs.ts";
+import { alterReplicaLogDirs } from "../../../../src/common/protocol/messages/34_alter_replica_log_dirs.ts";
+import { describeLogDirs } from "../../../../src/common/protocol/messages/35_describe_log_dirs.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 import { runProgram } from "../fake_process.ts";
 

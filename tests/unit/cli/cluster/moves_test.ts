@@ -1,8 +1,8 @@
 /** Moves of replicas as people and as Kafka's files write them. */
 
 import assert from "node:assert/strict";
-import { UsageError } from "../../../../src/core/errors.ts";
-import { parseRate } from "../../../../src/config/units.ts";
+import { UsageError } from "../../../../src/common/core/errors.ts";
+import { parseRate } from "../../../../src/common/config/units.ts";
 import { parsePlan, parseReplicasWanted, summaryOfMoves } from "../../../../src/cli/shared/moves/moves.ts";
 import { parsePartition } from "../../../../src/cli/cluster/elect.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { printOverview } from "../../../../src/cli/shared/moves/overview_output.ts";
-import type { ClusterStatus } from "../../../../src/admin/cluster/status.ts";
+import type { ClusterStatus } from "../../../../src/tools/admin/cluster/status.ts";
 import { FakeProcess, platformWith } from "../fake_process.ts";
 
 async function headingFor(machines: readonly string[]): Promise<string> {

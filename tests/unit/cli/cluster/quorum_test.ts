@@ -1,10 +1,10 @@
 /** `sluice cluster quorum` while the leadership of the controllers changes. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { describeQuorum } from "../../../../src/protocol/messages/55_describe_quorum.ts";
-import { addRaftVoter } from "../../../../src/protocol/messages/80_add_raft_voter.ts";
-import { removeRaftVoter } from "../../../../src/protocol/messages/81_remove_raft_voter.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { describeQuorum } from "../../../../src/common/protocol/messages/55_describe_quorum.ts";
+import { addRaftVoter } from "../../../../src/common/protocol/messages/80_add_raft_voter.ts";
+import { removeRaftVoter } from "../../../../src/common/protocol/messages/81_remove_raft_voter.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 import { runProgram } from "../fake_process.ts";
 

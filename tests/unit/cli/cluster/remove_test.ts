@@ -1,13 +1,13 @@
 /** `sluice cluster remove` while connections break. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { describeConfigs } from "../../../../src/protocol/messages/32_describe_configs.ts";
-import { describeLogDirs } from "../../../../src/protocol/messages/35_describe_log_dirs.ts";
-import { listPartitionReassignments } from "../../../../src/protocol/messages/46_list_partition_reassignments.ts";
-import { describeQuorum } from "../../../../src/protocol/messages/55_describe_quorum.ts";
-import { describeCluster } from "../../../../src/protocol/messages/60_describe_cluster.ts";
-import { unregisterBroker } from "../../../../src/protocol/messages/64_unregister_broker.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { describeConfigs } from "../../../../src/common/protocol/messages/32_describe_configs.ts";
+import { describeLogDirs } from "../../../../src/common/protocol/messages/35_describe_log_dirs.ts";
+import { listPartitionReassignments } from "../../../../src/common/protocol/messages/46_list_partition_reassignments.ts";
+import { describeQuorum } from "../../../../src/common/protocol/messages/55_describe_quorum.ts";
+import { describeCluster } from "../../../../src/common/protocol/messages/60_describe_cluster.ts";
+import { unregisterBroker } from "../../../../src/common/protocol/messages/64_unregister_broker.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 import { runProgram } from "../fake_process.ts";
 

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { SeverableNetwork } from "../../../../src/cli/demo/severable_network.ts";
-import { systemTimers } from "../../../../src/platform/adapters/system_time.ts";
-import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
-import type { Connection } from "../../../../src/platform/network/network.ts";
+import { systemTimers } from "../../../../src/common/platform/adapters/system_time.ts";
+import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
+import type { Connection } from "../../../../src/common/platform/network/network.ts";
 
 const HOST = "127.0.0.1";
 const PEERS = 1_001;

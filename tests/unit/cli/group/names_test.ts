@@ -1,11 +1,11 @@
 /** Partitions, members and positions as people write and read them in the group commands. */
 
 import assert from "node:assert/strict";
-import { membersInWords } from "../../../../src/admin/groups/change.ts";
+import { membersInWords } from "../../../../src/tools/admin/groups/change.ts";
 import { parseResetPosition } from "../../../../src/cli/group/reset.ts";
 import { parseChosenTopic, shortPartitions } from "../../../../src/cli/shared/group_names.ts";
-import { UsageError } from "../../../../src/core/errors.ts";
-import { shortMemberId } from "../../../../src/core/text/member_ids.ts";
+import { UsageError } from "../../../../src/common/core/errors.ts";
+import { shortMemberId } from "../../../../src/common/core/text/member_ids.ts";
 
 Deno.test("group names: topic arguments such as orders and orders:0,2-4 are parsed, and malformed partition lists are refused", () => {
   assert.deepEqual(parseChosenTopic("orders"), { topic: "orders", partitions: [] });

@@ -3,9 +3,9 @@ import { fileURLToPath } from "node:url";
 import { batch } from "../../../harness/batches.ts";
 import { runCommand } from "../../../harness/command.ts";
 import { oldRecordsOf } from "../../records/old_records.ts";
-import { MetadataVersion } from "../../../../src/metadata/features.ts";
-import { mirrorRecord } from "../../../../src/metadata/mirrors.ts";
-import { encodeMetadataRecord, type MetadataRecordDraft } from "../../../../src/metadata/record_codec.ts";
+import { MetadataVersion } from "../../../../src/common/metadata/features.ts";
+import { mirrorRecord } from "../../../../src/common/metadata/mirrors.ts";
+import { encodeMetadataRecord, type MetadataRecordDraft } from "../../../../src/common/metadata/record_codec.ts";
 
 const golden = fileURLToPath(new URL("../../../golden/kafka_data_dir", import.meta.url));
 
@@ -120,7 +120,7 @@ Deno.test("dump: a corrupt batch is reported with its byte position and exit cod
 Deno.test("dump: invalid compressed data is reported as corruption although the checksum is valid", async () => {
   await inDirectory(async (directory) => {
     const path = `${directory}/00000000000000000000.log`;
-    const { writeCrc } = await import("../../../../src/records/batch.ts");
+    const { writeCrc } = await import("../../../../src/common/records/batch.ts");
     const broken = batch([{ ...at, value: "x".repeat(500) }], { compression: "gzip" });
     broken[61]! ^= 0xff;
     writeCrc(broken, 0);

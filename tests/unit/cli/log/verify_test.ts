@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { copyTree } from "../../../harness/copy_tree.ts";
 import { type CommandResult, runCommand } from "../../../harness/command.ts";
 import { goldenFiles } from "../../../harness/kafka_data_dir.ts";
-import { batches as batchesIn, setBaseOffset } from "../../../../src/records/batch.ts";
+import { batches as batchesIn, setBaseOffset } from "../../../../src/common/records/batch.ts";
 import { batchAt, type BatchPlace } from "../../../harness/log_world.ts";
 import { oldFormats, oldRecordsOf } from "../../records/old_records.ts";
 

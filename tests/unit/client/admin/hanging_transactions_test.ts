@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { findHanging } from "../../../../src/client/admin/transactions.ts";
 import type { Cluster } from "../../../../src/client/cluster.ts";
-import { describeProducers } from "../../../../src/protocol/messages/61_describe_producers.ts";
+import { describeProducers } from "../../../../src/common/protocol/messages/61_describe_producers.ts";
 
 /** A partition whose open transaction begins at the given offsets, one after the other, and that no coordinator knows. */
 function clusterWith(startOffsets: readonly number[]): Cluster {

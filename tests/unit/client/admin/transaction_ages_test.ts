@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { listTransactions } from "../../../../src/client/admin/transactions.ts";
-import { findCoordinator } from "../../../../src/protocol/messages/10_find_coordinator.ts";
-import { describeTransactions } from "../../../../src/protocol/messages/65_describe_transactions.ts";
-import { listTransactions as listApi } from "../../../../src/protocol/messages/66_list_transactions.ts";
+import { findCoordinator } from "../../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { describeTransactions } from "../../../../src/common/protocol/messages/65_describe_transactions.ts";
+import { listTransactions as listApi } from "../../../../src/common/protocol/messages/66_list_transactions.ts";
 import { FakeCluster } from "../fake_cluster.ts";
 
 Deno.test("transactions are filtered by age even if the broker has only version 0 of ListTransactions", async () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { readFrames } from "../../../../src/client/connection/frame_reader.ts";
-import { DecodeError } from "../../../../src/core/errors.ts";
-import { type Connection, NetworkError } from "../../../../src/platform/network/network.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
+import { type Connection, NetworkError } from "../../../../src/common/platform/network/network.ts";
 
 /** A connection whose reads give the bytes in parts of these sizes, over and over. */
 function streamOf(bytes: Uint8Array, parts: readonly number[], hasChunks: boolean): Connection {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { DecodeError } from "../../../../src/core/errors.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
 import {
   decodeAssignment,
   decodeSubscription,

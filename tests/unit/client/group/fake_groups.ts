@@ -3,24 +3,24 @@
  * broker, and answers with an error code when a test wants one.
  */
 
-import { GroupShard } from "../../../../src/coordinator/group/group_shard.ts";
+import { GroupShard } from "../../../../src/engine/coordinator/group/group_shard.ts";
 import {
   type Effects,
   type GroupEvent,
   type GroupRequest,
   type GroupResponse,
-} from "../../../../src/coordinator/group/types.ts";
+} from "../../../../src/engine/coordinator/group/types.ts";
 import { defaultGroupConfig } from "../../../harness/group_config.ts";
-import { refuseGroupRequest } from "../../../../src/coordinator/group/refusal.ts";
-import type { Timer } from "../../../../src/platform/platform.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { offsetCommit } from "../../../../src/protocol/messages/08_offset_commit.ts";
-import { offsetFetch } from "../../../../src/protocol/messages/09_offset_fetch.ts";
-import { findCoordinator } from "../../../../src/protocol/messages/10_find_coordinator.ts";
-import { joinGroup } from "../../../../src/protocol/messages/11_join_group.ts";
-import { heartbeat } from "../../../../src/protocol/messages/12_heartbeat.ts";
-import { leaveGroup } from "../../../../src/protocol/messages/13_leave_group.ts";
-import { syncGroup } from "../../../../src/protocol/messages/14_sync_group.ts";
+import { refuseGroupRequest } from "../../../../src/engine/coordinator/group/refusal.ts";
+import type { Timer } from "../../../../src/common/platform/platform.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { offsetCommit } from "../../../../src/common/protocol/messages/08_offset_commit.ts";
+import { offsetFetch } from "../../../../src/common/protocol/messages/09_offset_fetch.ts";
+import { findCoordinator } from "../../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { joinGroup } from "../../../../src/common/protocol/messages/11_join_group.ts";
+import { heartbeat } from "../../../../src/common/protocol/messages/12_heartbeat.ts";
+import { leaveGroup } from "../../../../src/common/protocol/messages/13_leave_group.ts";
+import { syncGroup } from "../../../../src/common/protocol/messages/14_sync_group.ts";
 import { runningTime } from "../../../harness/running_time.ts";
 import { FakeCluster } from "../fake_cluster.ts";
 

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { Cluster } from "../../../../src/client/cluster.ts";
 import { GroupAdmin, listGroups } from "../../../../src/client/group/group_admin.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { listGroups as listGroupsApi } from "../../../../src/protocol/messages/16_list_groups.ts";
-import { deleteGroups } from "../../../../src/protocol/messages/42_delete_groups.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { listGroups as listGroupsApi } from "../../../../src/common/protocol/messages/16_list_groups.ts";
+import { deleteGroups } from "../../../../src/common/protocol/messages/42_delete_groups.ts";
 import { FakeGroups } from "./fake_groups.ts";
 
 Deno.test("group admin: a failed group deletion returns the broker's error code and error message (KIP-1331)", async () => {

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { BrokerError } from "../../../../src/client/errors.ts";
-import { ErrorCode, errorInfo } from "../../../../src/protocol/error_codes.ts";
-import { joinGroup } from "../../../../src/protocol/messages/11_join_group.ts";
+import { ErrorCode, errorInfo } from "../../../../src/common/protocol/error_codes.ts";
+import { joinGroup } from "../../../../src/common/protocol/messages/11_join_group.ts";
 import { until } from "../../../harness/eventually.ts";
 import { append, groupTest } from "./members.ts";
 

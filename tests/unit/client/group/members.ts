@@ -3,8 +3,8 @@
 import type { Cluster } from "../../../../src/client/cluster.ts";
 import { GroupConsumer } from "../../../../src/client/group/member/group_consumer.ts";
 import type { GroupConsumerOptions } from "../../../../src/client/group/member/options.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
 import { endOffsetOf } from "../fake_cluster.ts";
 import { until } from "../../../harness/eventually.ts";
 import { shown } from "./assignors/members.ts";

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { ShareMembership } from "../../../../src/client/share/membership.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { findCoordinator } from "../../../../src/protocol/messages/10_find_coordinator.ts";
-import { shareGroupHeartbeat } from "../../../../src/protocol/messages/76_share_group_heartbeat.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { findCoordinator } from "../../../../src/common/protocol/messages/10_find_coordinator.ts";
+import { shareGroupHeartbeat } from "../../../../src/common/protocol/messages/76_share_group_heartbeat.ts";
 import { until } from "../../../harness/eventually.ts";
 import { FakeCluster } from "../fake_cluster.ts";
 

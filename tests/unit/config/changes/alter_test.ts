@@ -7,7 +7,7 @@ import {
   validateBrokerSettings,
   validateGroupSettings,
   validateTopicSettings,
-} from "../../../../src/config/changes/alter.ts";
+} from "../../../../src/common/config/changes/alter.ts";
 
 const topic = (settings: Record<string, string | null>) =>
   validateTopicSettings(new Map(Object.entries(settings)));

@@ -1,14 +1,14 @@
 // What DescribeConfigs says beyond the golden answers of tests/golden/kafka_configs.json.
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import {
   type ConfigRow,
   ConfigSource,
   describeBroker,
   describeGroup,
   describeTopic,
-} from "../../../../src/config/changes/describe.ts";
+} from "../../../../src/common/config/changes/describe.ts";
 
 function rowOf(rows: readonly ConfigRow[], name: string): ConfigRow {
   const row = rows.find((one) => one.name === name);

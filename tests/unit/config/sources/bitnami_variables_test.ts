@@ -1,10 +1,10 @@
 /** Logins and TLS as compose files for Bitnami's image set them. */
 
 import assert from "node:assert/strict";
-import { listenerSetting } from "../../../../src/config/listeners/listener_settings.ts";
-import { loadConfig } from "../../../../src/config/sources/load.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/utf8.ts";
-import { parseJaas } from "../../../../src/security/sasl/jaas.ts";
+import { listenerSetting } from "../../../../src/common/config/listeners/listener_settings.ts";
+import { loadConfig } from "../../../../src/common/config/sources/load.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/utf8.ts";
+import { parseJaas } from "../../../../src/common/security/sasl/jaas.ts";
 
 function load(environment: Record<string, string>, files: Readonly<Record<string, string>> = {}) {
   return loadConfig({

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { loadConfig } from "../../../../src/config/sources/load.ts";
+import { loadConfig } from "../../../../src/common/config/sources/load.ts";
 
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 const SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required";

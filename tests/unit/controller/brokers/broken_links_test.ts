@@ -1,10 +1,10 @@
 /** The reports of followers that cannot connect to a leader. */
 
 import assert from "node:assert/strict";
-import type { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { BrokenLinks } from "../../../../src/controller/brokers/broken_links.ts";
-import type { NodeId } from "../../../../src/core/ids.ts";
-import type { MetadataImage } from "../../../../src/metadata/image.ts";
+import type { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { BrokenLinks } from "../../../../src/engine/controller/brokers/broken_links.ts";
+import type { NodeId } from "../../../../src/common/core/ids.ts";
+import type { MetadataImage } from "../../../../src/common/metadata/image.ts";
 
 Deno.test("the report of a follower ends when that follower is fenced or removed", () => {
   const [leader, follower] = [1 as NodeId, 2 as NodeId];

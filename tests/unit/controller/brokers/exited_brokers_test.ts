@@ -1,13 +1,13 @@
 /** Brokers whose processes are gone are found out at once, without the session timeout of KIP-631. */
 
 import assert from "node:assert/strict";
-import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
-import type { Listener } from "../../../../src/platform/network/network.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { brokerRegistration } from "../../../../src/protocol/messages/62_broker_registration.ts";
-import { SUPPORTED_FEATURES } from "../../../../src/metadata/features.ts";
-import { featureRanges } from "../../../../src/metadata/replay/image_snapshot.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
+import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
+import type { Listener } from "../../../../src/common/platform/network/network.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { brokerRegistration } from "../../../../src/common/protocol/messages/62_broker_registration.ts";
+import { SUPPORTED_FEATURES } from "../../../../src/common/metadata/features.ts";
+import { featureRanges } from "../../../../src/common/metadata/replay/image_snapshot.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { World } from "../world.ts";
 
 /** A controller and brokers that listen, as long as their processes live. */

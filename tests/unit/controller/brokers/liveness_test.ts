@@ -7,7 +7,7 @@ import {
   type LivenessEvent,
   type LivenessFacts,
   stepLiveness,
-} from "../../../../src/controller/brokers/liveness.ts";
+} from "../../../../src/engine/controller/brokers/liveness.ts";
 
 /** Watches a broker from time 0 on, and steps it only at its own deadlines. */
 function watch(given: Partial<LivenessFacts> = {}, { isFormerLeader = false } = {}) {

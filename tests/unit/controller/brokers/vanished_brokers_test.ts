@@ -1,7 +1,7 @@
 /** Brokers that vanish without a word: what others say of them counts only where the controller hears nothing either. */
 
 import assert from "node:assert/strict";
-import { nodeId } from "../../../../src/core/ids.ts";
+import { nodeId } from "../../../../src/common/core/ids.ts";
 import { World } from "../world.ts";
 
 async function startCluster() {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { topicConfigs } from "../../../../src/metadata/image.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { createTopics } from "../../../../src/protocol/messages/19_create_topics.ts";
+import { topicConfigs } from "../../../../src/common/metadata/image.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { createTopics } from "../../../../src/common/protocol/messages/19_create_topics.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { World } from "../world.ts";
 

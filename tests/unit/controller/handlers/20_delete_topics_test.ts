@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { topicConfigs } from "../../../../src/metadata/image.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { deleteTopics } from "../../../../src/protocol/messages/20_delete_topics.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { topicConfigs } from "../../../../src/common/metadata/image.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { deleteTopics } from "../../../../src/common/protocol/messages/20_delete_topics.ts";
 import { World } from "../world.ts";
 
 Deno.test("topics are deleted by name and by id, with their configs (KIP-516)", async () => {

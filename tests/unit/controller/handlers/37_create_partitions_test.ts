@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { createPartitions } from "../../../../src/protocol/messages/37_create_partitions.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { createPartitions } from "../../../../src/common/protocol/messages/37_create_partitions.ts";
 import { World } from "../world.ts";
-import { alterPartitionReassignments } from "../../../../src/protocol/messages/45_alter_partition_reassignments.ts";
+import { alterPartitionReassignments } from "../../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 
 function growTo(name: string, count: number, assignments: number[][] | null = null) {
   return { name, count, assignments: assignments?.map((brokerIds) => ({ brokerIds })) ?? null };

@@ -1,8 +1,8 @@
 /** Elections that cannot be say of which topic and partition, as kafka-leader-election prints it (KIP-460). */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { electLeaders } from "../../../../src/protocol/messages/43_elect_leaders.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { electLeaders } from "../../../../src/common/protocol/messages/43_elect_leaders.ts";
 import { World } from "../world.ts";
 
 Deno.test("elect leaders: a nonexistent topic or partition gets an error", async () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { brokerConfigs, topicConfigs } from "../../../../src/metadata/image.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { alterConfigs } from "../../../../src/protocol/messages/33_alter_configs.ts";
-import { incrementalAlterConfigs } from "../../../../src/protocol/messages/44_incremental_alter_configs.ts";
+import { brokerConfigs, topicConfigs } from "../../../../src/common/metadata/image.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { alterConfigs } from "../../../../src/common/protocol/messages/33_alter_configs.ts";
+import { incrementalAlterConfigs } from "../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { World } from "../world.ts";
 
 const TOPIC = 2;

@@ -1,9 +1,9 @@
 /** AlterUserScramCredentials and DescribeUserScramCredentials (KIP-554), with the refusals of Kafka's controller. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { describeUserScramCredentials } from "../../../../src/protocol/messages/50_describe_user_scram_credentials.ts";
-import { alterUserScramCredentials } from "../../../../src/protocol/messages/51_alter_user_scram_credentials.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { describeUserScramCredentials } from "../../../../src/common/protocol/messages/50_describe_user_scram_credentials.ts";
+import { alterUserScramCredentials } from "../../../../src/common/protocol/messages/51_alter_user_scram_credentials.ts";
 import { World } from "../world.ts";
 
 const upsertion = (name: string, changed: { mechanism?: number; iterations?: number } = {}) => ({

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { electLeaders } from "../../../../src/protocol/messages/43_elect_leaders.ts";
-import { alterPartitionReassignments } from "../../../../src/protocol/messages/45_alter_partition_reassignments.ts";
-import { listPartitionReassignments } from "../../../../src/protocol/messages/46_list_partition_reassignments.ts";
-import { alterPartition } from "../../../../src/protocol/messages/56_alter_partition.ts";
-import { assignReplicasToDirs } from "../../../../src/protocol/messages/73_assign_replicas_to_dirs.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { electLeaders } from "../../../../src/common/protocol/messages/43_elect_leaders.ts";
+import { alterPartitionReassignments } from "../../../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
+import { listPartitionReassignments } from "../../../../src/common/protocol/messages/46_list_partition_reassignments.ts";
+import { alterPartition } from "../../../../src/common/protocol/messages/56_alter_partition.ts";
+import { assignReplicasToDirs } from "../../../../src/common/protocol/messages/73_assign_replicas_to_dirs.ts";
 import { World } from "../world.ts";
 
 /** Three brokers and a topic on them; the epochs of the brokers. */

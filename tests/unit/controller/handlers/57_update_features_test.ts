@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { brokerConfigs, ConfigResourceType } from "../../../../src/metadata/image.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { incrementalAlterConfigs } from "../../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { describeQuorum } from "../../../../src/protocol/messages/55_describe_quorum.ts";
-import { updateFeatures } from "../../../../src/protocol/messages/57_update_features.ts";
-import { describeCluster } from "../../../../src/protocol/messages/60_describe_cluster.ts";
+import { brokerConfigs, ConfigResourceType } from "../../../../src/common/metadata/image.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { incrementalAlterConfigs } from "../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { describeQuorum } from "../../../../src/common/protocol/messages/55_describe_quorum.ts";
+import { updateFeatures } from "../../../../src/common/protocol/messages/57_update_features.ts";
+import { describeCluster } from "../../../../src/common/protocol/messages/60_describe_cluster.ts";
 import { World } from "../world.ts";
 
 function update(world: World, features: [string, number, number][], validateOnly = false) {

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import type { NodeId } from "../../../../src/core/ids.ts";
-import { SUPPORTED_FEATURES } from "../../../../src/metadata/features.ts";
-import { featureRanges } from "../../../../src/metadata/replay/image_snapshot.ts";
-import { isRemoved } from "../../../../src/metadata/removed_nodes.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { brokerRegistration } from "../../../../src/protocol/messages/62_broker_registration.ts";
-import { addRaftVoter } from "../../../../src/protocol/messages/80_add_raft_voter.ts";
-import { unregisterBroker } from "../../../../src/protocol/messages/64_unregister_broker.ts";
+import type { NodeId } from "../../../../src/common/core/ids.ts";
+import { SUPPORTED_FEATURES } from "../../../../src/common/metadata/features.ts";
+import { featureRanges } from "../../../../src/common/metadata/replay/image_snapshot.ts";
+import { isRemoved } from "../../../../src/common/metadata/removed_nodes.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { brokerRegistration } from "../../../../src/common/protocol/messages/62_broker_registration.ts";
+import { addRaftVoter } from "../../../../src/common/protocol/messages/80_add_raft_voter.ts";
+import { unregisterBroker } from "../../../../src/common/protocol/messages/64_unregister_broker.ts";
 import { NODE, World } from "../world.ts";
 
 const SESSION_MS = 9000;

@@ -1,8 +1,8 @@
 /** Brokers that stop: what they lead goes to others first, and nobody is left with too few replicas (KIP-631). */
 
 import assert from "node:assert/strict";
-import type { NodeId, Uuid } from "../../../../src/core/ids.ts";
-import { alterPartition } from "../../../../src/protocol/messages/56_alter_partition.ts";
+import type { NodeId, Uuid } from "../../../../src/common/core/ids.ts";
+import { alterPartition } from "../../../../src/common/protocol/messages/56_alter_partition.ts";
 import { World } from "../world.ts";
 
 /** Three brokers, and a topic that needs two of its three replicas in sync; broker 1 is out of sync. */

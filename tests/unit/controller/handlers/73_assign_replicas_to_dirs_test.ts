@@ -1,13 +1,13 @@
 /** Replicas and the log directories of their brokers (KIP-858). */
 
 import assert from "node:assert/strict";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { brokerHeartbeat } from "../../../../src/protocol/messages/63_broker_heartbeat.ts";
-import { assignReplicasToDirs } from "../../../../src/protocol/messages/73_assign_replicas_to_dirs.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { brokerHeartbeat } from "../../../../src/common/protocol/messages/63_broker_heartbeat.ts";
+import { assignReplicasToDirs } from "../../../../src/common/protocol/messages/73_assign_replicas_to_dirs.ts";
 import { NODE, World } from "../world.ts";
 import { Brokers } from "../brokers.ts";
-import { LOST_DIRECTORY } from "../../../../src/metadata/directories.ts";
+import { LOST_DIRECTORY } from "../../../../src/common/metadata/directories.ts";
 
 /** Two brokers with two directories each, and a topic on both; the first one leads. */
 async function twoDisks() {

@@ -1,14 +1,14 @@
 /** Controllers that are gone for good are forgotten (KIP-1312), and tell configs themselves (KIP-919). */
 
 import assert from "node:assert/strict";
-import type { NodeId } from "../../../../src/core/ids.ts";
-import { SUPPORTED_FEATURES } from "../../../../src/metadata/features.ts";
-import { featureRanges } from "../../../../src/metadata/replay/image_snapshot.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { describeConfigs } from "../../../../src/protocol/messages/32_describe_configs.ts";
-import { incrementalAlterConfigs } from "../../../../src/protocol/messages/44_incremental_alter_configs.ts";
-import { controllerRegistration } from "../../../../src/protocol/messages/70_controller_registration.ts";
-import { unregisterController } from "../../../../src/protocol/messages/94_unregister_controller.ts";
+import type { NodeId } from "../../../../src/common/core/ids.ts";
+import { SUPPORTED_FEATURES } from "../../../../src/common/metadata/features.ts";
+import { featureRanges } from "../../../../src/common/metadata/replay/image_snapshot.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { describeConfigs } from "../../../../src/common/protocol/messages/32_describe_configs.ts";
+import { incrementalAlterConfigs } from "../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { controllerRegistration } from "../../../../src/common/protocol/messages/70_controller_registration.ts";
+import { unregisterController } from "../../../../src/common/protocol/messages/94_unregister_controller.ts";
 import { NODE, World } from "../world.ts";
 
 Deno.test("UnregisterController removes a stopped controller, and returns an error for the active controller or an unknown one", async () => {

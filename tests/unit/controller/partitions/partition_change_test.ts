@@ -4,14 +4,14 @@ import {
   type ChangeContext,
   partitionChange,
   type PartitionTarget,
-} from "../../../../src/controller/partitions/partition_change.ts";
-import { cancelReassignment, startReassignment } from "../../../../src/controller/partitions/reassignment.ts";
-import type { LeaderEpoch, NodeId, Uuid } from "../../../../src/core/ids.ts";
-import { changePartition } from "../../../../src/metadata/replay/apply_topics.ts";
-import { LOST_DIRECTORY } from "../../../../src/metadata/directories.ts";
-import { LATEST_METADATA_VERSION, MetadataVersion } from "../../../../src/metadata/features.ts";
-import type { PartitionImage } from "../../../../src/metadata/image.ts";
-import { normalizeMetadataRecord } from "../../../../src/metadata/record_codec.ts";
+} from "../../../../src/engine/controller/partitions/partition_change.ts";
+import { cancelReassignment, startReassignment } from "../../../../src/engine/controller/partitions/reassignment.ts";
+import type { LeaderEpoch, NodeId, Uuid } from "../../../../src/common/core/ids.ts";
+import { changePartition } from "../../../../src/common/metadata/replay/apply_topics.ts";
+import { LOST_DIRECTORY } from "../../../../src/common/metadata/directories.ts";
+import { LATEST_METADATA_VERSION, MetadataVersion } from "../../../../src/common/metadata/features.ts";
+import type { PartitionImage } from "../../../../src/common/metadata/image.ts";
+import { normalizeMetadataRecord } from "../../../../src/common/metadata/record_codec.ts";
 
 const DIRECTORY = "dddddddddddddddddddddA" as Uuid;
 const ids = (...list: number[]) => list as NodeId[];

@@ -1,9 +1,9 @@
 /** Groups with members of both protocols (KIP-848), and how they change from one to the other. */
 
 import assert from "node:assert/strict";
-import type { DeletedGroup, ListedGroup } from "../../../../src/coordinator/group/types.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";
+import type { DeletedGroup, ListedGroup } from "../../../../src/engine/coordinator/group/types.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { JoinGroupResponse } from "../../../../src/common/protocol/messages/11_join_group.ts";
 import { defaultGroupConfig } from "../../../harness/group_config.ts";
 import { ClassicMember, ConsumerWorld, GROUP, Member, topicsOf } from "./consumer_world.ts";
 

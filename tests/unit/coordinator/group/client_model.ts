@@ -7,10 +7,10 @@ import type {
   GroupRequest,
   GroupRequestContext,
   GroupResponse,
-} from "../../../../src/coordinator/group/types.ts";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";
+} from "../../../../src/engine/coordinator/group/types.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { JoinGroupResponse } from "../../../../src/common/protocol/messages/11_join_group.ts";
 import { subscription } from "../../../transcripts/group/request.ts";
 
 /** A request without its token. */

@@ -1,8 +1,8 @@
 /** Groups of the consumer protocol (KIP-848): who has which partitions when, and what is refused. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { OffsetDeleteResponse } from "../../../../src/protocol/messages/47_offset_delete.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { OffsetDeleteResponse } from "../../../../src/common/protocol/messages/47_offset_delete.ts";
 import { ConsumerWorld, GROUP, Member, topicsOf } from "./consumer_world.ts";
 import { ShardDriver } from "./driver.ts";
 

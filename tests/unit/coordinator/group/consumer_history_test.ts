@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { ClassicMember, ConsumerWorld, GROUP, Member, topicsOf } from "./consumer_world.ts";
 import { verifyShard } from "./verify.ts";
 

@@ -4,26 +4,26 @@
  */
 
 import assert from "node:assert/strict";
-import type { Uuid } from "../../../../src/core/ids.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
 import {
   readAssignment,
   readSubscription,
-} from "../../../../src/coordinator/group/consumer/changeover/embedded.ts";
-import type { GroupConfig, GroupRequest, GroupResponse } from "../../../../src/coordinator/group/types.ts";
-import { ByteWriter } from "../../../../src/core/bytes/bytes.ts";
-import { emptyImage, type PartitionImage, type TopicsImage } from "../../../../src/metadata/image.ts";
-import { codecOf } from "../../../../src/protocol/codec.ts";
+} from "../../../../src/engine/coordinator/group/consumer/changeover/embedded.ts";
+import type { GroupConfig, GroupRequest, GroupResponse } from "../../../../src/engine/coordinator/group/types.ts";
+import { ByteWriter } from "../../../../src/common/core/bytes/bytes.ts";
+import { emptyImage, type PartitionImage, type TopicsImage } from "../../../../src/common/metadata/image.ts";
+import { codecOf } from "../../../../src/common/protocol/codec.ts";
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
-} from "../../../../src/protocol/records/groups/consumer_protocol.ts";
-import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+} from "../../../../src/common/protocol/records/groups/consumer_protocol.ts";
+import type { JoinGroupResponse } from "../../../../src/common/protocol/messages/11_join_group.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
-} from "../../../../src/protocol/messages/68_consumer_group_heartbeat.ts";
-import type { DescribedConsumerGroup } from "../../../../src/coordinator/group/types.ts";
+} from "../../../../src/common/protocol/messages/68_consumer_group_heartbeat.ts";
+import type { DescribedConsumerGroup } from "../../../../src/engine/coordinator/group/types.ts";
 import { ShardDriver } from "./driver.ts";
 
 export const GROUP = "g";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Deadline, Deadlines } from "../../../../src/coordinator/group/deadlines.ts";
+import { Deadline, Deadlines } from "../../../../src/engine/coordinator/group/deadlines.ts";
 
 function takeAll(deadlines: Deadlines<string>, nowMs: number): string[] {
   const taken: string[] = [];

@@ -1,12 +1,12 @@
 /** Drives a group shard in tests: virtual time, a log in memory, member ids that count up. */
 
-import { GroupShard } from "../../../../src/coordinator/group/group_shard.ts";
+import { GroupShard } from "../../../../src/engine/coordinator/group/group_shard.ts";
 import {
   type Append,
   type Effects,
   type GroupConfig,
   type GroupEvent,
-} from "../../../../src/coordinator/group/types.ts";
+} from "../../../../src/engine/coordinator/group/types.ts";
 import { defaultGroupConfig } from "../../../harness/group_config.ts";
 
 /** The wall clock stands here when a driver starts, in Unix milliseconds. */

@@ -7,22 +7,22 @@ import type {
   GroupRequest,
   GroupResponse,
   OffsetFetchGroupResult,
-} from "../../../../src/coordinator/group/types.ts";
-import { ByteReader, ByteWriter } from "../../../../src/core/bytes/bytes.ts";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import { codecOf } from "../../../../src/protocol/codec.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";
-import type { OffsetCommitResponse } from "../../../../src/protocol/messages/08_offset_commit.ts";
-import type { SyncGroupResponse } from "../../../../src/protocol/messages/14_sync_group.ts";
-import type { Decoded, Encodable, Message } from "../../../../src/protocol/schema.ts";
+} from "../../../../src/engine/coordinator/group/types.ts";
+import { ByteReader, ByteWriter } from "../../../../src/common/core/bytes/bytes.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import { codecOf } from "../../../../src/common/protocol/codec.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { JoinGroupResponse } from "../../../../src/common/protocol/messages/11_join_group.ts";
+import type { OffsetCommitResponse } from "../../../../src/common/protocol/messages/08_offset_commit.ts";
+import type { SyncGroupResponse } from "../../../../src/common/protocol/messages/14_sync_group.ts";
+import type { Decoded, Encodable, Message } from "../../../../src/common/protocol/schema.ts";
 import {
   groupMetadataKey,
   groupMetadataValue,
   offsetCommitKey,
   offsetCommitValue,
-} from "../../../../src/protocol/records/groups/offsets.ts";
+} from "../../../../src/common/protocol/records/groups/offsets.ts";
 import { Args } from "../../../transcripts/commands.ts";
 import { parseRequest } from "../../../transcripts/group/request.ts";
 import { committedOffsets, ShardDriver } from "./driver.ts";

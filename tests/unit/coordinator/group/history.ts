@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import { GroupShard } from "../../../../src/coordinator/group/group_shard.ts";
+import { GroupShard } from "../../../../src/engine/coordinator/group/group_shard.ts";
 import type {
   Append,
   ClassicGroupState,
@@ -13,12 +13,12 @@ import type {
   GroupConfig,
   GroupResponse,
   Transition,
-} from "../../../../src/coordinator/group/types.ts";
-import type { Long } from "../../../../src/core/bytes/long.ts";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { OffsetCommitResponse } from "../../../../src/protocol/messages/08_offset_commit.ts";
-import type { JoinGroupResponse } from "../../../../src/protocol/messages/11_join_group.ts";
+} from "../../../../src/engine/coordinator/group/types.ts";
+import type { Long } from "../../../../src/common/core/bytes/long.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { OffsetCommitResponse } from "../../../../src/common/protocol/messages/08_offset_commit.ts";
+import type { JoinGroupResponse } from "../../../../src/common/protocol/messages/11_join_group.ts";
 import { ClientModel, type Untold } from "./client_model.ts";
 import { committedOffsets, ShardDriver } from "./driver.ts";
 import { verifyShard } from "./verify.ts";

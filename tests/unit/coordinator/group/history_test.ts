@@ -6,7 +6,7 @@
  */
 
 import fc from "fast-check";
-import type { GroupConfig } from "../../../../src/coordinator/group/types.ts";
+import type { GroupConfig } from "../../../../src/engine/coordinator/group/types.ts";
 import { type Happening, History } from "./history.ts";
 
 const happening = fc.tuple(fc.nat(99), fc.nat(99), fc.nat(999));

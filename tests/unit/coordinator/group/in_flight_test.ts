@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { InFlightAppends, notify } from "../../../../src/coordinator/group/in_flight.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { InFlightAppends, notify } from "../../../../src/engine/coordinator/group/in_flight.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 
 function setUp(count: number): { appends: InFlightAppends; told: string[] } {
   const appends = new InFlightAppends();

@@ -1,14 +1,14 @@
 /** The work of groups that read many topics, counted in lookups of topics, moved partitions and slices. */
 
 import assert from "node:assert/strict";
-import type { GroupRequest } from "../../../../src/coordinator/group/types.ts";
-import { assignors } from "../../../../src/coordinator/group/consumer/assignment/assignors.ts";
-import { assignShares } from "../../../../src/coordinator/group/share/assignor.ts";
-import type { ShareHeartbeatResponse } from "../../../../src/coordinator/group/share/types.ts";
-import { sum } from "../../../../src/core/collections/lists.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import { finish } from "../../../../src/core/work/steps.ts";
-import type { TopicsImage } from "../../../../src/metadata/image.ts";
+import type { GroupRequest } from "../../../../src/engine/coordinator/group/types.ts";
+import { assignors } from "../../../../src/engine/coordinator/group/consumer/assignment/assignors.ts";
+import { assignShares } from "../../../../src/engine/coordinator/group/share/assignor.ts";
+import type { ShareHeartbeatResponse } from "../../../../src/engine/coordinator/group/share/types.ts";
+import { sum } from "../../../../src/common/core/collections/lists.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import { finish } from "../../../../src/common/core/work/steps.ts";
+import type { TopicsImage } from "../../../../src/common/metadata/image.ts";
 import { subscriptionTo } from "../../../harness/group_member.ts";
 import { ShardDriver } from "./driver.ts";
 

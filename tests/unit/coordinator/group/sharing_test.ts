@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Sharing } from "../../../../src/coordinator/group/consumer/assignment/sharing.ts";
+import { Sharing } from "../../../../src/engine/coordinator/group/consumer/assignment/sharing.ts";
 
 Deno.test("Sharing.smallest returns the first member with the fewest partitions, also after a member's count has decreased", () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(9)), { maxLength: 50 });

@@ -6,9 +6,9 @@ import {
   type Assignee,
   assignTasks as assignInSteps,
   type TaskSet,
-} from "../../../../src/coordinator/group/streams/assignor.ts";
-import { type Role, toLists } from "../../../../src/coordinator/group/streams/tasks.ts";
-import { finish } from "../../../../src/core/work/steps.ts";
+} from "../../../../src/engine/coordinator/group/streams/assignor.ts";
+import { type Role, toLists } from "../../../../src/engine/coordinator/group/streams/tasks.ts";
+import { finish } from "../../../../src/common/core/work/steps.ts";
 
 const assignTasks = (...args: Parameters<typeof assignInSteps>) => finish(assignInSteps(...args));
 

@@ -4,10 +4,10 @@
  */
 
 import assert from "node:assert/strict";
-import { decodeGroupRecord, encodeGroupRecord } from "../../../../src/broker/groups/group_records.ts";
-import type { DescribedStreamsGroup } from "../../../../src/coordinator/group/streams/types.ts";
+import { decodeGroupRecord, encodeGroupRecord } from "../../../../src/engine/broker/groups/group_records.ts";
+import type { DescribedStreamsGroup } from "../../../../src/engine/coordinator/group/streams/types.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { defaultGroupConfig } from "../../../harness/group_config.ts";
 import {
   type Answer,

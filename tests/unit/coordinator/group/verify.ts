@@ -1,11 +1,11 @@
 /** Checks that the state of a shard is consistent. It visits every member, so it is too slow for a broker. */
 
-import type { GroupShard } from "../../../../src/coordinator/group/group_shard.ts";
-import { assert } from "../../../../src/core/assert.ts";
-import type { ClassicGroup, Member } from "../../../../src/coordinator/group/classic/classic_group.ts";
-import type { ConsumerGroup } from "../../../../src/coordinator/group/consumer/consumer_group.ts";
-import { isOfType } from "../../../../src/coordinator/group/group.ts";
-import type { StreamsGroup } from "../../../../src/coordinator/group/streams/streams_group.ts";
+import type { GroupShard } from "../../../../src/engine/coordinator/group/group_shard.ts";
+import { assert } from "../../../../src/common/core/assert.ts";
+import type { ClassicGroup, Member } from "../../../../src/engine/coordinator/group/classic/classic_group.ts";
+import type { ConsumerGroup } from "../../../../src/engine/coordinator/group/consumer/consumer_group.ts";
+import { isOfType } from "../../../../src/engine/coordinator/group/group.ts";
+import type { StreamsGroup } from "../../../../src/engine/coordinator/group/streams/streams_group.ts";
 
 /** Throws an InvariantError if the shard's state violates an invariant. */
 export function verifyShard({ state: shard }: GroupShard): void {

@@ -1,11 +1,11 @@
 /** The assignor `simple` of share groups (KIP-932). */
 
 import assert from "node:assert/strict";
-import { assignShares } from "../../../../src/coordinator/group/share/assignor.ts";
-import type { Assignment } from "../../../../src/coordinator/group/types.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
+import { assignShares } from "../../../../src/engine/coordinator/group/share/assignor.ts";
+import type { Assignment } from "../../../../src/engine/coordinator/group/types.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { finish } from "../../../../src/core/work/steps.ts";
+import { finish } from "../../../../src/common/core/work/steps.ts";
 
 const [A, B] = ["a", "b"] as Uuid[] as [Uuid, Uuid];
 const upTo = (count: number) => Array.from({ length: count }, (_, index) => index);

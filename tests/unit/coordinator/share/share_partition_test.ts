@@ -1,9 +1,9 @@
 /** A share partition in random histories of workers, failing writes and new leaders, against what they must see. */
 
 import assert from "node:assert/strict";
-import { AcknowledgeType } from "../../../../src/coordinator/share/acknowledgements.ts";
-import { StateBatches } from "../../../../src/coordinator/share/state_batches.ts";
-import type { StateBatch } from "../../../../src/coordinator/share/types.ts";
+import { AcknowledgeType } from "../../../../src/engine/coordinator/share/acknowledgements.ts";
+import { StateBatches } from "../../../../src/engine/coordinator/share/state_batches.ts";
+import type { StateBatch } from "../../../../src/engine/coordinator/share/types.ts";
 import { Prng } from "../../../simulator/prng.ts";
 import { plain, World } from "./share_world.ts";
 

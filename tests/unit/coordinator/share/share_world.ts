@@ -1,12 +1,12 @@
 /** A share partition with a log and a share coordinator, all in memory. */
 
 import assert from "node:assert/strict";
-import type { OfferedRecord } from "../../../../src/coordinator/share/admission.ts";
-import { SharePartition } from "../../../../src/coordinator/share/share_partition.ts";
-import { cutToLog } from "../../../../src/coordinator/share/shorter_log.ts";
-import { StateBatches } from "../../../../src/coordinator/share/state_batches.ts";
-import type { Checkpoint, ShareSettings } from "../../../../src/coordinator/share/types.ts";
-import { partitionPoint } from "../../../../src/core/collections/lists.ts";
+import type { OfferedRecord } from "../../../../src/engine/coordinator/share/admission.ts";
+import { SharePartition } from "../../../../src/engine/coordinator/share/share_partition.ts";
+import { cutToLog } from "../../../../src/engine/coordinator/share/shorter_log.ts";
+import { StateBatches } from "../../../../src/engine/coordinator/share/state_batches.ts";
+import type { Checkpoint, ShareSettings } from "../../../../src/engine/coordinator/share/types.ts";
+import { partitionPoint } from "../../../../src/common/core/collections/lists.ts";
 
 export const plain: ShareSettings = {
   lockMs: 1000,

@@ -1,13 +1,13 @@
 /** The share coordinator when its log is slow or refuses records. */
 
 import assert from "node:assert/strict";
-import type { StateEvent, StateOperation } from "../../../../src/coordinator/share/state_requests.ts";
-import { StateShard } from "../../../../src/coordinator/share/state_shard.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
+import type { StateEvent, StateOperation } from "../../../../src/engine/coordinator/share/state_requests.ts";
+import { StateShard } from "../../../../src/engine/coordinator/share/state_shard.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { LeaderEpochCache } from "../../../../src/log/files/leader_epoch_cache.ts";
-import type { TopicsImage } from "../../../../src/metadata/image.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { LeaderEpochCache } from "../../../../src/engine/log/files/leader_epoch_cache.ts";
+import type { TopicsImage } from "../../../../src/common/metadata/image.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 
 const key = { groupId: "g", topicId: "t" as Uuid, partition: 0 };
 const config = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { fromBase64, toBase64 } from "../../../../src/core/bytes/base64.ts";
+import { fromBase64, toBase64 } from "../../../../src/common/core/bytes/base64.ts";
 
 Deno.test("random bytes and a 100,000-byte array round-trip through base64", () => {
   fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {

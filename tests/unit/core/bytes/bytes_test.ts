@@ -6,9 +6,9 @@ import {
   decodeUtf8,
   encodeUtf8,
   MAX_ARRAY_ELEMENTS,
-} from "../../../../src/core/bytes/bytes.ts";
-import { DecodeError } from "../../../../src/core/errors.ts";
-import { toLong } from "../../../../src/core/bytes/long.ts";
+} from "../../../../src/common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
+import { toLong } from "../../../../src/common/core/bytes/long.ts";
 
 const safeInteger = fc.maxSafeInteger();
 const long = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }).map(toLong);

@@ -9,7 +9,7 @@ import {
   parseLong,
   subtractLongs,
   toLong,
-} from "../../../../src/core/bytes/long.ts";
+} from "../../../../src/common/core/bytes/long.ts";
 
 /** Small ones, ones around the end of what a number holds, and any. */
 const int64s = fc.oneof(

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../../../src/core/bytes/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../../src/common/core/bytes/utf8.ts";
 import { Prng } from "../../../simulator/prng.ts";
 
 Deno.test("decodeUtf8 returns the correct text for 20,000 random strings, regardless of previously decoded strings", () => {

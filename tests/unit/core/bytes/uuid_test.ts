@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import fc from "fast-check";
-import { DecodeError } from "../../../../src/core/errors.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
 import {
   METADATA_TOPIC_ID,
   parseUuid,
@@ -9,7 +9,7 @@ import {
   uuidFromRandom,
   writeUuid,
   ZERO_UUID,
-} from "../../../../src/core/bytes/uuid.ts";
+} from "../../../../src/common/core/bytes/uuid.ts";
 
 const sixteen = fc.uint8Array({ minLength: 16, maxLength: 16 });
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { BoundedMap } from "../../../../src/core/collections/bounded_map.ts";
+import { BoundedMap } from "../../../../src/common/core/collections/bounded_map.ts";
 
 Deno.test("an entry in use survives any number of new keys, as the quota meter of a busy client must", () => {
   const meters = new BoundedMap<string, { count: number }>(3);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Deque } from "../../../../src/core/collections/deque.ts";
+import { Deque } from "../../../../src/common/core/collections/deque.ts";
 
 type Step = ["pushFirst" | "pushLast", number] | ["takeFirst" | "takeLast"];
 

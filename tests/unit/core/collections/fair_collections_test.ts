@@ -1,8 +1,8 @@
 /** The collections in which one owner cannot crowd out the others. */
 
 import assert from "node:assert/strict";
-import { FairMap } from "../../../../src/core/collections/fair_map.ts";
-import { FairQueue } from "../../../../src/core/collections/fair_queue.ts";
+import { FairMap } from "../../../../src/common/core/collections/fair_map.ts";
+import { FairQueue } from "../../../../src/common/core/collections/fair_queue.ts";
 
 Deno.test("the owners in a fair queue take turns, and each one's items keep their order", () => {
   const queue = new FairQueue<string>();

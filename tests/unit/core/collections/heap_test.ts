@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { Heap } from "../../../../src/core/collections/heap.ts";
+import { Heap } from "../../../../src/common/core/collections/heap.ts";
 
 Deno.test("a heap pops its items in ascending order, whatever the insertion order", () => {
   fc.assert(fc.property(fc.array(fc.integer()), (values) => {

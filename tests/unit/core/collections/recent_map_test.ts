@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { RecentMap } from "../../../../src/core/collections/recent_map.ts";
+import { RecentMap } from "../../../../src/common/core/collections/recent_map.ts";
 
 Deno.test("a RecentMap keeps a recently used entry, and evicts an entry that was unused for two periods", () => {
   let nowMs = 0;

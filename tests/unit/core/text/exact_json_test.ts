@@ -8,7 +8,7 @@ import {
   parseExact,
   plainNumber,
   printExact,
-} from "../../../../src/core/text/exact_json.ts";
+} from "../../../../src/common/core/text/exact_json.ts";
 
 /** Numbers as people and programs write them. */
 const numbers = fc.stringMatching(/^-?(0|[1-9]\d{0,20})(\.\d{1,20})?([eE][+-]?\d{1,3})?$/);

@@ -1,8 +1,8 @@
 /** Large JSON texts parsed piece by piece give what JSON.parse gives. */
 
 import assert from "node:assert/strict";
-import { parseGiven, printExact } from "../../../../src/core/text/exact_json.ts";
-import { jsonSteps } from "../../../../src/core/text/json_steps.ts";
+import { parseGiven, printExact } from "../../../../src/common/core/text/exact_json.ts";
+import { jsonSteps } from "../../../../src/common/core/text/json_steps.ts";
 
 function parsed(text: string): { readonly value: unknown; readonly steps: number } {
   const steps = jsonSteps(text);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { placeOfError } from "../../../../src/core/text/json_syntax.ts";
+import { placeOfError } from "../../../../src/common/core/text/json_syntax.ts";
 
 Deno.test("a JSON syntax error gets a line and column only if the text has several lines", () => {
   for (

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { MOMENT_PATTERN, parseMoment } from "../../../../src/core/text/moment.ts";
+import { MOMENT_PATTERN, parseMoment } from "../../../../src/common/core/text/moment.ts";
 
 const iso = (text: string) => {
   const ms = parseMoment(text);

@@ -1,11 +1,11 @@
 /** Files as Windows, old editors and spreadsheets save them mean the same, wherever a command or a node reads them. */
 
 import assert from "node:assert/strict";
-import { parseProperties } from "../../../../src/config/sources/properties_file.ts";
-import { parseFirstUsers } from "../../../../src/controller/first_users.ts";
-import { UsageError } from "../../../../src/core/errors.ts";
-import { anyText, propertiesText, savedText } from "../../../../src/core/text/text_file.ts";
-import { openStore } from "../../../../src/security/certificates/key_store.ts";
+import { parseProperties } from "../../../../src/common/config/sources/properties_file.ts";
+import { parseFirstUsers } from "../../../../src/engine/controller/first_users.ts";
+import { UsageError } from "../../../../src/common/core/errors.ts";
+import { anyText, propertiesText, savedText } from "../../../../src/common/core/text/text_file.ts";
+import { openStore } from "../../../../src/common/security/certificates/key_store.ts";
 import { TestAuthority } from "../../../harness/certificates.ts";
 
 const utf8 = (text: string) => new TextEncoder().encode(text);

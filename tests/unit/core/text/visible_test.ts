@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { visible, visibleLines } from "../../../../src/core/text/visible.ts";
+import { visible, visibleLines } from "../../../../src/common/core/text/visible.ts";
 
 Deno.test("visible: terminal control and bidirectional characters are escaped", () => {
   assert.equal(visible("a\x1b[2Jb\x07\x7f\x9b\r\n\t"), "a\\u001b[2Jb\\u0007\\u007f\\u009b\\r\\n\\t");

@@ -1,7 +1,7 @@
 /** The rule for a full pool that users share. */
 
 import assert from "node:assert/strict";
-import { FairSlots } from "../../../../src/core/work/fair_slots.ts";
+import { FairSlots } from "../../../../src/common/core/work/fair_slots.ts";
 
 /** Takes slots until the user is refused, and returns their number. */
 function fill(slots: FairSlots, user: string): number {

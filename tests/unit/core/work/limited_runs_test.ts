@@ -1,7 +1,7 @@
 /** Some tasks run, the others wait for them in their order. */
 
 import assert from "node:assert/strict";
-import { LimitedRuns } from "../../../../src/core/work/limited_runs.ts";
+import { LimitedRuns } from "../../../../src/common/core/work/limited_runs.ts";
 
 Deno.test("a queued task starts when a running task succeeds or fails, or when the concurrency limit is raised", async () => {
   const runs = new LimitedRuns(2);

@@ -1,9 +1,9 @@
 /** Work on many things lets others have their turn; work on few does not wait for anybody. */
 
 import assert from "node:assert/strict";
-import { inOneTurn, runSteps, Stopped } from "../../../../src/core/work/runner.ts";
-import { begin, mapInGroups, mapSteps } from "../../../../src/core/work/steps.ts";
-import { Turns } from "../../../../src/core/work/turns.ts";
+import { inOneTurn, runSteps, Stopped } from "../../../../src/common/core/work/runner.ts";
+import { begin, mapInGroups, mapSteps } from "../../../../src/common/core/work/steps.ts";
+import { Turns } from "../../../../src/common/core/work/turns.ts";
 
 Deno.test("long-running work is split across event-loop iterations and keeps its order, and short work finishes synchronously", async () => {
   let nowMs = 0;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SharedRuns } from "../../../../src/core/work/shared_runs.ts";
+import { SharedRuns } from "../../../../src/common/core/work/shared_runs.ts";
 
 Deno.test("calls made while a task is running share a single next run, and a failed run rejects only its own callers", async () => {
   const runs: PromiseWithResolvers<void>[] = [];

@@ -1,7 +1,7 @@
 /** However many come within a turn of the loop, others have their turn. */
 
 import assert from "node:assert/strict";
-import { TurnGate } from "../../../../src/core/work/turn_gate.ts";
+import { TurnGate } from "../../../../src/common/core/work/turn_gate.ts";
 import { turnsByHand } from "../../../harness/turns_by_hand.ts";
 
 Deno.test("a TurnGate of four lets four callers pass at once, and the rest four per event-loop iteration, in order", async () => {

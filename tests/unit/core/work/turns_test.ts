@@ -1,7 +1,7 @@
 /** What kept the loop is remembered for some minutes. */
 
 import assert from "node:assert/strict";
-import { Turns } from "../../../../src/core/work/turns.ts";
+import { Turns } from "../../../../src/common/core/work/turns.ts";
 
 Deno.test("each activity's longest event-loop iteration is reported for five to ten minutes, and a 4 ms iteration is not reported", () => {
   const turns = new Turns();

@@ -1,7 +1,7 @@
 /** The paths of the dashboard's requests. */
 
 import assert from "node:assert/strict";
-import { here, path, request } from "../../../../src/http/dashboard/client/api.ts";
+import { here, path, request } from "../../../../src/tools/http/dashboard/client/api.ts";
 
 Deno.test("names with special characters are URL-encoded in request paths, and an empty name, . or .. is refused with status 400", async () => {
   const addressOf = (group: string) => `${path("consumer-groups", group, "topics", "t")}?plan=true`;

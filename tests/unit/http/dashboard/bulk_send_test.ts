@@ -6,9 +6,9 @@ import {
   BulkSend,
   CountedMatches,
   type Store,
-} from "../../../../src/http/dashboard/client/records/bulk_send.ts";
-import { withLineEnds } from "../../../../src/http/dashboard/client/records/line_ends.ts";
-import type { StoredRecord } from "../../../../src/http/dashboard/client/records/stored_record.ts";
+} from "../../../../src/tools/http/dashboard/client/records/bulk_send.ts";
+import { withLineEnds } from "../../../../src/tools/http/dashboard/client/records/line_ends.ts";
+import type { StoredRecord } from "../../../../src/tools/http/dashboard/client/records/stored_record.ts";
 
 const recordAt = (offset: number) =>
   ({

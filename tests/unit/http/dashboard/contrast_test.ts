@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { files } from "../../../../src/package/dashboard.ts";
 
 const style = Deno.readTextFileSync(
-  new URL("../../../../src/http/dashboard/client/style/base.css", import.meta.url),
+  new URL("../../../../src/tools/http/dashboard/client/style/base.css", import.meta.url),
 );
 
 /** The colours of both themes. */

@@ -1,8 +1,8 @@
 /** Exported records: CSV in which a formula stays text, and JSON lines with all digits. */
 
 import assert from "node:assert/strict";
-import { columnsIn } from "../../../../src/http/dashboard/client/records/columns.ts";
-import { exportFormats } from "../../../../src/http/dashboard/client/records/export_text.ts";
+import { columnsIn } from "../../../../src/tools/http/dashboard/client/records/columns.ts";
+import { exportFormats } from "../../../../src/tools/http/dashboard/client/records/export_text.ts";
 
 const record = (value: string) => ({
   topic: "t",

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type FlowBox, flowLayout } from "../../../../src/http/dashboard/client/flow/flow_layout.ts";
+import { type FlowBox, flowLayout } from "../../../../src/tools/http/dashboard/client/flow/flow_layout.ts";
 
 const rates = fc.oneof(fc.constant(0), fc.double({ min: 0, max: 1e6, noNaN: true }));
 const topics = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 5 }), { maxLength: 8 }).chain((names) =>

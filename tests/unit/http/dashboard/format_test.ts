@@ -10,8 +10,8 @@ import {
   plural,
   rate,
   timestamp,
-} from "../../../../src/http/dashboard/client/format.ts";
-import { parseMoment } from "../../../../src/core/text/moment.ts";
+} from "../../../../src/tools/http/dashboard/client/format.ts";
+import { parseMoment } from "../../../../src/common/core/text/moment.ts";
 
 Deno.test("a null, undefined or -1 count, size, duration or timestamp is formatted as a dash", () => {
   for (const format of [bytes, byteRate, compact, count, duration, rate, timestamp]) {

@@ -1,8 +1,8 @@
 /** What the page remembers: rates from how far offsets moved, lags, gaps where it was not told. */
 
 import assert from "node:assert/strict";
-import { History } from "../../../../src/http/dashboard/history/history.ts";
-import type { GroupSnapshot, Pulse } from "../../../../src/http/dashboard/snapshot.ts";
+import { History } from "../../../../src/tools/http/dashboard/history/history.ts";
+import type { GroupSnapshot, Pulse } from "../../../../src/tools/http/dashboard/snapshot.ts";
 import { layoutOf } from "./layout_of.ts";
 
 const layout = layoutOf([1, 1]);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { isJson, prettyJson } from "../../../../src/http/dashboard/client/records/json_text.ts";
+import { isJson, prettyJson } from "../../../../src/tools/http/dashboard/client/records/json_text.ts";
 
 const textOf = (json: string) => prettyJson(json).map(({ text }) => text).join("");
 

@@ -1,6 +1,6 @@
 /** What the dashboard knows of a small cluster. */
 
-import type { Layout } from "../../../../src/http/dashboard/snapshot.ts";
+import type { Layout } from "../../../../src/tools/http/dashboard/snapshot.ts";
 
 /** A cluster with the topic "a", whose partitions have these leaders; -1 for none. */
 export function layoutOf(leaders: readonly number[]): Layout {

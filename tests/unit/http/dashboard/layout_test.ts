@@ -1,13 +1,13 @@
 /** The layout of a cluster is told again only when brokers, topics or configs have changed. */
 
 import assert from "node:assert/strict";
-import type { LeaderEpoch, Offset, Uuid } from "../../../../src/core/ids.ts";
-import { isSameLayout, layoutOfImage } from "../../../../src/http/dashboard/sampling/layout.ts";
-import type { HttpContext } from "../../../../src/http/context.ts";
-import { MetadataDelta } from "../../../../src/metadata/replay/delta.ts";
-import { LATEST_METADATA_VERSION } from "../../../../src/metadata/features.ts";
-import { emptyImage, type MetadataImage } from "../../../../src/metadata/image.ts";
-import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../../../src/metadata/record_codec.ts";
+import type { LeaderEpoch, Offset, Uuid } from "../../../../src/common/core/ids.ts";
+import { isSameLayout, layoutOfImage } from "../../../../src/tools/http/dashboard/sampling/layout.ts";
+import type { HttpContext } from "../../../../src/tools/http/context.ts";
+import { MetadataDelta } from "../../../../src/common/metadata/replay/delta.ts";
+import { LATEST_METADATA_VERSION } from "../../../../src/common/metadata/features.ts";
+import { emptyImage, type MetadataImage } from "../../../../src/common/metadata/image.ts";
+import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../../../src/common/metadata/record_codec.ts";
 
 function apply(image: MetadataImage, ...drafts: readonly MetadataRecordDraft[]): MetadataImage {
   const delta = new MetadataDelta(image);

@@ -1,7 +1,7 @@
 /** A part of the picture is looked at in its own time, and keeps what was seen while its broker hangs or fails. */
 
 import assert from "node:assert/strict";
-import { Part } from "../../../../src/http/dashboard/sampling/part.ts";
+import { Part } from "../../../../src/tools/http/dashboard/sampling/part.ts";
 
 function world(perItemMs = 0) {
   const clock = { nowMs: 0, wallMs: () => 0, monotonicMs: () => clock.nowMs };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { plainBytes } from "../../../../src/http/dashboard/client/records/plain_bytes.ts";
-import { readPlain } from "../../../../src/registry/reading/plain_types.ts";
+import { plainBytes } from "../../../../src/tools/http/dashboard/client/records/plain_bytes.ts";
+import { readPlain } from "../../../../src/tools/registry/reading/plain_types.ts";
 
 Deno.test("text encoded as a primitive type, such as long, int or short, decodes to the same text", () => {
   const texts = [

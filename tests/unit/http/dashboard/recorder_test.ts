@@ -1,9 +1,9 @@
 /** A node remembers the last hour for pages that are opened later. */
 
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { HistoryRecorder } from "../../../../src/http/dashboard/history/recorder.ts";
-import type { Pulse } from "../../../../src/http/dashboard/snapshot.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { HistoryRecorder } from "../../../../src/tools/http/dashboard/history/recorder.ts";
+import type { Pulse } from "../../../../src/tools/http/dashboard/snapshot.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 import { layoutOf } from "./layout_of.ts";
 

@@ -1,8 +1,8 @@
 /** Places in the dashboard as fragments of the address. */
 
 import assert from "node:assert/strict";
-import { hrefOf, parseRoute } from "../../../../src/http/dashboard/client/state/route.ts";
-import { pageAt } from "../../../../src/http/dashboard/client/state/pages.ts";
+import { hrefOf, parseRoute } from "../../../../src/tools/http/dashboard/client/state/route.ts";
+import { pageAt } from "../../../../src/tools/http/dashboard/client/state/pages.ts";
 
 Deno.test("a dashboard route with special characters keeps its path and query when converted to a URL and parsed back", () => {
   const { path, query } = parseRoute(hrefOf(["groups", "a/b ?#ü"], { partition: "3" }));

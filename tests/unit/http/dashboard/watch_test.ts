@@ -1,16 +1,16 @@
 /** What somebody sees of the events of the dashboard: groups and transactions that Kafka describes for the same user. */
 
 import assert from "node:assert/strict";
-import type { GroupSnapshot, Pulse, TransactionSnapshot } from "../../../../src/http/dashboard/snapshot.ts";
-import { AclFilter, seriesFilter } from "../../../../src/http/dashboard/acl_filter.ts";
-import { anybody, type Sender } from "../../../../src/http/sender.ts";
+import type { GroupSnapshot, Pulse, TransactionSnapshot } from "../../../../src/tools/http/dashboard/snapshot.ts";
+import { AclFilter, seriesFilter } from "../../../../src/tools/http/dashboard/acl_filter.ts";
+import { anybody, type Sender } from "../../../../src/tools/http/sender.ts";
 import {
   ClusterPermission,
   GroupPermission,
   TransactionPermission,
-} from "../../../../src/security/acl/permissions.ts";
+} from "../../../../src/common/security/acl/permissions.ts";
 import { layoutOf } from "./layout_of.ts";
-import { groupRateSeries } from "../../../../src/http/dashboard/history/series_names.ts";
+import { groupRateSeries } from "../../../../src/tools/http/dashboard/history/series_names.ts";
 
 const seenBy = (sender: Sender, pulse: Pulse) => new AclFilter(sender, layoutOf([1])).pulse(pulse);
 

@@ -1,14 +1,14 @@
 /** The dashboard's words for configs and plans. */
 
 import assert from "node:assert/strict";
-import { type Change, offsetsText } from "../../../../src/admin/change.ts";
-import { parseDuration, parseSize } from "../../../../src/config/units.ts";
+import { type Change, offsetsText } from "../../../../src/tools/admin/change.ts";
+import { parseDuration, parseSize } from "../../../../src/common/config/units.ts";
 import {
   detailText,
   planText,
   retentionText,
   withUnit,
-} from "../../../../src/http/dashboard/client/words.ts";
+} from "../../../../src/tools/http/dashboard/client/words.ts";
 
 Deno.test("a duration or size formatted with a unit parses back to exactly the same number", () => {
   for (const value of [1, 999, 1_000, 1_024, 90_000, 2_592_000_000, 2 ** 30, 2 ** 40 + 1]) {

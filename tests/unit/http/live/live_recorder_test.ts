@@ -1,9 +1,9 @@
 /** Live snapshots: rates are over the last seconds, and whoever asks often sees the same. */
 
 import assert from "node:assert/strict";
-import { LiveRecorder } from "../../../../src/http/live/live_recorder.ts";
-import type { MetricsSource } from "../../../../src/metrics/samples.ts";
-import { BrokerCounters } from "../../../../src/metrics/traffic.ts";
+import { LiveRecorder } from "../../../../src/tools/http/live/live_recorder.ts";
+import type { MetricsSource } from "../../../../src/common/metrics/samples.ts";
+import { BrokerCounters } from "../../../../src/common/metrics/traffic.ts";
 import { apiOf, fakeContext, groupOf, histogramOf, partitionOf } from "../fake_context.ts";
 
 /** A recorder of counts that the test changes. */

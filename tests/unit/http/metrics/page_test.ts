@@ -1,10 +1,10 @@
 /** The page has its bounds, and gives others their turns. */
 
 import assert from "node:assert/strict";
-import { runSteps } from "../../../../src/core/work/runner.ts";
-import { metricsPage } from "../../../../src/http/metrics/page.ts";
-import { gauge, labelled, maxLagSeconds } from "../../../../src/metrics/catalog.ts";
-import type { GroupSample, MetricsSource } from "../../../../src/metrics/samples.ts";
+import { runSteps } from "../../../../src/common/core/work/runner.ts";
+import { metricsPage } from "../../../../src/tools/http/metrics/page.ts";
+import { gauge, labelled, maxLagSeconds } from "../../../../src/common/metrics/catalog.ts";
+import type { GroupSample, MetricsSource } from "../../../../src/common/metrics/samples.ts";
 import { parseMetrics, type Sample } from "../../../harness/metrics.ts";
 import { fakeContext, groupOf, partitionOf } from "../fake_context.ts";
 

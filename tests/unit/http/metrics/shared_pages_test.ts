@@ -1,8 +1,8 @@
 /** Monitors that ask at the same time cost one page, and none of them gets an old one. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { SharedPages } from "../../../../src/http/metrics/shared_pages.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { SharedPages } from "../../../../src/tools/http/metrics/shared_pages.ts";
 
 const decoder = new TextDecoder();
 const textOf = async (page: ReturnType<SharedPages["next"]>) =>

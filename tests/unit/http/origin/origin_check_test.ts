@@ -1,9 +1,9 @@
 /** Who may not use a port that anybody's browser reaches: DNS rebinding by the Host, CSRF by the page. */
 
 import assert from "node:assert/strict";
-import { OriginCheck } from "../../../../src/http/origin/origin_check.ts";
-import { normalizedUrl } from "../../../../src/http/origin/url.ts";
-import { isHost, isOurHost, isPrivateHost } from "../../../../src/http/origin/host_names.ts";
+import { OriginCheck } from "../../../../src/tools/http/origin/origin_check.ts";
+import { normalizedUrl } from "../../../../src/tools/http/origin/url.ts";
+import { isHost, isOurHost, isPrivateHost } from "../../../../src/tools/http/origin/host_names.ts";
 
 Deno.test("IP addresses and localhost are allowed hosts, and other names only if configured", () => {
   for (const host of ["127.0.0.1", "127.0.0.1:8080", "10.1.2.3:80", "[::1]:8080", "[::1]"]) {

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { Validator } from "@seriousme/openapi-schema-validator";
-import { openApiOf } from "../../../../src/http/rest/openapi.ts";
-import { routes } from "../../../../src/http/rest/routes.ts";
+import { openApiOf } from "../../../../src/tools/http/rest/openapi.ts";
+import { routes } from "../../../../src/tools/http/rest/routes.ts";
 
 // deno-lint-ignore no-explicit-any -- a document of a standard, looked at from outside
 const document: any = JSON.parse(JSON.stringify(openApiOf(routes, { version: "1.2.3" })));

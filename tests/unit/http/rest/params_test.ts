@@ -1,13 +1,13 @@
 /** Positions and partitions as queries say them. */
 
 import assert from "node:assert/strict";
-import { position } from "../../../../src/admin/fields.ts";
-import { continuationOf, rangesOf } from "../../../../src/admin/records/search_topic.ts";
-import { parsePartitions } from "../../../../src/http/rest/records/partition_list.ts";
-import { idOfOffsets, offsetsOfId } from "../../../../src/http/rest/records/stream_position.ts";
-import { produceTarget } from "../../../../src/http/rest/records/write/quick_produce.ts";
-import { Problem } from "../../../../src/admin/problem.ts";
-import { InvalidValue } from "../../../../src/admin/schema.ts";
+import { position } from "../../../../src/tools/admin/fields.ts";
+import { continuationOf, rangesOf } from "../../../../src/tools/admin/records/search_topic.ts";
+import { parsePartitions } from "../../../../src/tools/http/rest/records/partition_list.ts";
+import { idOfOffsets, offsetsOfId } from "../../../../src/tools/http/rest/records/stream_position.ts";
+import { produceTarget } from "../../../../src/tools/http/rest/records/write/quick_produce.ts";
+import { Problem } from "../../../../src/tools/admin/problem.ts";
+import { InvalidValue } from "../../../../src/tools/admin/schema.ts";
 
 Deno.test("positions", () => {
   const parsePosition = position("").read;

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { BrokerError, UnreachableError } from "../../../../src/client/errors.ts";
-import { Problem, problemOf, statusOfCode } from "../../../../src/admin/problem.ts";
-import { problemResponse } from "../../../../src/http/problem_response.ts";
-import { NetworkError } from "../../../../src/platform/network/network.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
+import { Problem, problemOf, statusOfCode } from "../../../../src/tools/admin/problem.ts";
+import { problemResponse } from "../../../../src/tools/http/problem_response.ts";
+import { NetworkError } from "../../../../src/common/platform/network/network.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 
 Deno.test("Kafka error codes map to HTTP statuses, such as UNKNOWN_TOPIC_OR_PARTITION to 404 and TOPIC_ALREADY_EXISTS to 409", () => {
   const wanted = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { sendRecords } from "../../../../src/admin/records/send.ts";
-import { Producers } from "../../../../src/http/rest/records/write/producers.ts";
+import { sendRecords } from "../../../../src/tools/admin/records/send.ts";
+import { Producers } from "../../../../src/tools/http/rest/records/write/producers.ts";
 import { runningTime } from "../../../harness/running_time.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 

@@ -2,18 +2,18 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
-import { toBase64 } from "../../../../src/core/bytes/base64.ts";
-import { concatenate } from "../../../../src/core/bytes/byte_writer.ts";
-import { finish } from "../../../../src/core/work/steps.ts";
-import { chunksOf, jsonPieceSteps } from "../../../../src/http/json.ts";
-import { newRecord } from "../../../../src/admin/records/new_record.ts";
-import { shownBytes, type ValueFormat } from "../../../../src/http/rest/records/write/json_values.ts";
-import { recordJson, recordOf, type SentRecord } from "../../../../src/http/rest/records/record_json.ts";
-import { parseExact, printExact } from "../../../../src/core/text/exact_json.ts";
-import { indexOfBytes } from "../../../../src/core/collections/lists.ts";
-import { recordFilter, type SearchTerms } from "../../../../src/admin/records/search_terms.ts";
-import { InvalidValue, type Json } from "../../../../src/admin/schema.ts";
+import { encodeUtf8, textOf } from "../../../../src/common/core/bytes/bytes.ts";
+import { toBase64 } from "../../../../src/common/core/bytes/base64.ts";
+import { concatenate } from "../../../../src/common/core/bytes/byte_writer.ts";
+import { finish } from "../../../../src/common/core/work/steps.ts";
+import { chunksOf, jsonPieceSteps } from "../../../../src/tools/http/json.ts";
+import { newRecord } from "../../../../src/tools/admin/records/new_record.ts";
+import { shownBytes, type ValueFormat } from "../../../../src/tools/http/rest/records/write/json_values.ts";
+import { recordJson, recordOf, type SentRecord } from "../../../../src/tools/http/rest/records/record_json.ts";
+import { parseExact, printExact } from "../../../../src/common/core/text/exact_json.ts";
+import { indexOfBytes } from "../../../../src/common/core/collections/lists.ts";
+import { recordFilter, type SearchTerms } from "../../../../src/tools/admin/records/search_terms.ts";
+import { InvalidValue, type Json } from "../../../../src/tools/admin/schema.ts";
 
 function shown(bytes: Uint8Array | null, format: ValueFormat): Record<string, unknown> {
   return shownBytes("value", bytes, format);

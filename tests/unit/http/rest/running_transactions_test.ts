@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { problemBody, problemOf } from "../../../../src/admin/problem.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { RunningTransactions } from "../../../../src/http/rest/records/write/running_transactions.ts";
-import { TransactionalIds } from "../../../../src/http/rest/records/write/transactional_ids.ts";
-import type { Timers } from "../../../../src/platform/platform.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { initProducerId } from "../../../../src/protocol/messages/22_init_producer_id.ts";
+import { problemBody, problemOf } from "../../../../src/tools/admin/problem.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { RunningTransactions } from "../../../../src/tools/http/rest/records/write/running_transactions.ts";
+import { TransactionalIds } from "../../../../src/tools/http/rest/records/write/transactional_ids.ts";
+import type { Timers } from "../../../../src/common/platform/platform.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { initProducerId } from "../../../../src/common/protocol/messages/22_init_producer_id.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 import { FakeTransactions } from "../../client/fake_transactions.ts";
 

@@ -21,7 +21,7 @@ import {
   string,
   struct,
   withDefault,
-} from "../../../../src/admin/schema.ts";
+} from "../../../../src/tools/admin/schema.ts";
 
 function faultOf(schema: Schema<unknown>, value: unknown): InvalidValue {
   try {

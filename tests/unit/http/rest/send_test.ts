@@ -1,12 +1,12 @@
 /** The outcomes of records that are sent for a caller. */
 
 import assert from "node:assert/strict";
-import { problemOf } from "../../../../src/admin/problem.ts";
-import { sendAtomically, sendRecords } from "../../../../src/admin/records/send.ts";
+import { problemOf } from "../../../../src/tools/admin/problem.ts";
+import { sendAtomically, sendRecords } from "../../../../src/tools/admin/records/send.ts";
 import { BrokerError } from "../../../../src/client/errors.ts";
 import type { RecordResult } from "../../../../src/client/producer/options.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { APPLICATIONS_TOPIC } from "../../../../src/protocol/records/stream_applications.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { APPLICATIONS_TOPIC } from "../../../../src/common/protocol/records/stream_applications.ts";
 
 const record = { key: null, value: null };
 const failure = (code: number) => ({ error: new BrokerError("t-0", code) });

@@ -2,18 +2,18 @@
 
 import assert from "node:assert/strict";
 import { Producer } from "../../../../src/client/producer/producer.ts";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import type { HttpContext } from "../../../../src/http/context.ts";
-import { anybody } from "../../../../src/http/sender.ts";
-import { RestContext } from "../../../../src/http/rest/context.ts";
-import { RecordStream, type StreamOptions } from "../../../../src/http/rest/records/stream.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import type { HttpContext } from "../../../../src/tools/http/context.ts";
+import { anybody } from "../../../../src/tools/http/sender.ts";
+import { RestContext } from "../../../../src/tools/http/rest/context.ts";
+import { RecordStream, type StreamOptions } from "../../../../src/tools/http/rest/records/stream.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
-import { sharedResources } from "../../../../src/http/rest/shared.ts";
-import { ANONYMOUS } from "../../../../src/security/principal.ts";
+import { sharedResources } from "../../../../src/tools/http/rest/shared.ts";
+import { ANONYMOUS } from "../../../../src/common/security/principal.ts";
 
 /** The time between heartbeats: timers of so long wait for the test. */
 const HEARTBEAT_MS = 15_000;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Cluster } from "../../../../src/client/cluster.ts";
-import { TopicCache } from "../../../../src/http/rest/records/topic_cache.ts";
+import { TopicCache } from "../../../../src/tools/http/rest/records/topic_cache.ts";
 
 Deno.test("while a metadata refresh hangs, the topic cache keeps returning the cached entry, and then the refresh's result or error", async () => {
   let nowMs = 0;

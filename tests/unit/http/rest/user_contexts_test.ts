@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import type { HttpContext } from "../../../../src/http/context.ts";
-import type { RestContext } from "../../../../src/http/rest/context.ts";
-import { UserContexts } from "../../../../src/http/rest/user_contexts.ts";
-import { anybody } from "../../../../src/http/sender.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import type { HttpContext } from "../../../../src/tools/http/context.ts";
+import type { RestContext } from "../../../../src/tools/http/rest/context.ts";
+import { UserContexts } from "../../../../src/tools/http/rest/user_contexts.ts";
+import { anybody } from "../../../../src/tools/http/sender.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
 
 function open(hasHostAcls: () => boolean) {
   const http = {

@@ -1,10 +1,10 @@
 /** What a batch may take once it is decompressed: a small one must not cost a node all of its memory. */
 
 import assert from "node:assert/strict";
-import { defaultLogConfig, type LogConfig } from "../../../../src/log/log_config.ts";
-import { SentRecords } from "../../../../src/log/append/sent_records.ts";
-import { BatchCursor } from "../../../../src/records/batch.ts";
-import type { CompressionName } from "../../../../src/records/compression/codec.ts";
+import { defaultLogConfig, type LogConfig } from "../../../../src/engine/log/log_config.ts";
+import { SentRecords } from "../../../../src/engine/log/append/sent_records.ts";
+import { BatchCursor } from "../../../../src/common/records/batch.ts";
+import type { CompressionName } from "../../../../src/common/records/compression/codec.ts";
 import { batchOf } from "../../../harness/log_world.ts";
 
 const KIB = 1024;

@@ -1,16 +1,16 @@
 /** Crashes while logs are compacted: no key loses its last record, and nothing comes back changed. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
-import { verifyBatch } from "../../../../src/records/batch.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
-import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
-import { recordsOf } from "../../../../src/records/record.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
+import { verifyBatch } from "../../../../src/common/records/batch.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
+import { txnMarkerBatch } from "../../../../src/common/records/txn_marker.ts";
+import { recordsOf } from "../../../../src/common/records/record.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, manualPlatform, readAll, RestlessTime, tinyConfig } from "../../../harness/log_world.ts";
 import { seeds } from "../../../harness/sample.ts";

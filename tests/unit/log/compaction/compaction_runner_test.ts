@@ -1,18 +1,18 @@
 /** Which logs of a node are compacted, in which order, and what happens to those that cannot be. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { dirtyRatio, planCompaction } from "../../../../src/log/compaction/compaction_plan.ts";
-import type { LogConfig } from "../../../../src/log/log_config.ts";
-import type { LogEvent } from "../../../../src/log/log_context.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { dirtyRatio, planCompaction } from "../../../../src/engine/log/compaction/compaction_plan.ts";
+import type { LogConfig } from "../../../../src/engine/log/log_config.ts";
+import type { LogEvent } from "../../../../src/engine/log/log_context.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, manualPlatform, readAll, RestlessTime, tinyConfig } from "../../../harness/log_world.ts";
-import { cleanerMetrics } from "../../../../src/broker/metrics/cleaner_catalog.ts";
+import { cleanerMetrics } from "../../../../src/engine/broker/metrics/cleaner_catalog.ts";
 
 const compact: LogConfig = {
   ...tinyConfig,

@@ -1,15 +1,15 @@
 /** A compaction that is cut short at every single operation on the disk: by a crash, by an error, by a full disk. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { DiskError, type DiskErrorCode } from "../../../../src/platform/disk.ts";
-import { batches } from "../../../../src/records/batch.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
-import { recordsOf } from "../../../../src/records/record.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { DiskError, type DiskErrorCode } from "../../../../src/common/platform/disk.ts";
+import { batches } from "../../../../src/common/records/batch.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
+import { recordsOf } from "../../../../src/common/records/record.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import {
   appended,

@@ -1,20 +1,20 @@
 /** Compaction compared with a simple model over random histories, and what it leaves alone. */
 
 import assert from "node:assert/strict";
-import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../../../src/log/read/list_offsets.ts";
-import type { Long } from "../../../../src/core/bytes/long.ts";
-import { ByteQuota } from "../../../../src/core/work/byte_quota.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../../../src/engine/log/read/list_offsets.ts";
+import type { Long } from "../../../../src/common/core/bytes/long.ts";
+import { ByteQuota } from "../../../../src/common/core/work/byte_quota.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { type CompactionResult, compactLog } from "../../../../src/log/compaction/compaction.ts";
-import { planCompaction } from "../../../../src/log/compaction/compaction_plan.ts";
-import type { LogConfig } from "../../../../src/log/log_config.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { enforceRetention } from "../../../../src/log/retention/retention.ts";
-import { batches, verifyBatch } from "../../../../src/records/batch.ts";
-import { BatchBuilder, type BatchOptions } from "../../../../src/records/batch_builder.ts";
-import { controlKey, endTxnMarkerValue } from "../../../../src/records/control_record.ts";
-import { recordsOf } from "../../../../src/records/record.ts";
+import { type CompactionResult, compactLog } from "../../../../src/engine/log/compaction/compaction.ts";
+import { planCompaction } from "../../../../src/engine/log/compaction/compaction_plan.ts";
+import type { LogConfig } from "../../../../src/engine/log/log_config.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { enforceRetention } from "../../../../src/engine/log/retention/retention.ts";
+import { batches, verifyBatch } from "../../../../src/common/records/batch.ts";
+import { BatchBuilder, type BatchOptions } from "../../../../src/common/records/batch_builder.ts";
+import { controlKey, endTxnMarkerValue } from "../../../../src/common/records/control_record.ts";
+import { recordsOf } from "../../../../src/common/records/record.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import {
   appended,
@@ -24,7 +24,7 @@ import {
   readAll,
   retentionAt,
 } from "../../../harness/log_world.ts";
-import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
+import { txnMarkerBatch } from "../../../../src/common/records/txn_marker.ts";
 
 const DELETE_RETENTION_MS = 10_000;
 const LARGE_MAP_BYTES = 1 << 20;

@@ -1,10 +1,10 @@
 /** The keyed hash and the map of offsets. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { KeyHash } from "../../../../src/log/compaction/key_hash.ts";
-import { OffsetMap, SLOT_BYTES } from "../../../../src/log/compaction/offset_map.ts";
+import { KeyHash } from "../../../../src/engine/log/compaction/key_hash.ts";
+import { OffsetMap, SLOT_BYTES } from "../../../../src/engine/log/compaction/offset_map.ts";
 
 function hashOf(hash: KeyHash, bytes: Uint8Array, from = 0, to = bytes.length): number[] {
   hash.update(bytes, from, to);

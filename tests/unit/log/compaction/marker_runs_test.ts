@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { MarkerRuns } from "../../../../src/log/compaction/marker_runs.ts";
+import { MarkerRuns } from "../../../../src/engine/log/compaction/marker_runs.ts";
 import { TEST_SEED } from "../../../harness/sample.ts";
 
 Deno.test("the memory for transaction markers does not grow with the committed transactions", () => {

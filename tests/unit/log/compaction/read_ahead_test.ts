@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { Prng } from "../../../simulator/prng.ts";
-import { ReadAhead } from "../../../../src/log/compaction/read_ahead.ts";
-import type { DiskFile } from "../../../../src/platform/disk.ts";
+import { ReadAhead } from "../../../../src/engine/log/compaction/read_ahead.ts";
+import type { DiskFile } from "../../../../src/common/platform/disk.ts";
 
 const MIB = 1024 * 1024;
 

@@ -1,11 +1,11 @@
 /** Somebody has put a log's directory or one of its segments in another place while the node was stopped. */
 
 import assert from "node:assert/strict";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import { offsetPath } from "../../../../src/log/files/file_names.ts";
-import { VerifyReport } from "../../../../src/log/inspect/finding.ts";
-import { planVerification, verifyDirectory } from "../../../../src/log/inspect/verify_directory.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import { offsetPath } from "../../../../src/engine/log/files/file_names.ts";
+import { VerifyReport } from "../../../../src/engine/log/inspect/finding.ts";
+import { planVerification, verifyDirectory } from "../../../../src/engine/log/inspect/verify_directory.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appendValues, manualPlatform, tinyConfig } from "../../../harness/log_world.ts";
 

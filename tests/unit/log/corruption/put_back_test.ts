@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../../simulator/prng.ts";
-import type { OffsetRange } from "../../../../src/log/offset_range.ts";
-import { placeholderFor } from "../../../../src/log/corruption/placeholder.ts";
-import type { RepairBatches } from "../../../../src/log/corruption/segment_repair.ts";
-import { offsetPath } from "../../../../src/log/files/file_names.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { abortedTransactions } from "../../../../src/log/producers/aborted_transactions.ts";
-import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
+import type { OffsetRange } from "../../../../src/engine/log/offset_range.ts";
+import { placeholderFor } from "../../../../src/engine/log/corruption/placeholder.ts";
+import type { RepairBatches } from "../../../../src/engine/log/corruption/segment_repair.ts";
+import { offsetPath } from "../../../../src/engine/log/files/file_names.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { abortedTransactions } from "../../../../src/engine/log/producers/aborted_transactions.ts";
+import { txnMarkerBatch } from "../../../../src/common/records/txn_marker.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, batchOf, ManualTime, openTinyLog, readAll } from "../../../harness/log_world.ts";
 import { seeds } from "../../../harness/sample.ts";

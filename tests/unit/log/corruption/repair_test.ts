@@ -1,15 +1,15 @@
 /** A log notices what it lacks, and a repair puts copies in its place. */
 
 import assert from "node:assert/strict";
-import { offsetForTimestamp } from "../../../../src/log/read/list_offsets.ts";
-import { runSteps } from "../../../../src/core/work/runner.ts";
-import { checkSegment, firstCorruption } from "../../../../src/log/corruption/segment_check.ts";
-import type { CopySource, RepairBatches } from "../../../../src/log/corruption/segment_repair.ts";
-import { INVENTORY, offsetPath, SEGMENT_FILE_SUFFIXES } from "../../../../src/log/files/file_names.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { abortedTransactions } from "../../../../src/log/producers/aborted_transactions.ts";
-import { enforceRetention, newestMs } from "../../../../src/log/retention/retention.ts";
-import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
+import { offsetForTimestamp } from "../../../../src/engine/log/read/list_offsets.ts";
+import { runSteps } from "../../../../src/common/core/work/runner.ts";
+import { checkSegment, firstCorruption } from "../../../../src/engine/log/corruption/segment_check.ts";
+import type { CopySource, RepairBatches } from "../../../../src/engine/log/corruption/segment_repair.ts";
+import { INVENTORY, offsetPath, SEGMENT_FILE_SUFFIXES } from "../../../../src/engine/log/files/file_names.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { abortedTransactions } from "../../../../src/engine/log/producers/aborted_transactions.ts";
+import { enforceRetention, newestMs } from "../../../../src/engine/log/retention/retention.ts";
+import { txnMarkerBatch } from "../../../../src/common/records/txn_marker.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, appendValues, batchOf, openTinyLog, readAll } from "../../../harness/log_world.ts";
 

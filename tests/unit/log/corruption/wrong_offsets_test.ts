@@ -1,11 +1,11 @@
 /** No checksum covers the base offset of a batch. These tests try every wrong value in a compacted log. */
 
 import assert from "node:assert/strict";
-import type { CopySource } from "../../../../src/log/corruption/segment_repair.ts";
-import { offsetPath } from "../../../../src/log/files/file_names.ts";
-import { rangeText } from "../../../../src/log/offset_range.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { batches, BatchView, setBaseOffset } from "../../../../src/records/batch.ts";
+import type { CopySource } from "../../../../src/engine/log/corruption/segment_repair.ts";
+import { offsetPath } from "../../../../src/engine/log/files/file_names.ts";
+import { rangeText } from "../../../../src/engine/log/offset_range.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { batches, BatchView, setBaseOffset } from "../../../../src/common/records/batch.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, batchOf, bytesOf, openTinyLog } from "../../../harness/log_world.ts";
 

@@ -1,15 +1,15 @@
 /** Kafka's checkpoint files and partition.metadata. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { DecodeError } from "../../../../src/core/errors.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../../../src/log/files/checkpoint_file.ts";
-import { offsetOfName, parsePartitionDirectoryName } from "../../../../src/log/files/file_names.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../../../src/engine/log/files/checkpoint_file.ts";
+import { offsetOfName, parsePartitionDirectoryName } from "../../../../src/engine/log/files/file_names.ts";
 import {
   decodePartitionMetadata,
   encodePartitionMetadata,
-} from "../../../../src/log/files/partition_metadata.ts";
+} from "../../../../src/engine/log/files/partition_metadata.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 
 Deno.test("an offset checkpoint is written in Kafka's text format with a checksum as the last entry, and is read back unchanged", async () => {

@@ -1,11 +1,11 @@
 /** The formats of a log's inventory. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { DecodeError } from "../../../../src/core/errors.ts";
-import { checksumOf, encodeChecked } from "../../../../src/log/files/checked_text.ts";
-import { encodeCheckpoint } from "../../../../src/log/files/checkpoint_file.ts";
-import { decodeInventory, encodeInventory } from "../../../../src/log/files/inventory_file.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
+import { checksumOf, encodeChecked } from "../../../../src/engine/log/files/checked_text.ts";
+import { encodeCheckpoint } from "../../../../src/engine/log/files/checkpoint_file.ts";
+import { decodeInventory, encodeInventory } from "../../../../src/engine/log/files/inventory_file.ts";
 
 const VERSION_1 = [
   ...["closed 0 700", "closed 9 650", "open 20 23", "aborted 9 77", "lost 2 4", "end 30 0"],

@@ -1,9 +1,9 @@
 /** Leader epochs (KIP-101, KIP-279). */
 
 import assert from "node:assert/strict";
-import { DecodeError } from "../../../../src/core/errors.ts";
-import { LeaderEpochCache } from "../../../../src/log/files/leader_epoch_cache.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
+import { LeaderEpochCache } from "../../../../src/engine/log/files/leader_epoch_cache.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 
 function cacheOf(...entries: readonly (readonly [number, number])[]): LeaderEpochCache {
   const cache = new LeaderEpochCache();

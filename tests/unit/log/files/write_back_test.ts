@@ -1,11 +1,11 @@
 /** Early write-back, on a disk with a fixed rate in virtual time. */
 
 import assert from "node:assert/strict";
-import { type GrowingFile, WriteBack } from "../../../../src/log/files/write_back.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
+import { type GrowingFile, WriteBack } from "../../../../src/engine/log/files/write_back.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { batchOf, logContext, ManualTime, tinyConfig } from "../../../harness/log_world.ts";
-import { createLog } from "../../../../src/log/new_log.ts";
+import { createLog } from "../../../../src/engine/log/new_log.ts";
 
 const PIECE = 32 * 1024;
 const MB = 1_000_000;

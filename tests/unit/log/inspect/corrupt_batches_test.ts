@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type Corruption, reportingReader } from "../../../../src/log/inspect/corrupt_batches.ts";
-import type { DiskFile } from "../../../../src/platform/disk.ts";
-import { BATCH_HEADER_BYTES } from "../../../../src/records/batch.ts";
+import { type Corruption, reportingReader } from "../../../../src/engine/log/inspect/corrupt_batches.ts";
+import type { DiskFile } from "../../../../src/common/platform/disk.ts";
+import { BATCH_HEADER_BYTES } from "../../../../src/common/records/batch.ts";
 import { batch } from "../../../harness/batches.ts";
 
 const MEBIBYTE = 1024 * 1024;

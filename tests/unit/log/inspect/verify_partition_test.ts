@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { compactLog } from "../../../../src/log/compaction/compaction.ts";
-import { planCompaction } from "../../../../src/log/compaction/compaction_plan.ts";
-import { type Finding, VerifyReport } from "../../../../src/log/inspect/finding.ts";
-import { verifyPartition } from "../../../../src/log/inspect/verify_partition.ts";
+import { compactLog } from "../../../../src/engine/log/compaction/compaction.ts";
+import { planCompaction } from "../../../../src/engine/log/compaction/compaction_plan.ts";
+import { type Finding, VerifyReport } from "../../../../src/engine/log/inspect/finding.ts";
+import { verifyPartition } from "../../../../src/engine/log/inspect/verify_partition.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, batchOf, openTinyLog } from "../../../harness/log_world.ts";
 

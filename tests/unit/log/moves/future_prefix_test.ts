@@ -1,12 +1,12 @@
 /** Whatever happens to a log while it moves to another data directory, the copy ends up with the same records. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import type { LogConfig } from "../../../../src/log/log_config.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
-import { LogMover } from "../../../../src/log/moves/log_mover.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import type { LogConfig } from "../../../../src/engine/log/log_config.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
+import { LogMover } from "../../../../src/engine/log/moves/log_mover.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, manualPlatform, ManualTime, readAll, tinyConfig } from "../../../harness/log_world.ts";
 

@@ -1,14 +1,14 @@
 /** Logs move between data directories (KIP-113) and are whole in one of them whenever the process or the machine ends. */
 
 import assert from "node:assert/strict";
-import type { Uuid } from "../../../../src/core/ids.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { writeOffsetCheckpoint } from "../../../../src/log/files/checkpoint_file.ts";
-import { RECOVERY_POINT_CHECKPOINT } from "../../../../src/log/files/file_names.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
-import { LogMover, type LogMoverSettings } from "../../../../src/log/moves/log_mover.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
+import { writeOffsetCheckpoint } from "../../../../src/engine/log/files/checkpoint_file.ts";
+import { RECOVERY_POINT_CHECKPOINT } from "../../../../src/engine/log/files/file_names.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
+import { LogMover, type LogMoverSettings } from "../../../../src/engine/log/moves/log_mover.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import {
   appended,

@@ -1,12 +1,12 @@
 /** Idempotent producers (KIP-98, KIP-360) and transactions as the log sees them. */
 
 import assert from "node:assert/strict";
-import { DecodeError } from "../../../../src/core/errors.ts";
-import { decodeProducerSnapshot } from "../../../../src/log/producers/producer_snapshot.ts";
-import { ProducerState } from "../../../../src/log/producers/producer_state.ts";
-import { BatchView } from "../../../../src/records/batch.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
-import { controlKey, endTxnMarkerValue } from "../../../../src/records/control_record.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
+import { decodeProducerSnapshot } from "../../../../src/engine/log/producers/producer_snapshot.ts";
+import { ProducerState } from "../../../../src/engine/log/producers/producer_state.ts";
+import { BatchView } from "../../../../src/common/records/batch.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
+import { controlKey, endTxnMarkerValue } from "../../../../src/common/records/control_record.ts";
 import { batchOf } from "../../../harness/log_world.ts";
 
 const LAST_SEQUENCE = 2147483647;

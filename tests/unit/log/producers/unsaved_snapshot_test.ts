@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { decodeProducerSnapshot } from "../../../../src/log/producers/producer_snapshot.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
+import { decodeProducerSnapshot } from "../../../../src/engine/log/producers/producer_snapshot.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, openTinyLog } from "../../../harness/log_world.ts";
 

@@ -2,17 +2,17 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { FileRecords, SENT_FROM_BYTES } from "../../../../src/log/read/file_records.ts";
-import { offsetForTimestamp } from "../../../../src/log/read/list_offsets.ts";
-import { openLog } from "../../../../src/log/recovery/log_loader.ts";
-import { NO_RECORDS, type ReadOptions } from "../../../../src/log/read/log_read.ts";
-import { UNCOPIED_BYTES } from "../../../../src/log/read/tail_cache.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import type { DiskFile } from "../../../../src/platform/disk.ts";
-import type { HeldFile } from "../../../../src/platform/network/held_bytes.ts";
-import { NetworkError } from "../../../../src/platform/network/network.ts";
-import { batches } from "../../../../src/records/batch.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
+import { FileRecords, SENT_FROM_BYTES } from "../../../../src/engine/log/read/file_records.ts";
+import { offsetForTimestamp } from "../../../../src/engine/log/read/list_offsets.ts";
+import { openLog } from "../../../../src/engine/log/recovery/log_loader.ts";
+import { NO_RECORDS, type ReadOptions } from "../../../../src/engine/log/read/log_read.ts";
+import { UNCOPIED_BYTES } from "../../../../src/engine/log/read/tail_cache.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import type { DiskFile } from "../../../../src/common/platform/disk.ts";
+import type { HeldFile } from "../../../../src/common/platform/network/held_bytes.ts";
+import { NetworkError } from "../../../../src/common/platform/network/network.ts";
+import { batches } from "../../../../src/common/records/batch.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import {
   appended,

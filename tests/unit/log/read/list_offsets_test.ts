@@ -1,11 +1,11 @@
 /** Offsets by timestamp (KIP-33, KIP-734), compared with a look at every record. */
 
 import assert from "node:assert/strict";
-import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../../../src/log/read/list_offsets.ts";
+import { offsetForTimestamp, offsetOfMaxTimestamp } from "../../../../src/engine/log/read/list_offsets.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
-import { type KafkaRecord, recordsOf } from "../../../../src/records/record.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
+import { type KafkaRecord, recordsOf } from "../../../../src/common/records/record.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, batchOf, openTinyLog, readAll } from "../../../harness/log_world.ts";
 
@@ -80,7 +80,7 @@ Deno.test("a lookup by timestamp in a batch with an invalid gzip payload returns
   const { log } = await openTinyLog(new CrashDisk());
   const bytes = batchOf(["abc"], { compression: "gzip" });
   // A sound checksum over a payload that is no gzip.
-  const { writeCrc, BATCH_HEADER_BYTES } = await import("../../../../src/records/batch.ts");
+  const { writeCrc, BATCH_HEADER_BYTES } = await import("../../../../src/common/records/batch.ts");
   bytes.fill(0xff, BATCH_HEADER_BYTES);
   writeCrc(bytes, 0);
   // A client could not have sent it; a release before this one may have taken it.

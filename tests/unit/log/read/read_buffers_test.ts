@@ -1,8 +1,8 @@
 /** Buffers that reads share one after the other. */
 
 import assert from "node:assert/strict";
-import { BorrowedBytes } from "../../../../src/log/read/log_read.ts";
-import { ReadBuffers } from "../../../../src/log/read/read_buffers.ts";
+import { BorrowedBytes } from "../../../../src/engine/log/read/log_read.ts";
+import { ReadBuffers } from "../../../../src/engine/log/read/read_buffers.ts";
 
 Deno.test("a pooled read buffer is not handed out again until it is released", () => {
   const buffers = new ReadBuffers();

@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { DELETED_SUFFIX } from "../../../../src/log/files/file_names.ts";
-import { createSegment } from "../../../../src/log/segments/log_segments.ts";
-import { BorrowedBytes } from "../../../../src/log/read/log_read.ts";
-import { LogTail, TailCache, type TailSlice } from "../../../../src/log/read/tail_cache.ts";
-import { BatchView } from "../../../../src/records/batch.ts";
-import { setBaseOffset } from "../../../../src/records/batch.ts";
+import { DELETED_SUFFIX } from "../../../../src/engine/log/files/file_names.ts";
+import { createSegment } from "../../../../src/engine/log/segments/log_segments.ts";
+import { BorrowedBytes } from "../../../../src/engine/log/read/log_read.ts";
+import { LogTail, TailCache, type TailSlice } from "../../../../src/engine/log/read/tail_cache.ts";
+import { BatchView } from "../../../../src/common/records/batch.ts";
+import { setBaseOffset } from "../../../../src/common/records/batch.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { batchOf, bytesOf, logContext } from "../../../harness/log_world.ts";
 

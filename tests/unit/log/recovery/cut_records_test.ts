@@ -1,8 +1,8 @@
 /** What recovery cuts off a log stays beside it until an operator has seen it. */
 
 import assert from "node:assert/strict";
-import { DiskError } from "../../../../src/platform/disk.ts";
-import { MAX_CUT_FILES } from "../../../../src/log/recovery/cut_records.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
+import { MAX_CUT_FILES } from "../../../../src/engine/log/recovery/cut_records.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, batchOf, ManualTime, openTinyLog, readAll } from "../../../harness/log_world.ts";
 

@@ -4,9 +4,9 @@
  */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { batches, setBaseOffset } from "../../../../src/records/batch.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { batches, setBaseOffset } from "../../../../src/common/records/batch.ts";
 import { oldRecordsOf } from "../../records/old_records.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import {

@@ -1,15 +1,15 @@
 /** Each row of the recovery tables has a directory that leads to it, and the log that results. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { INVENTORY, LEADER_EPOCH_CHECKPOINT, offsetName } from "../../../../src/log/files/file_names.ts";
-import type { OpenLogOptions } from "../../../../src/log/recovery/log_loader.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { INVENTORY, LEADER_EPOCH_CHECKPOINT, offsetName } from "../../../../src/engine/log/files/file_names.ts";
+import type { OpenLogOptions } from "../../../../src/engine/log/recovery/log_loader.ts";
 import {
   END_CASES,
   SCAN_CASES,
   SEGMENT_CASES,
   START_CASES,
-} from "../../../../src/log/recovery/recovery_table.ts";
+} from "../../../../src/engine/log/recovery/recovery_table.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, batchAt, openTinyLog } from "../../../harness/log_world.ts";
 

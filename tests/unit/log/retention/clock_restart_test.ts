@@ -1,8 +1,8 @@
 /** A node that is restarted while its clock is wrong. */
 
 import assert from "node:assert/strict";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { appended, batchOf, manualPlatform, ManualTime, tinyConfig } from "../../../harness/log_world.ts";
 

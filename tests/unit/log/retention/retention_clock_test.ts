@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { RetentionClock } from "../../../../src/log/retention/retention_clock.ts";
+import { RetentionClock } from "../../../../src/engine/log/retention/retention_clock.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { offsetForTimestamp } from "../../../../src/log/read/list_offsets.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
+import { offsetForTimestamp } from "../../../../src/engine/log/read/list_offsets.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { diskShares, fairCap } from "../../../../src/log/retention/disk_share.ts";
-import type { LogConfig } from "../../../../src/log/log_config.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { enforceRetention } from "../../../../src/log/retention/retention.ts";
+import { diskShares, fairCap } from "../../../../src/engine/log/retention/disk_share.ts";
+import type { LogConfig } from "../../../../src/engine/log/log_config.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { enforceRetention } from "../../../../src/engine/log/retention/retention.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import {
   appended,

@@ -1,17 +1,17 @@
 /** Deleting within a segment frees about what was asked, also on a nearly full disk and across crashes. */
 
 import assert from "node:assert/strict";
-import { ZERO_UUID } from "../../../../src/core/bytes/uuid.ts";
-import { runSteps } from "../../../../src/core/work/runner.ts";
-import { type Finding, VerifyReport } from "../../../../src/log/inspect/finding.ts";
-import { verifyPartition } from "../../../../src/log/inspect/verify_partition.ts";
-import type { LogConfig } from "../../../../src/log/log_config.ts";
-import { LogManager } from "../../../../src/log/log_manager.ts";
-import type { PartitionLog } from "../../../../src/log/partition_log.ts";
-import { deletionExtent } from "../../../../src/log/retention/deletion_extent.ts";
-import { enforceRetention } from "../../../../src/log/retention/retention.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
-import { txnMarkerBatch } from "../../../../src/records/txn_marker.ts";
+import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
+import { runSteps } from "../../../../src/common/core/work/runner.ts";
+import { type Finding, VerifyReport } from "../../../../src/engine/log/inspect/finding.ts";
+import { verifyPartition } from "../../../../src/engine/log/inspect/verify_partition.ts";
+import type { LogConfig } from "../../../../src/engine/log/log_config.ts";
+import { LogManager } from "../../../../src/engine/log/log_manager.ts";
+import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
+import { deletionExtent } from "../../../../src/engine/log/retention/deletion_extent.ts";
+import { enforceRetention } from "../../../../src/engine/log/retention/retention.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
+import { txnMarkerBatch } from "../../../../src/common/records/txn_marker.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import {
   appended,

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { InvariantError } from "../../../../src/core/assert.ts";
-import { OffsetIndex } from "../../../../src/log/segments/offset_index.ts";
+import { InvariantError } from "../../../../src/common/core/assert.ts";
+import { OffsetIndex } from "../../../../src/engine/log/segments/offset_index.ts";
 
 function indexOf(baseOffset: number, ...entries: readonly (readonly [number, number])[]): OffsetIndex {
   const index = new OffsetIndex(baseOffset);

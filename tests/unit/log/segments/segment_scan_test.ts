@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { runSteps } from "../../../../src/core/work/runner.ts";
-import { scanSegment } from "../../../../src/log/segments/segment_scan.ts";
+import { runSteps } from "../../../../src/common/core/work/runner.ts";
+import { scanSegment } from "../../../../src/engine/log/segments/segment_scan.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { batchOf, ManualTime } from "../../../harness/log_world.ts";
 

@@ -1,7 +1,7 @@
 /** The time index in Kafka's format (KIP-33): int64 timestamp, int32 relative offset. */
 
 import assert from "node:assert/strict";
-import { TimeIndex } from "../../../../src/log/segments/time_index.ts";
+import { TimeIndex } from "../../../../src/engine/log/segments/time_index.ts";
 
 function indexOf(baseOffset: number, ...entries: readonly (readonly [number, number])[]): TimeIndex {
   const index = new TimeIndex(baseOffset);

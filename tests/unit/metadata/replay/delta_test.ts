@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import type { LeaderEpoch, Offset, Uuid } from "../../../../src/core/ids.ts";
-import { InvariantError } from "../../../../src/core/assert.ts";
-import { MetadataDelta } from "../../../../src/metadata/replay/delta.ts";
-import { LATEST_METADATA_VERSION } from "../../../../src/metadata/features.ts";
-import { configsOf, emptyImage, type MetadataImage } from "../../../../src/metadata/image.ts";
-import { ImageLoader } from "../../../../src/metadata/replay/image_loader.ts";
-import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../../../src/metadata/record_codec.ts";
+import type { LeaderEpoch, Offset, Uuid } from "../../../../src/common/core/ids.ts";
+import { InvariantError } from "../../../../src/common/core/assert.ts";
+import { MetadataDelta } from "../../../../src/common/metadata/replay/delta.ts";
+import { LATEST_METADATA_VERSION } from "../../../../src/common/metadata/features.ts";
+import { configsOf, emptyImage, type MetadataImage } from "../../../../src/common/metadata/image.ts";
+import { ImageLoader } from "../../../../src/common/metadata/replay/image_loader.ts";
+import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../../../src/common/metadata/record_codec.ts";
 
 const ID_A = "aaaaaaaaaaaaaaaaaaaaaA" as Uuid;
 const ID_B = "bbbbbbbbbbbbbbbbbbbbbA" as Uuid;

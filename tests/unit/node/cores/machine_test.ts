@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { Machine } from "../../../../src/node/cores/machine.ts";
 import { MEMBER_VARIABLE } from "../../../../src/node/cores/member_settings.ts";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
-import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
-import type { ChildProcess } from "../../../../src/platform/process.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
+import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
+import type { ChildProcess } from "../../../../src/common/platform/process.ts";
 import { temporaryDirectory } from "../../../harness/broker.ts";
 import { becomes } from "../../../harness/eventually.ts";
 import { FakeProcess } from "../../cli/fake_process.ts";

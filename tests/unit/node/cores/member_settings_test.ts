@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { firstSettings, otherSettings, withSettings } from "../../../../src/node/cores/member_settings.ts";
 import { Ports } from "../../../../src/node/cores/ports.ts";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
 
 type Settings = Parameters<typeof BrokerConfig.of>[0];
 

@@ -4,21 +4,21 @@
  */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { ConfigResourceType, emptyImage } from "../../../../src/metadata/image.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { ConfigResourceType, emptyImage } from "../../../../src/common/metadata/image.ts";
 import { authorizedSend } from "../../../../src/node/http/local_authorization/authorized_send.ts";
 import { UnreachableError } from "../../../../src/client/errors.ts";
-import { APPLICATIONS_TOPIC } from "../../../../src/protocol/records/stream_applications.ts";
-import type { Api, Message } from "../../../../src/protocol/schema.ts";
+import { APPLICATIONS_TOPIC } from "../../../../src/common/protocol/records/stream_applications.ts";
+import type { Api, Message } from "../../../../src/common/protocol/schema.ts";
 import {
   ClusterPermission,
   GroupPermission,
   type Permission,
   TopicPermission,
   TransactionPermission,
-} from "../../../../src/security/acl/permissions.ts";
-import { Access } from "../../../../src/server/access/access.ts";
+} from "../../../../src/common/security/acl/permissions.ts";
+import { Access } from "../../../../src/engine/server/access/access.ts";
 import { allApis } from "../../../harness/permissions/apis.ts";
 import {
   aclsOf,

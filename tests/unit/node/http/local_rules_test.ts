@@ -1,14 +1,14 @@
 /** A node that authorizes a request for an older broker refuses the same users as Apache Kafka does. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { emptyImage } from "../../../../src/metadata/image.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { emptyImage } from "../../../../src/common/metadata/image.ts";
 import { Permissions } from "../../../../src/node/http/local_authorization/permissions.ts";
 import { ruleFor } from "../../../../src/node/http/local_authorization/rules.ts";
 import { apiByKey } from "../../../harness/all_apis.ts";
-import { PatternType } from "../../../../src/security/acl/names.ts";
-import { Access } from "../../../../src/server/access/access.ts";
+import { PatternType } from "../../../../src/common/security/acl/names.ts";
+import { Access } from "../../../../src/engine/server/access/access.ts";
 import golden from "../../../golden/rights.json" with { type: "json" };
 import { permissionsCases } from "../../../harness/permissions_cases.ts";
 import {

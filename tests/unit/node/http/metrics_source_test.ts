@@ -1,12 +1,12 @@
 /** What a node's metrics add to what its parts count. */
 
 import assert from "node:assert/strict";
-import { HttpCounters } from "../../../../src/http/gate.ts";
-import type { TopicChange } from "../../../../src/metadata/change.ts";
+import { HttpCounters } from "../../../../src/tools/http/gate.ts";
+import type { TopicChange } from "../../../../src/common/metadata/change.ts";
 import type { LoopDelay } from "../../../../src/node/http/loop_delay.ts";
 import { NodeMetrics } from "../../../../src/node/http/metrics_source.ts";
-import { fetch } from "../../../../src/protocol/messages/01_fetch.ts";
-import { heartbeat } from "../../../../src/protocol/messages/12_heartbeat.ts";
+import { fetch } from "../../../../src/common/protocol/messages/01_fetch.ts";
+import { heartbeat } from "../../../../src/common/protocol/messages/12_heartbeat.ts";
 import { FakeNode } from "./shown_node.ts";
 
 function metricsOf(node: FakeNode): { readonly metrics: NodeMetrics; readonly time: { nowMs: number } } {

@@ -1,11 +1,11 @@
 /** The brokers of a machine behind the HTTP port of the first one. */
 
 import assert from "node:assert/strict";
-import { anybody } from "../../../../src/http/sender.ts";
+import { anybody } from "../../../../src/tools/http/sender.ts";
 import { forwardedUser, onlyFromNeighbours } from "../../../../src/node/http/neighbours.ts";
 import { MachineRoutes } from "../../../../src/node/http/machine/machine_routes.ts";
 import { testPlatform } from "../../../harness/platform.ts";
-import { fetchResponseOf } from "../../../../src/platform/http_messages.ts";
+import { fetchResponseOf } from "../../../../src/common/platform/http_messages.ts";
 
 const remote = { host: "127.0.0.1", port: 1 };
 const second = { key: "secret", others: null };

@@ -1,11 +1,11 @@
 /** A node of which only a few things are there, for what looks at nodes. */
 
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { nodeId } from "../../../../src/core/ids.ts";
-import type { MetadataChange, TopicChange } from "../../../../src/metadata/change.ts";
-import { emptyImage } from "../../../../src/metadata/image.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { nodeId } from "../../../../src/common/core/ids.ts";
+import type { MetadataChange, TopicChange } from "../../../../src/common/metadata/change.ts";
+import { emptyImage } from "../../../../src/common/metadata/image.ts";
 import type { ShownNode } from "../../../../src/node/http/parts.ts";
-import { ServerStats } from "../../../../src/server/stats.ts";
+import { ServerStats } from "../../../../src/engine/server/stats.ts";
 
 type OnImage = (image: unknown, change: MetadataChange) => void;
 type Leadership = { leaderId: number; leaderEpoch: number };

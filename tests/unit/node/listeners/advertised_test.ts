@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import { derivedHosts, endpointOf } from "../../../../src/node/listeners/advertised.ts";
 import { configuredListeners, controllerListener } from "../../../../src/node/listeners/listeners.ts";
 

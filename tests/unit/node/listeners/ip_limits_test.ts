@@ -1,10 +1,10 @@
 /** Limits for the connections of single hosts, which Kafka's users name as they like. */
 
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../../src/core/logger.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
 import { IpLimits } from "../../../../src/node/listeners/ip_limits.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
-import { admissionOf } from "../../../../src/server/limits/admission.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
+import { admissionOf } from "../../../../src/engine/server/limits/admission.ts";
 import { until } from "../../../harness/eventually.ts";
 
 Deno.test("max.connections.per.ip.overrides: a host is limited by its name, and by its address however it is written", async () => {

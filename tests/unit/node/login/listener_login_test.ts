@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
 import type { Accounts } from "../../../../src/node/login/accounts.ts";
 import { listenerLogin } from "../../../../src/node/login/listener_login.ts";
 import { TokenChecks } from "../../../../src/node/login/token_checks.ts";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { uuidFromRandom } from "../../../../src/core/bytes/uuid.ts";
-import type { Uuid } from "../../../../src/core/ids.ts";
-import { emptyImage, type MetadataImage } from "../../../../src/metadata/image.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { uuidFromRandom } from "../../../../src/common/core/bytes/uuid.ts";
+import type { Uuid } from "../../../../src/common/core/ids.ts";
+import { emptyImage, type MetadataImage } from "../../../../src/common/metadata/image.ts";
 import { nodeClaimVerifier } from "../../../../src/node/login/node_claims.ts";
-import { incarnationIdOf } from "../../../../src/security/node_secret.ts";
-import { plainLogin } from "../../../../src/security/sasl/client_login.ts";
+import { incarnationIdOf } from "../../../../src/common/security/node_secret.ts";
+import { plainLogin } from "../../../../src/common/security/sasl/client_login.ts";
 
 /** Whether a connection with a client id of broker 2 is internal, while that broker has this incarnation id. */
 function acceptsName(

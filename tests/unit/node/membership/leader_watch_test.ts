@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../../src/core/logger.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
 import { LeaderWatch } from "../../../../src/node/membership/leader_watch.ts";
-import type { Timers } from "../../../../src/platform/platform.ts";
+import type { Timers } from "../../../../src/common/platform/platform.ts";
 
 Deno.test("a node reports a missing controller only after it has recovered its logs and joined the quorum", () => {
   const due: (() => void)[] = [];

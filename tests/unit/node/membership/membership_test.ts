@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import { derivedClusterId } from "../../../../src/node/membership/formation.ts";
-import { openMetaProperties } from "../../../../src/quorum/files/meta_properties.ts";
+import { openMetaProperties } from "../../../../src/engine/quorum/files/meta_properties.ts";
 import { UnreachableError } from "../../../../src/client/errors.ts";
-import { nodeId } from "../../../../src/core/ids.ts";
+import { nodeId } from "../../../../src/common/core/ids.ts";
 import { findMembership, nodeIdOf, settledConfig } from "../../../../src/node/membership/membership.ts";
-import { readNotes, writeNotes } from "../../../../src/data_dir/node_notes.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
-import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
+import { readNotes, writeNotes } from "../../../../src/engine/data_dir/node_notes.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
 import { temporaryDirectory } from "../../../harness/broker.ts";
 import { NO_JITTER } from "../../../harness/no_jitter.ts";
 

@@ -1,15 +1,15 @@
 /** Every input about security goes into the plan of a port, or stops the start with a message that names it. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { loadConfig } from "../../../../src/config/sources/load.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { UsageError } from "../../../../src/core/errors.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { loadConfig } from "../../../../src/common/config/sources/load.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { UsageError } from "../../../../src/common/core/errors.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
 import { CurrentPlans } from "../../../../src/node/plans/current_plans.ts";
 import { planPorts } from "../../../../src/node/plans/plan_ports.ts";
 import { portRows } from "../../../../src/node/plans/plan_table.ts";
-import { bunTls, denoTls, systemTls } from "../../../../src/platform/adapters/network/system_tls.ts";
+import { bunTls, denoTls, systemTls } from "../../../../src/common/platform/adapters/network/system_tls.ts";
 
 const MAP = "listener.security.protocol.map";
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { diskError, onDisk } from "../../../../src/platform/adapters/disk/disk_errors.ts";
+import { diskError, onDisk } from "../../../../src/common/platform/adapters/disk/disk_errors.ts";
 import {
   fetchError,
   networkError,
   plainHost,
-} from "../../../../src/platform/adapters/network/network_errors.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
-import { NotSentError } from "../../../../src/platform/http.ts";
+} from "../../../../src/common/platform/adapters/network/network_errors.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
+import { NotSentError } from "../../../../src/common/platform/http.ts";
 
 function systemError(code: string, message: string): Error {
   return Object.assign(new Error(message), { code });

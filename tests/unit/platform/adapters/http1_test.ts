@@ -1,9 +1,9 @@
 /** HTTP/1.1 over a network: requests one behind the other, and bodies that could be understood in two ways. */
 
 import assert from "node:assert/strict";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
-import { http1 } from "../../../../src/platform/adapters/http/http1_server.ts";
-import type { HttpHandler } from "../../../../src/platform/http.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
+import { http1 } from "../../../../src/common/platform/adapters/http/http1_server.ts";
+import type { HttpHandler } from "../../../../src/common/platform/http.ts";
 import { exchange } from "../../../harness/raw_http.ts";
 import { TestAuthority } from "../../../harness/certificates.ts";
 

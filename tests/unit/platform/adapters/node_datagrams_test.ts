@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import dns from "node:dns";
-import { nodeDatagrams } from "../../../../src/platform/adapters/node/node_datagrams.ts";
+import { nodeDatagrams } from "../../../../src/common/platform/adapters/node/node_datagrams.ts";
 import { eventually } from "../../../harness/eventually.ts";
 
 Deno.test("datagrams go to the last known address while DNS fails", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { currentPlatform } from "../../../../src/platform/adapters/current.ts";
+import { currentPlatform } from "../../../../src/common/platform/adapters/current.ts";
 import { unixTest } from "../../../harness/systems.ts";
 
 unixTest("a named pipe is read as data arrives, as for a shell's <(...)", async () => {

@@ -1,8 +1,8 @@
 /** One sync for all who wait, of whole file systems. */
 
 import assert from "node:assert/strict";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
-import type { Disk } from "../../../../src/platform/disk.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
+import type { Disk } from "../../../../src/common/platform/disk.ts";
 
 const ignore = Deno.build.os !== "linux";
 const bytes = new TextEncoder().encode("content");

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { bun } from "../../../conformance/surroundings.ts";
 
-const adapters = fileURLToPath(new URL("../../../../src/platform/adapters/", import.meta.url));
+const adapters = fileURLToPath(new URL("../../../../src/common/platform/adapters/", import.meta.url));
 
 /** Sends a file over a connection to itself and prints the congestion controls of all TCP sockets of the process. */
 const script = `

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { UsageError } from "../../../../src/core/errors.ts";
+import { UsageError } from "../../../../src/common/core/errors.ts";
 import {
   formatAddress,
   isWildcard,
   parseAddress,
   parsePeerAddress,
-} from "../../../../src/platform/network/address.ts";
+} from "../../../../src/common/platform/network/address.ts";
 
 Deno.test("an address round-trips, with IPv6 hosts in brackets", () => {
   for (const text of ["127.0.0.1:9092", "[::1]:9092", "broker-1.example:0", ":9092"]) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { DatagramSocket, StallSeries } from "../../../../src/platform/network/datagrams.ts";
-import { withLocalRoutes } from "../../../../src/platform/network/local_routes.ts";
-import type { Platform } from "../../../../src/platform/platform.ts";
+import type { DatagramSocket, StallSeries } from "../../../../src/common/platform/network/datagrams.ts";
+import { withLocalRoutes } from "../../../../src/common/platform/network/local_routes.ts";
+import type { Platform } from "../../../../src/common/platform/platform.ts";
 
 Deno.test("datagrams queued for sending during an event-loop stall go to the peer's local address instead of its advertised address", async () => {
   const advertised = { host: "broker.invalid", port: 1 };

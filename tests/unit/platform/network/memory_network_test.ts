@@ -1,9 +1,9 @@
 // What every network does is in tests/conformance; this is what only the one in memory does.
 
 import assert from "node:assert/strict";
-import { composeNetworks, MEMORY_HOST } from "../../../../src/platform/network/compose_networks.ts";
-import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
-import { NetworkError } from "../../../../src/platform/network/network.ts";
+import { composeNetworks, MEMORY_HOST } from "../../../../src/common/platform/network/compose_networks.ts";
+import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
+import { NetworkError } from "../../../../src/common/platform/network/network.ts";
 
 const anyPort = { host: MEMORY_HOST, port: 0 };
 

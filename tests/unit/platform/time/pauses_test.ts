@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { PauseClock } from "../../../../src/platform/time/pauses.ts";
+import { PauseClock } from "../../../../src/common/platform/time/pauses.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
 Deno.test("the pause clock counts a pause before its own timer has run, and counts it once", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { every, Repeater } from "../../../../src/platform/time/repeater.ts";
+import { every, Repeater } from "../../../../src/common/platform/time/repeater.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
 Deno.test("a periodic task first runs after one interval, and stops repeating when it cancels its own timer", () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Retries } from "../../../../src/platform/time/retries.ts";
+import { Retries } from "../../../../src/common/platform/time/retries.ts";
 
 /** A platform whose time passes only in sleep, and whose jitter is none. */
 function platform() {

@@ -1,16 +1,16 @@
 /** Requests to other controllers, over connections that end or are accepted late. */
 
 import assert from "node:assert/strict";
-import { PeerTransport } from "../../../../src/quorum/peers/peer_transport.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
-import { MemoryNetwork } from "../../../../src/platform/network/memory_network.ts";
-import { NetworkError } from "../../../../src/platform/network/network.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import { describeCluster } from "../../../../src/protocol/messages/60_describe_cluster.ts";
-import { handlerTable } from "../../../../src/server/shared_apis/api_versions.ts";
-import { type ConnectionInfo, handler } from "../../../../src/server/handlers.ts";
-import { Server } from "../../../../src/server/server.ts";
+import { PeerTransport } from "../../../../src/engine/quorum/peers/peer_transport.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
+import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
+import { NetworkError } from "../../../../src/common/platform/network/network.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import { describeCluster } from "../../../../src/common/protocol/messages/60_describe_cluster.ts";
+import { handlerTable } from "../../../../src/engine/server/shared_apis/api_versions.ts";
+import { type ConnectionInfo, handler } from "../../../../src/engine/server/handlers.ts";
+import { Server } from "../../../../src/engine/server/server.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
 const LIMITS = {

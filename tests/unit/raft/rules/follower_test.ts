@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { leaderEpoch, nodeId, offset } from "../../../../src/core/ids.ts";
+import { leaderEpoch, nodeId, offset } from "../../../../src/common/core/ids.ts";
 import { beginQuorumEpoch, key, logOf, TestReplica, voter, voteRequest } from "../replica.ts";
 
 function followerOfTwo(log = logOf([])): TestReplica {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { leaderEpoch, nodeId, offset } from "../../../../src/core/ids.ts";
-import type { RaftReply } from "../../../../src/raft/messages.ts";
+import { leaderEpoch, nodeId, offset } from "../../../../src/common/core/ids.ts";
+import type { RaftReply } from "../../../../src/engine/raft/messages.ts";
 import { fetchRequest, key, logOf, replyTo, TestReplica, voteRequest } from "../replica.ts";
 
 /** A leader of three in epoch 1 whose log is LeaderChange, KRaftVersion and Voters, at offsets 0 to 2. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { leaderEpoch, offset } from "../../../../src/core/ids.ts";
-import { LogState } from "../../../../src/raft/state/log_state.ts";
+import { leaderEpoch, offset } from "../../../../src/common/core/ids.ts";
+import { LogState } from "../../../../src/engine/raft/state/log_state.ts";
 import { logOf } from "../replica.ts";
 
 const at = (value: number, epoch: number) => ({ offset: offset(value), epoch: leaderEpoch(epoch) });

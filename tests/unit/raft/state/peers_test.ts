@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { nodeId } from "../../../../src/core/ids.ts";
-import { Peers } from "../../../../src/raft/state/peers.ts";
+import { nodeId } from "../../../../src/common/core/ids.ts";
+import { Peers } from "../../../../src/engine/raft/state/peers.ts";
 import { DEFAULT_TIMEOUTS } from "../../../harness/raft_timeouts.ts";
-import type { RaftConfig } from "../../../../src/raft/types.ts";
+import type { RaftConfig } from "../../../../src/engine/raft/types.ts";
 import { key, voteRequest } from "../replica.ts";
 
 const PEER = nodeId(2);

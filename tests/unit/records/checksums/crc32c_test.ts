@@ -6,8 +6,8 @@ import {
   extendCrc32c,
   loadWasm,
   updateByTables,
-} from "../../../../src/records/checksums/crc32c.ts";
-import { CHUNK_BYTES } from "../../../../src/records/checksums/crc32c_wasm.ts";
+} from "../../../../src/common/records/checksums/crc32c.ts";
+import { CHUNK_BYTES } from "../../../../src/common/records/checksums/crc32c_wasm.ts";
 import { noise } from "../compression/samples.ts";
 
 const ascii = (text: string) => new TextEncoder().encode(text);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import * as zlib from "node:zlib";
 import fc from "fast-check";
-import { InvariantError } from "../../../../src/core/assert.ts";
-import { DecodeError } from "../../../../src/core/errors.ts";
+import { InvariantError } from "../../../../src/common/core/assert.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
 import {
   compress,
   compressionId,
@@ -12,7 +12,7 @@ import {
   compressionNames,
   decompress,
   DecompressError,
-} from "../../../../src/records/compression/codec.ts";
+} from "../../../../src/common/records/compression/codec.ts";
 import { isBomb, isCorrupt, noise, samples, text } from "./samples.ts";
 
 const codecs = compressionNames.filter((name) => name !== "none");

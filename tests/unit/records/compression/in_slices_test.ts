@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { setImmediate } from "node:timers";
-import type { Loop } from "../../../../src/core/work/runner.ts";
+import type { Loop } from "../../../../src/common/core/work/runner.ts";
 import {
   compress,
   type CompressionName,
   compressionNames,
   decompress,
   DecompressError,
-} from "../../../../src/records/compression/codec.ts";
+} from "../../../../src/common/records/compression/codec.ts";
 import {
   compressInSlices,
   compressPayload,
   decompressInSlices,
-} from "../../../../src/records/compression/in_slices.ts";
+} from "../../../../src/common/records/compression/in_slices.ts";
 import { noise, samples, text } from "./samples.ts";
 
 const codecs = compressionNames.filter((name) => name !== "none");

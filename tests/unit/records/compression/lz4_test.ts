@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { DecompressError } from "../../../../src/records/compression/errors.ts";
-import { lz4Compress, lz4Decompress } from "../../../../src/records/compression/lz/lz4_frame.ts";
-import { xxh32 } from "../../../../src/records/compression/lz/xxh32.ts";
+import { DecompressError } from "../../../../src/common/records/compression/errors.ts";
+import { lz4Compress, lz4Decompress } from "../../../../src/common/records/compression/lz/lz4_frame.ts";
+import { xxh32 } from "../../../../src/common/records/compression/lz/xxh32.ts";
 import { fromHex, toHex } from "../golden.ts";
 import { isBomb, isCorrupt, text } from "./samples.ts";
 

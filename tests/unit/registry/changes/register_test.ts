@@ -1,12 +1,12 @@
 /** Registering schemas: ids, versions, levels, references and modes, as Confluent's registry has them. */
 
 import assert from "node:assert/strict";
-import { deleteSubject, deleteVersion } from "../../../../src/registry/changes/delete.ts";
-import { RegistryError } from "../../../../src/registry/errors.ts";
-import { register } from "../../../../src/registry/changes/register.ts";
-import { findRegistered, lookUp, type SentSchema } from "../../../../src/registry/changes/sent.ts";
-import { changeConfig, changeMode } from "../../../../src/registry/changes/settings.ts";
-import { ParsedSchemas } from "../../../../src/registry/parsed.ts";
+import { deleteSubject, deleteVersion } from "../../../../src/tools/registry/changes/delete.ts";
+import { RegistryError } from "../../../../src/tools/registry/errors.ts";
+import { register } from "../../../../src/tools/registry/changes/register.ts";
+import { findRegistered, lookUp, type SentSchema } from "../../../../src/tools/registry/changes/sent.ts";
+import { changeConfig, changeMode } from "../../../../src/tools/registry/changes/settings.ts";
+import { ParsedSchemas } from "../../../../src/tools/registry/parsed.ts";
 import { sandboxInProcess } from "../sandbox_in_process.ts";
 import { parsePlain } from "../plain_schema.ts";
 import { memoryRegistry, sent } from "../memory_registry.ts";

@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { FetchedRecords } from "../../../../src/client/consumer/fetched.ts";
-import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
-import { systemTimers } from "../../../../src/platform/adapters/system_time.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
-import type { KafkaRecord } from "../../../../src/records/record.ts";
-import { SandboxedSchema } from "../../../../src/registry/sandbox/sandboxed_schema.ts";
-import { refusals, RegistryError } from "../../../../src/registry/errors.ts";
-import { ReadableRecords } from "../../../../src/registry/reading/readable_records.ts";
-import type { SchemaType } from "../../../../src/schemas/schema.ts";
+import { encodeUtf8, textOf } from "../../../../src/common/core/bytes/bytes.ts";
+import { systemTimers } from "../../../../src/common/platform/adapters/system_time.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
+import type { KafkaRecord } from "../../../../src/common/records/record.ts";
+import { SandboxedSchema } from "../../../../src/tools/registry/sandbox/sandboxed_schema.ts";
+import { refusals, RegistryError } from "../../../../src/tools/registry/errors.ts";
+import { ReadableRecords } from "../../../../src/tools/registry/reading/readable_records.ts";
+import type { SchemaType } from "../../../../src/common/schemas/schema.ts";
 import { sandboxInProcess } from "../sandbox_in_process.ts";
 
 const sandbox = sandboxInProcess();

@@ -1,7 +1,7 @@
 /** Which data can be read with which schema (Avro specification 1.12, "Schema Resolution"). */
 
 import assert from "node:assert/strict";
-import { parseAvro } from "../../../../src/schemas/avro/avro.ts";
+import { parseAvro } from "../../../../src/common/schemas/avro/avro.ts";
 
 const found = (reader: string, writer: string) =>
   parseAvro(reader, new Map()).incompatibilitiesWith(parseAvro(writer, new Map()));

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { decodeText } from "../../../../src/schemas/json_output.ts";
-import { parseAvro } from "../../../../src/schemas/avro/avro.ts";
-import { SchemaError } from "../../../../src/schemas/schema.ts";
+import { decodeText } from "../../../../src/common/schemas/json_output.ts";
+import { parseAvro } from "../../../../src/common/schemas/avro/avro.ts";
+import { SchemaError } from "../../../../src/common/schemas/schema.ts";
 
 const schema = (text: string) => parseAvro(text, new Map());
 const hex = (bytes: Uint8Array) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");

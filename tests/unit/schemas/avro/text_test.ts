@@ -1,8 +1,8 @@
 /** What is stored and answered of an Avro schema, and what is refused, as Avro's Java library does it. */
 
 import assert from "node:assert/strict";
-import { parseAvro } from "../../../../src/schemas/avro/avro.ts";
-import { SchemaError } from "../../../../src/schemas/schema.ts";
+import { parseAvro } from "../../../../src/common/schemas/avro/avro.ts";
+import { SchemaError } from "../../../../src/common/schemas/schema.ts";
 
 const NONE = new Map<string, string>();
 const canonical = (text: string) => parseAvro(text, NONE).canonical;

@@ -3,9 +3,9 @@
 import { Ajv2020 } from "ajv/dist/2020.js";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { decodeText } from "../../../../src/schemas/json_output.ts";
-import { parseJsonSchema } from "../../../../src/schemas/json/json_schema.ts";
-import { SchemaError } from "../../../../src/schemas/schema.ts";
+import { decodeText } from "../../../../src/common/schemas/json_output.ts";
+import { parseJsonSchema } from "../../../../src/common/schemas/json/json_schema.ts";
+import { SchemaError } from "../../../../src/common/schemas/schema.ts";
 import { bun } from "../../../conformance/surroundings.ts";
 
 const DRAFT_2020 = "https://json-schema.org/draft/2020-12/schema";
@@ -268,7 +268,7 @@ Deno.test("a string schema with both pattern and format rejects a value that vio
 
 Deno.test("on JavaScriptCore, a pattern that hits the backtracking limit fails validation with an error instead of not matching", async () => {
   const script = `
-    const { parseJsonSchema } = await import("./src/schemas/json/json_schema.ts");
+    const { parseJsonSchema } = await import("./src/common/schemas/json/json_schema.ts");
     const [pattern, text] = ["^(a+)+$|secret", "a".repeat(40) + " secret"];
     for (const [schema, data] of [[{ not: { pattern } }, text], [{ patternProperties: { [pattern]: false } }, { [text]: 1 }]]) {
       try {

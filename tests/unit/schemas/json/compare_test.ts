@@ -4,8 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { parseJsonSchema } from "../../../../src/schemas/json/json_schema.ts";
-import type { Incompatibility } from "../../../../src/schemas/schema.ts";
+import { parseJsonSchema } from "../../../../src/common/schemas/json/json_schema.ts";
+import type { Incompatibility } from "../../../../src/common/schemas/schema.ts";
 
 type Change = readonly [writer: unknown, reader: unknown, rules: string];
 

@@ -1,8 +1,8 @@
 /** What JSON schemas may look like, and what is said about those that cannot be used. */
 
 import assert from "node:assert/strict";
-import { parseJsonSchema } from "../../../../src/schemas/json/json_schema.ts";
-import { type Schema, SchemaError } from "../../../../src/schemas/schema.ts";
+import { parseJsonSchema } from "../../../../src/common/schemas/json/json_schema.ts";
+import { type Schema, SchemaError } from "../../../../src/common/schemas/schema.ts";
 
 /** References are the schemas that it refers to, by name. */
 function parse(schema: unknown, references: Readonly<Record<string, unknown>> = {}): Schema {

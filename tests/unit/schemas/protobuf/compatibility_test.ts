@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseProtobuf } from "../../../../src/schemas/protobuf/protobuf.ts";
+import { parseProtobuf } from "../../../../src/common/schemas/protobuf/protobuf.ts";
 
 const NONE: ReadonlyMap<string, string> = new Map();
 

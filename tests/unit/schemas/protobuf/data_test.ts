@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createFileRegistry, fromBinary, toJson } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import { ByteReader } from "../../../../src/core/bytes/byte_reader.ts";
-import { decodeText, decodeValue, JsonOutput } from "../../../../src/schemas/json_output.ts";
-import { builtInFiles } from "../../../../src/schemas/protobuf/built_in.ts";
+import { ByteReader } from "../../../../src/common/core/bytes/byte_reader.ts";
+import { decodeText, decodeValue, JsonOutput } from "../../../../src/common/schemas/json_output.ts";
+import { builtInFiles } from "../../../../src/common/schemas/protobuf/built_in.ts";
 import fc from "fast-check";
-import { parseProtobuf } from "../../../../src/schemas/protobuf/protobuf.ts";
-import { SchemaError } from "../../../../src/schemas/schema.ts";
+import { parseProtobuf } from "../../../../src/common/schemas/protobuf/protobuf.ts";
+import { SchemaError } from "../../../../src/common/schemas/schema.ts";
 
 const fromHex = (text: string) => new Uint8Array(Buffer.from(text, "hex"));
 const toHex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");

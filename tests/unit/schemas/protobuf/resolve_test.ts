@@ -1,8 +1,8 @@
 /** A Protobuf reader gets each value as it was written, or the record fails with the field and both types. */
 
 import assert from "node:assert/strict";
-import { decodeText } from "../../../../src/schemas/json_output.ts";
-import { parseProtobuf } from "../../../../src/schemas/protobuf/protobuf.ts";
+import { decodeText } from "../../../../src/common/schemas/json_output.ts";
+import { parseProtobuf } from "../../../../src/common/schemas/protobuf/protobuf.ts";
 
 const proto = (fields: string) =>
   parseProtobuf(

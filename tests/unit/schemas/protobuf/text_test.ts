@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { decodeText } from "../../../../src/schemas/json_output.ts";
-import { parseProtobuf } from "../../../../src/schemas/protobuf/protobuf.ts";
-import { SchemaError } from "../../../../src/schemas/schema.ts";
+import { decodeText } from "../../../../src/common/schemas/json_output.ts";
+import { parseProtobuf } from "../../../../src/common/schemas/protobuf/protobuf.ts";
+import { SchemaError } from "../../../../src/common/schemas/schema.ts";
 
 const NONE: ReadonlyMap<string, string> = new Map();
 const canonicalOf = (text: string, references = NONE) => parseProtobuf(text, references).canonical;

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { PersistentMap } from "../../../../src/metadata/persistent_map.ts";
-import { type Acl, aclKey } from "../../../../src/security/acl/acl.ts";
-import { AclIndex } from "../../../../src/security/acl/acl_index.ts";
+import { PersistentMap } from "../../../../src/common/metadata/persistent_map.ts";
+import { type Acl, aclKey } from "../../../../src/common/security/acl/acl.ts";
+import { AclIndex } from "../../../../src/common/security/acl/acl_index.ts";
 import {
   AclOperation,
   PatternType,
   PermissionType,
   ResourceType,
-} from "../../../../src/security/acl/names.ts";
-import { Authorizer } from "../../../../src/security/acl/authorizer.ts";
-import { TopicPermission } from "../../../../src/security/acl/permissions.ts";
+} from "../../../../src/common/security/acl/names.ts";
+import { Authorizer } from "../../../../src/common/security/acl/authorizer.ts";
+import { TopicPermission } from "../../../../src/common/security/acl/permissions.ts";
 
 const NAMES = ["*", "a", "ab", "abc", "b"];
 

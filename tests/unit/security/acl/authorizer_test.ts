@@ -1,19 +1,19 @@
 /** Decisions as Kafka's StandardAuthorizer makes them (KIP-11, KIP-290, KIP-679). */
 
 import assert from "node:assert/strict";
-import type { Acl } from "../../../../src/security/acl/acl.ts";
-import { Authorizer } from "../../../../src/security/acl/authorizer.ts";
+import type { Acl } from "../../../../src/common/security/acl/acl.ts";
+import { Authorizer } from "../../../../src/common/security/acl/authorizer.ts";
 import {
   AclOperation,
   PatternType,
   PermissionType,
   ResourceType,
-} from "../../../../src/security/acl/names.ts";
+} from "../../../../src/common/security/acl/names.ts";
 import {
   ClusterPermission,
   GroupPermission,
   TopicPermission,
-} from "../../../../src/security/acl/permissions.ts";
+} from "../../../../src/common/security/acl/permissions.ts";
 
 const alice = { principal: { type: "User", name: "alice" }, remote: { host: "10.1.2.3" } };
 const bob = { principal: { type: "User", name: "bob" }, remote: { host: "2001:db8::7" } };

@@ -1,14 +1,14 @@
 /** How rules are found by filters (KIP-290). */
 
 import assert from "node:assert/strict";
-import type { Acl } from "../../../../src/security/acl/acl.ts";
-import { type AclFilter, AclSearch, matchesFilter } from "../../../../src/security/acl/filter.ts";
+import type { Acl } from "../../../../src/common/security/acl/acl.ts";
+import { type AclFilter, AclSearch, matchesFilter } from "../../../../src/common/security/acl/filter.ts";
 import {
   AclOperation,
   PatternType,
   PermissionType,
   ResourceType,
-} from "../../../../src/security/acl/names.ts";
+} from "../../../../src/common/security/acl/names.ts";
 
 const everything: AclFilter = {
   resourceType: ResourceType.ANY,

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Prng } from "../../../simulator/prng.ts";
-import { DecodeError, UsageError } from "../../../../src/core/errors.ts";
-import { subjectOf } from "../../../../src/security/certificates/distinguished_name.ts";
-import { NameRules } from "../../../../src/security/certificates/name_rules.ts";
+import { DecodeError, UsageError } from "../../../../src/common/core/errors.ts";
+import { subjectOf } from "../../../../src/common/security/certificates/distinguished_name.ts";
+import { NameRules } from "../../../../src/common/security/certificates/name_rules.ts";
 import golden from "../../../golden/certificates/java_names.json" with { type: "json" };
 
 const certificates = golden.subjects.map((one) => ({

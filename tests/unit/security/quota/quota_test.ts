@@ -1,14 +1,14 @@
 /** Whose limit applies, how long a client has to wait, and what may be a quota (KIP-13, KIP-55, KIP-546, KIP-599). */
 
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { denoPlatform } from "../../../../src/platform/adapters/deno/deno.ts";
-import { entityProblem, limitProblem } from "../../../../src/security/quota/entities.ts";
-import { HostAddresses } from "../../../../src/security/quota/host_addresses.ts";
-import { ClientLimits } from "../../../../src/security/quota/limits.ts";
-import { FetchMeters, RateMeters, TokenMeters } from "../../../../src/security/quota/meters.ts";
-import { AcceptRate } from "../../../../src/server/limits/accept_rate.ts";
-import { ConnectionQuota } from "../../../../src/server/limits/connection_quota.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
+import { entityProblem, limitProblem } from "../../../../src/common/security/quota/entities.ts";
+import { HostAddresses } from "../../../../src/common/security/quota/host_addresses.ts";
+import { ClientLimits } from "../../../../src/common/security/quota/limits.ts";
+import { FetchMeters, RateMeters, TokenMeters } from "../../../../src/common/security/quota/meters.ts";
+import { AcceptRate } from "../../../../src/engine/server/limits/accept_rate.ts";
+import { ConnectionQuota } from "../../../../src/engine/server/limits/connection_quota.ts";
 import { until } from "../../../harness/eventually.ts";
 
 const KIND = "producer_byte_rate";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { UsageError } from "../../../../src/core/errors.ts";
-import { parseJaas } from "../../../../src/security/sasl/jaas.ts";
+import { UsageError } from "../../../../src/common/core/errors.ts";
+import { parseJaas } from "../../../../src/common/security/sasl/jaas.ts";
 
 const plain = "org.apache.kafka.common.security.plain.PlainLoginModule";
 

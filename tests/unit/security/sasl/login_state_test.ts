@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../../simulator/prng.ts";
-import type { SaslStep } from "../../../../src/security/sasl/exchange.ts";
+import type { SaslStep } from "../../../../src/common/security/sasl/exchange.ts";
 import {
   FIRST_LOGIN,
   type LoginEvent,
   type LoginRules,
   type LoginState,
   stepLogin,
-} from "../../../../src/security/sasl/login_state.ts";
+} from "../../../../src/common/security/sasl/login_state.ts";
 
 const token = new Uint8Array(0);
 const rules = (maxSessionMs = 0): LoginRules => ({

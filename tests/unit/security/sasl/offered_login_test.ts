@@ -1,8 +1,8 @@
 /** Which way to log in is taken where the server decides. */
 
 import assert from "node:assert/strict";
-import { systemRandom } from "../../../../src/platform/adapters/system_random.ts";
-import { OfferedLogin } from "../../../../src/security/sasl/offered_login.ts";
+import { systemRandom } from "../../../../src/common/platform/adapters/system_random.ts";
+import { OfferedLogin } from "../../../../src/common/security/sasl/offered_login.ts";
 
 const platform = { random: systemRandom };
 const near = { host: "127.0.0.1", port: 9092 };

@@ -2,19 +2,19 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../../simulator/prng.ts";
-import { scramKey } from "../../../../src/metadata/image.ts";
-import { emptyImage } from "../../../../src/metadata/image.ts";
+import { scramKey } from "../../../../src/common/metadata/image.ts";
+import { emptyImage } from "../../../../src/common/metadata/image.ts";
 import { Accounts } from "../../../../src/node/login/accounts.ts";
-import { type ClientLogin, scramLogin } from "../../../../src/security/sasl/client_login.ts";
-import type { SaslExchange, SaslStep } from "../../../../src/security/sasl/exchange.ts";
+import { type ClientLogin, scramLogin } from "../../../../src/common/security/sasl/client_login.ts";
+import type { SaslExchange, SaslStep } from "../../../../src/common/security/sasl/exchange.ts";
 import {
   credentialOf,
   saltPassword,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-} from "../../../../src/security/sasl/scram/scram_keys.ts";
-import { decodeAttribute } from "../../../../src/security/sasl/scram/scram_messages.ts";
-import { scramExchange } from "../../../../src/security/sasl/scram/scram_server.ts";
+} from "../../../../src/common/security/sasl/scram/scram_keys.ts";
+import { decodeAttribute } from "../../../../src/common/security/sasl/scram/scram_messages.ts";
+import { scramExchange } from "../../../../src/common/security/sasl/scram/scram_server.ts";
 import { corruptBytes } from "../../../harness/mutate.ts";
 
 const random = new Prng(77);

@@ -1,21 +1,21 @@
 /** Who changed what is written down for requests that brokers answer themselves, too. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { type LogFields, silentLogger } from "../../../../src/core/logger.ts";
-import { deleteRecords } from "../../../../src/protocol/messages/21_delete_records.ts";
-import { createDelegationToken } from "../../../../src/protocol/messages/38_create_delegation_token.ts";
-import { renewDelegationToken } from "../../../../src/protocol/messages/39_renew_delegation_token.ts";
-import { deleteGroups } from "../../../../src/protocol/messages/42_delete_groups.ts";
-import { offsetDelete } from "../../../../src/protocol/messages/47_offset_delete.ts";
-import { resetBroker } from "../../../../src/protocol/own/test_controls.ts";
-import type { Api } from "../../../../src/protocol/schema.ts";
-import { Access } from "../../../../src/server/access/access.ts";
-import { AuditLog } from "../../../../src/server/access/audit_log.ts";
-import type { Handler } from "../../../../src/server/handlers.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { type LogFields, silentLogger } from "../../../../src/common/core/logger.ts";
+import { deleteRecords } from "../../../../src/common/protocol/messages/21_delete_records.ts";
+import { createDelegationToken } from "../../../../src/common/protocol/messages/38_create_delegation_token.ts";
+import { renewDelegationToken } from "../../../../src/common/protocol/messages/39_renew_delegation_token.ts";
+import { deleteGroups } from "../../../../src/common/protocol/messages/42_delete_groups.ts";
+import { offsetDelete } from "../../../../src/common/protocol/messages/47_offset_delete.ts";
+import { resetBroker } from "../../../../src/common/protocol/own/test_controls.ts";
+import type { Api } from "../../../../src/common/protocol/schema.ts";
+import { Access } from "../../../../src/engine/server/access/access.ts";
+import { AuditLog } from "../../../../src/engine/server/access/audit_log.ts";
+import type { Handler } from "../../../../src/engine/server/handlers.ts";
 import { answerOf } from "../../../harness/handler.ts";
-import { emptyImage } from "../../../../src/metadata/image.ts";
-import { lookupsOf } from "../../../../src/metadata/lookups.ts";
+import { emptyImage } from "../../../../src/common/metadata/image.ts";
+import { lookupsOf } from "../../../../src/common/metadata/lookups.ts";
 
 const clock = { monotonicMs: () => 0, wallMs: () => 0 };
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { Access, Asker } from "../../../../src/server/access/access.ts";
-import { configsError } from "../../../../src/server/access/config_access.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { Access, Asker } from "../../../../src/engine/server/access/access.ts";
+import { configsError } from "../../../../src/engine/server/access/config_access.ts";
 
 Deno.test("an unauthorized config change gets Kafka's exact error message, such as 'Topic authorization failed.'", () => {
   const closed = { allows: () => false } as unknown as Access;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { Connection } from "../../../../src/platform/network/network.ts";
-import { NetworkError } from "../../../../src/platform/network/network.ts";
-import type { TlsSession } from "../../../../src/platform/network/tls.ts";
-import { shakeHands } from "../../../../src/server/access/handshake.ts";
+import type { Connection } from "../../../../src/common/platform/network/network.ts";
+import { NetworkError } from "../../../../src/common/platform/network/network.ts";
+import type { TlsSession } from "../../../../src/common/platform/network/tls.ts";
+import { shakeHands } from "../../../../src/engine/server/access/handshake.ts";
 
 const session: TlsSession = { version: "TLSv1.3", cipher: "", peer: new Uint8Array(1), distrust: null };
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { BufferPool } from "../../../../src/server/connection/buffer_pool.ts";
+import { BufferPool } from "../../../../src/engine/server/connection/buffer_pool.ts";
 
 const BYTES = 1024 * 1024;
 

@@ -1,8 +1,8 @@
 /** A client with a small request is served soon, however many others have sent large ones at the same moment. */
 
 import assert from "node:assert/strict";
-import { Turns } from "../../../../src/core/work/turns.ts";
-import { FairTurns } from "../../../../src/server/connection/fair_turns.ts";
+import { Turns } from "../../../../src/common/core/work/turns.ts";
+import { FairTurns } from "../../../../src/engine/server/connection/fair_turns.ts";
 
 /** Turns that the test ends, on a clock that only work moves. */
 function world() {

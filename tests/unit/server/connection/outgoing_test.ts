@@ -1,11 +1,11 @@
 /** Responses whose records stay where they are until they are written. */
 
 import assert from "node:assert/strict";
-import { ByteWriter } from "../../../../src/core/bytes/bytes.ts";
-import type { DiskFile } from "../../../../src/platform/disk.ts";
-import type { Held } from "../../../../src/platform/network/held_bytes.ts";
-import type { Connection, FileRange } from "../../../../src/platform/network/network.ts";
-import { holdingFor, releaseHeld, writeParts } from "../../../../src/server/connection/outgoing.ts";
+import { ByteWriter } from "../../../../src/common/core/bytes/bytes.ts";
+import type { DiskFile } from "../../../../src/common/platform/disk.ts";
+import type { Held } from "../../../../src/common/platform/network/held_bytes.ts";
+import type { Connection, FileRange } from "../../../../src/common/platform/network/network.ts";
+import { holdingFor, releaseHeld, writeParts } from "../../../../src/engine/server/connection/outgoing.ts";
 
 /** What was written, in order: texts, and files by their position. */
 function recorder(options: { readonly sendsFiles: boolean; readonly failAt?: number }) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { BufferPool } from "../../../../src/server/connection/buffer_pool.ts";
-import { ReceiveBuffer } from "../../../../src/server/connection/receive_buffer.ts";
+import { BufferPool } from "../../../../src/engine/server/connection/buffer_pool.ts";
+import { ReceiveBuffer } from "../../../../src/engine/server/connection/receive_buffer.ts";
 
 function refusalOf(...bytes: readonly number[]): string {
   const buffer = new ReceiveBuffer(new BufferPool(), 100_000);

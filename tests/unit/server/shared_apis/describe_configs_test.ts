@@ -1,16 +1,16 @@
 /** DescribeConfigs where a value is longer than strings can be in early versions. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { ByteReader, ByteWriter } from "../../../../src/core/bytes/bytes.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import { finish } from "../../../../src/core/work/steps.ts";
-import { codecOf } from "../../../../src/protocol/codec.ts";
-import { describeConfigs } from "../../../../src/protocol/messages/32_describe_configs.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { ByteReader, ByteWriter } from "../../../../src/common/core/bytes/bytes.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import { finish } from "../../../../src/common/core/work/steps.ts";
+import { codecOf } from "../../../../src/common/protocol/codec.ts";
+import { describeConfigs } from "../../../../src/common/protocol/messages/32_describe_configs.ts";
 import {
   type DescribeAsker,
   describeConfigsOf,
-} from "../../../../src/server/shared_apis/describe_configs.ts";
+} from "../../../../src/engine/server/shared_apis/describe_configs.ts";
 import { openAccess } from "../../../harness/access.ts";
 
 const LONG = `User:${"x".repeat(40_000)}`;

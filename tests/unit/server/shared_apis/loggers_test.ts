@@ -1,10 +1,10 @@
 /** The levels of a node's loggers (KIP-412): who may change them, and what is there when nobody can. */
 
 import assert from "node:assert/strict";
-import { type Logger, silentLogger } from "../../../../src/core/logger.ts";
-import { ErrorCode } from "../../../../src/protocol/error_codes.ts";
-import type { Access, Asker } from "../../../../src/server/access/access.ts";
-import { loggerRows, loggersVerdict } from "../../../../src/server/shared_apis/loggers.ts";
+import { type Logger, silentLogger } from "../../../../src/common/core/logger.ts";
+import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
+import type { Access, Asker } from "../../../../src/engine/server/access/access.ts";
+import { loggerRows, loggersVerdict } from "../../../../src/engine/server/shared_apis/loggers.ts";
 
 const asker = {} as Asker;
 

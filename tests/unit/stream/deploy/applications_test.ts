@@ -1,7 +1,7 @@
 /** What the records of the topic of deployed applications mean, and what a broker does about it. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { changesTo } from "../../../../src/stream/deploy/host.ts";
 import { PrintedLines } from "../../../../src/stream/deploy/printed_lines.ts";
 import {

@@ -1,7 +1,7 @@
 /** A deployed application starts again after it has ended, and its broker learns why. */
 
 import assert from "node:assert/strict";
-import type { ChildSignal } from "../../../../src/platform/process.ts";
+import type { ChildSignal } from "../../../../src/common/platform/process.ts";
 import {
   ApplicationSupervisor,
   type ApplicationWord,

@@ -8,7 +8,7 @@ import { declared } from "../../../../src/stream/graph/application.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
 import { encodeAssignment } from "../../../../src/client/group/consumer_protocol.ts";
 import { topologyIn } from "../../../../src/client/group/told_topology.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 
 const topologyFor = async (declare: () => void) => topologyOf(await declared(declare), "shop");
 

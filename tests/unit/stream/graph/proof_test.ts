@@ -1,7 +1,7 @@
 /** An application has a note unless its results are proven to depend only on its input. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { declared } from "../../../../src/stream/graph/application.ts";
 import { type Assumptions, orderNotes } from "../../../../src/stream/graph/proof/notes.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";

@@ -1,7 +1,7 @@
 /** What the user of `sluice stream run` reads about records with a problem. */
 
 import assert from "node:assert/strict";
-import { warningLogger } from "../../../../src/access/loggers.ts";
+import { warningLogger } from "../../../../src/tools/access/loggers.ts";
 import type { RecordProblem } from "../../../../src/stream/task/task_host.ts";
 import { RecordWarnings } from "../../../../src/stream/runtime/record_warnings.ts";
 

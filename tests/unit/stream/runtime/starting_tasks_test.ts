@@ -1,12 +1,12 @@
 /** How tasks begin: with what was committed for them, and only as long as they belong to the instance. */
 
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../../src/core/logger.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
 import { DroppingJoins } from "../../../../src/stream/runtime/dropping_joins.ts";
 import type { GroupConsumer } from "../../../../src/client/group/member/group_consumer.ts";
 import type { CommittedOffset } from "../../../../src/client/group/group_offsets.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { BatchBuilder } from "../../../../src/records/batch_builder.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { BatchBuilder } from "../../../../src/common/records/batch_builder.ts";
 import { FetchedRecords } from "../../../../src/client/consumer/fetched.ts";
 import { GlobalTables } from "../../../../src/stream/task/global_tables.ts";
 import { stream } from "../../../../src/stream/index.ts";

@@ -1,11 +1,11 @@
 /** Applications whose records have schemas of a registry. */
 
 import assert from "node:assert/strict";
-import { decodeText } from "../../../../src/schemas/json_output.ts";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { parserOf } from "../../../../src/schemas/parse.ts";
-import type { Schema, SchemaType } from "../../../../src/schemas/schema.ts";
-import { encoderOf, SCHEMA_HEADERS, schemaDataOf } from "../../../../src/schemas/wire_format.ts";
+import { decodeText } from "../../../../src/common/schemas/json_output.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { parserOf } from "../../../../src/common/schemas/parse.ts";
+import type { Schema, SchemaType } from "../../../../src/common/schemas/schema.ts";
+import { encoderOf, SCHEMA_HEADERS, schemaDataOf } from "../../../../src/common/schemas/wire_format.ts";
 import { globalTable, schema, stream, table, testStream } from "../../../../src/stream/index.ts";
 import { LocalRun } from "../../../../src/stream/local_run.ts";
 import { declared } from "../../../../src/stream/graph/application.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { stream, testStream } from "../../../../src/stream/index.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { jsonSerde } from "../../../../src/stream/serdes/serde.ts";
 import { tolerantRun } from "../tolerant_run.ts";
 

@@ -1,7 +1,7 @@
 /** What a task knows of time goes with it, however many operators have something to remember. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { stream } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/graph/application.ts";
 import type { SinkRecord } from "../../../../src/stream/records.ts";

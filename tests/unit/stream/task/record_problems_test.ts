@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { encodeUtf8, textOf } from "../../../../src/core/bytes/bytes.ts";
+import { encodeUtf8, textOf } from "../../../../src/common/core/bytes/bytes.ts";
 import { session, sliding, stream, table, testStream, windowStore } from "../../../../src/stream/index.ts";
 import { RecordWarnings } from "../../../../src/stream/runtime/record_warnings.ts";
-import { silentLogger } from "../../../../src/core/logger.ts";
-import type { Clock } from "../../../../src/platform/platform.ts";
+import { silentLogger } from "../../../../src/common/core/logger.ts";
+import type { Clock } from "../../../../src/common/platform/platform.ts";
 import { LocalRun } from "../../../../src/stream/local_run.ts";
 import { declared } from "../../../../src/stream/graph/application.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";

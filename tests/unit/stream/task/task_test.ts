@@ -1,7 +1,7 @@
 /** A task takes records of its sources and sends what the application makes of them. */
 
 import assert from "node:assert/strict";
-import { decodeUtf8, encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { stream } from "../../../../src/stream/index.ts";
 import { declared } from "../../../../src/stream/graph/application.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";

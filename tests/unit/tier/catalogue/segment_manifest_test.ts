@@ -1,14 +1,14 @@
 /** Manifests are those of Aiven's plugin: the text is what its serialisation gives for the same segment. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../src/core/bytes/bytes.ts";
-import { DecodeError } from "../../../../src/core/errors.ts";
-import type { NodeId, Uuid } from "../../../../src/core/ids.ts";
+import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { DecodeError } from "../../../../src/common/core/errors.ts";
+import type { NodeId, Uuid } from "../../../../src/common/core/ids.ts";
 import {
   decodeManifest,
   encodeManifest,
   type TieredSegment,
-} from "../../../../src/tier/catalogue/segment_manifest.ts";
+} from "../../../../src/engine/tier/catalogue/segment_manifest.ts";
 
 const range = (position: number) => ({ position, byteLength: 1 });
 

@@ -1,10 +1,10 @@
 /** Which of overlapping copies counts, in the cases that changes of leaders make. */
 
 import assert from "node:assert/strict";
-import type { NodeId, Uuid } from "../../../../src/core/ids.ts";
-import { LeaderEpochCache } from "../../../../src/log/files/leader_epoch_cache.ts";
-import type { TieredSegment } from "../../../../src/tier/catalogue/segment_manifest.ts";
-import { segmentsInForce, storedUpTo } from "../../../../src/tier/catalogue/segments_in_force.ts";
+import type { NodeId, Uuid } from "../../../../src/common/core/ids.ts";
+import { LeaderEpochCache } from "../../../../src/engine/log/files/leader_epoch_cache.ts";
+import type { TieredSegment } from "../../../../src/engine/tier/catalogue/segment_manifest.ts";
+import { segmentsInForce, storedUpTo } from "../../../../src/engine/tier/catalogue/segments_in_force.ts";
 
 /** A segment by its offsets, and where each of its epochs begins. */
 function segment(

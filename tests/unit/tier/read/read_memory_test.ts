@@ -1,11 +1,11 @@
 /** How many reads of remote storage run and wait, and how readers share the memory and the queue. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../src/config/broker_config.ts";
-import { type HeldStretch, ReadMemory } from "../../../../src/tier/read/read_memory.ts";
-import type { Stretch } from "../../../../src/tier/read/stretch.ts";
-import { LONG_STRETCH_BYTES, STRETCH_BYTES } from "../../../../src/tier/read/stretch_loader.ts";
-import { StoreScheduler } from "../../../../src/tier/store_scheduler.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { type HeldStretch, ReadMemory } from "../../../../src/engine/tier/read/read_memory.ts";
+import type { Stretch } from "../../../../src/engine/tier/read/stretch.ts";
+import { LONG_STRETCH_BYTES, STRETCH_BYTES } from "../../../../src/engine/tier/read/stretch_loader.ts";
+import { StoreScheduler } from "../../../../src/engine/tier/store_scheduler.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
 const settle = () => new Promise((resolve) => setTimeout(resolve));

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { posix } from "node:path";
-import { FolderStore } from "../../../../src/tier/store/folder_store.ts";
-import { MarkedStore } from "../../../../src/tier/store/marked_store.ts";
-import { StoreNote } from "../../../../src/tier/store/store_note.ts";
+import { FolderStore } from "../../../../src/engine/tier/store/folder_store.ts";
+import { MarkedStore } from "../../../../src/engine/tier/store/marked_store.ts";
+import { StoreNote } from "../../../../src/engine/tier/store/store_note.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { filesOn, fillLog, logOf, readStored, tierOn, work } from "../../../harness/tier_world.ts";
 

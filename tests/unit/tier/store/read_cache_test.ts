@@ -1,12 +1,12 @@
 /** What was read from a store, on the disk. */
 
 import assert from "node:assert/strict";
-import { ReadBuffers } from "../../../../src/log/read/read_buffers.ts";
-import { DiskError } from "../../../../src/platform/disk.ts";
-import { CachedStore } from "../../../../src/tier/store/cached_store.ts";
-import { FolderStore } from "../../../../src/tier/store/folder_store.ts";
-import { contentOf } from "../../../../src/tier/store/object_store.ts";
-import { ReadCache } from "../../../../src/tier/store/read_cache.ts";
+import { ReadBuffers } from "../../../../src/engine/log/read/read_buffers.ts";
+import { DiskError } from "../../../../src/common/platform/disk.ts";
+import { CachedStore } from "../../../../src/engine/tier/store/cached_store.ts";
+import { FolderStore } from "../../../../src/engine/tier/store/folder_store.ts";
+import { contentOf } from "../../../../src/engine/tier/store/object_store.ts";
+import { ReadCache } from "../../../../src/engine/tier/store/read_cache.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { becomes } from "../../../harness/eventually.ts";
 import { appended, batchOf } from "../../../harness/log_world.ts";

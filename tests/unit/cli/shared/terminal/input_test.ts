@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../../src/core/bytes/bytes.ts";
-import type { Disk, DiskFile, OpenOptions } from "../../../../../src/platform/disk.ts";
+import { encodeUtf8 } from "../../../../../src/common/core/bytes/bytes.ts";
+import type { Disk, DiskFile, OpenOptions } from "../../../../../src/common/platform/disk.ts";
 import { openSource, readImport } from "../../../../../src/cli/shared/terminal/input.ts";
 import { FakeProcess, platformWith } from "../../fake_process.ts";
 

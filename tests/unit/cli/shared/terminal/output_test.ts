@@ -7,11 +7,11 @@ import { exitCodeOf } from "../../../../../src/cli/exit.ts";
 import { printJson, printTable } from "../../../../../src/cli/shared/terminal/output.ts";
 import { shellWord } from "../../../../../src/cli/shared/values/shell_word.ts";
 import { styleFor } from "../../../../../src/cli/shared/terminal/style.ts";
-import { CommandError } from "../../../../../src/core/command_error.ts";
+import { CommandError } from "../../../../../src/common/core/command_error.ts";
 import { unixTest } from "../../../../harness/systems.ts";
 import { FakeProcess, platformWith } from "../../fake_process.ts";
-import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
-import { StoreError } from "../../../../../src/tier/store/object_store.ts";
+import { ErrorCode } from "../../../../../src/common/protocol/error_codes.ts";
+import { StoreError } from "../../../../../src/engine/tier/store/object_store.ts";
 
 const EVIL = "g\x1b[2J\x1b]0;owned\x07\x1b[31m\nroot\tadmin\r\x9b1m\u202e\u2028";
 const SHOWN = "g\\u001b[2J\\u001b]0;owned\\u0007\\u001b[31m\\nroot\\tadmin\\r\\u009b1m\\u202e\\u2028";

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import type { AssignorMember } from "../../../../../src/client/group/assignors/assignor.ts";
 import type { TopicPartitions } from "../../../../../src/client/group/consumer_protocol.ts";
-import { addTo } from "../../../../../src/core/collections/lists.ts";
+import { addTo } from "../../../../../src/common/core/collections/lists.ts";
 
 const TOPICS = ["t0", "t1", "t2", "t3"];
 

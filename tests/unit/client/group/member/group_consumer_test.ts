@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { BrokerError } from "../../../../../src/client/errors.ts";
 import type { Assignor } from "../../../../../src/client/group/assignors/assignor.ts";
 import { rangeAssignor } from "../../../../../src/client/group/assignors/range.ts";
-import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
-import { metadata } from "../../../../../src/protocol/messages/03_metadata.ts";
-import { joinGroup } from "../../../../../src/protocol/messages/11_join_group.ts";
-import { leaveGroup } from "../../../../../src/protocol/messages/13_leave_group.ts";
+import { ErrorCode } from "../../../../../src/common/protocol/error_codes.ts";
+import { metadata } from "../../../../../src/common/protocol/messages/03_metadata.ts";
+import { joinGroup } from "../../../../../src/common/protocol/messages/11_join_group.ts";
+import { leaveGroup } from "../../../../../src/common/protocol/messages/13_leave_group.ts";
 import { until } from "../../../../harness/eventually.ts";
 import { append, groupTest } from "../members.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { subscribedTopicsOf } from "../../../../../src/coordinator/group/classic/subscription.ts";
-import { ByteWriter } from "../../../../../src/core/bytes/bytes.ts";
-import { codecOf } from "../../../../../src/protocol/codec.ts";
-import { consumerProtocolSubscription } from "../../../../../src/protocol/records/groups/consumer_protocol.ts";
+import { subscribedTopicsOf } from "../../../../../src/engine/coordinator/group/classic/subscription.ts";
+import { ByteWriter } from "../../../../../src/common/core/bytes/bytes.ts";
+import { codecOf } from "../../../../../src/common/protocol/codec.ts";
+import { consumerProtocolSubscription } from "../../../../../src/common/protocol/records/groups/consumer_protocol.ts";
 
 const value = {
   topics: ["orders", "", "größe"],

@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import * as zlib from "node:zlib";
-import { HttpLoad } from "../../../../../src/http/load.ts";
-import { BodyReader, contentTypeOf, parseJson } from "../../../../../src/http/rest/body/body.ts";
-import { Problem } from "../../../../../src/admin/problem.ts";
-import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
-import { compress } from "../../../../../src/records/compression/codec.ts";
-import type { Timer } from "../../../../../src/platform/platform.ts";
+import { HttpLoad } from "../../../../../src/tools/http/load.ts";
+import { BodyReader, contentTypeOf, parseJson } from "../../../../../src/tools/http/rest/body/body.ts";
+import { Problem } from "../../../../../src/tools/admin/problem.ts";
+import { denoPlatform } from "../../../../../src/common/platform/adapters/deno/deno.ts";
+import { compress } from "../../../../../src/common/records/compression/codec.ts";
+import type { Timer } from "../../../../../src/common/platform/platform.ts";
 import { ManualTime } from "../../../../harness/log_world.ts";
 
 const { clock, timers } = denoPlatform();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
-import { denoNetwork } from "../../../../../src/platform/adapters/deno/deno_network.ts";
+import { denoNetwork } from "../../../../../src/common/platform/adapters/deno/deno_network.ts";
 
 Deno.test("connections that are reset before they are accepted do not make accept fail", async () => {
   using stack = new DisposableStack();

@@ -1,7 +1,7 @@
 /** Whoever waits for Deno to look at the network does not go on before it has. */
 
 import assert from "node:assert/strict";
-import { NetworkPoll } from "../../../../../src/platform/adapters/deno/network_poll.ts";
+import { NetworkPoll } from "../../../../../src/common/platform/adapters/deno/network_poll.ts";
 
 const TURN_MS = 0.1;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
-import { makeEphemeralDirectory } from "../../../../../src/platform/adapters/disk/ephemeral_directory.ts";
+import { denoPlatform } from "../../../../../src/common/platform/adapters/deno/deno.ts";
+import { makeEphemeralDirectory } from "../../../../../src/common/platform/adapters/disk/ephemeral_directory.ts";
 import { linuxTest } from "../../../../harness/systems.ts";
 
 const { disk } = denoPlatform();

@@ -1,7 +1,7 @@
 /** A mount that hangs: opening a pipe takes until somebody opens its other end. */
 
 import assert from "node:assert/strict";
-import { FsMount } from "../../../../../src/platform/adapters/disk/fs_mount.ts";
+import { FsMount } from "../../../../../src/common/platform/adapters/disk/fs_mount.ts";
 import { temporaryDirectory } from "../../../../harness/broker.ts";
 import { becomes } from "../../../../harness/eventually.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SharedFlush } from "../../../../../src/platform/adapters/disk/shared_flush.ts";
+import { SharedFlush } from "../../../../../src/common/platform/adapters/disk/shared_flush.ts";
 
 /** Flushes that end when the test says so, and what each of them covers. */
 class FakeDisk {

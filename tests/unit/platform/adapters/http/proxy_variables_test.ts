@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { proxyFor } from "../../../../../src/platform/adapters/http/proxy_variables.ts";
+import { proxyFor } from "../../../../../src/common/platform/adapters/http/proxy_variables.ts";
 
 Deno.test("the proxy comes from the variable of the URL's scheme, or else from ALL_PROXY", () => {
   const proxy = (environment: Record<string, string>) =>

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { Worker } from "node:worker_threads";
-import { responseReceiver } from "../../../../../src/platform/adapters/http/response_receiver.ts";
-import { denoPlatform } from "../../../../../src/platform/adapters/deno/deno.ts";
+import { responseReceiver } from "../../../../../src/common/platform/adapters/http/response_receiver.ts";
+import { denoPlatform } from "../../../../../src/common/platform/adapters/deno/deno.ts";
 
 Deno.test("when the worker thread that receives HTTP responses exits, pending requests fail and the next request starts a new worker", async () => {
   const threads = new Set<Worker>();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { codeMappings } from "../../../../../src/platform/adapters/process/resident_code.ts";
+import { codeMappings } from "../../../../../src/common/platform/adapters/process/resident_code.ts";
 
 Deno.test("only the memory mappings of the executable and its libraries are selected for locking in RAM", () => {
   const program = "/usr/bin/a program";

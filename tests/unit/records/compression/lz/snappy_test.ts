@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { snappyCompress, snappyDecompress } from "../../../../../src/records/compression/lz/snappy.ts";
+import { snappyCompress, snappyDecompress } from "../../../../../src/common/records/compression/lz/snappy.ts";
 import { fromHex, toHex } from "../../golden.ts";
 import { isBomb, isCorrupt, text } from "../samples.ts";
 

@@ -1,8 +1,8 @@
 /** Transactions of instances that have died are ended, and no others. */
 
 import assert from "node:assert/strict";
-import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
-import { listTransactions } from "../../../../../src/protocol/messages/66_list_transactions.ts";
+import { ErrorCode } from "../../../../../src/common/protocol/error_codes.ts";
+import { listTransactions } from "../../../../../src/common/protocol/messages/66_list_transactions.ts";
 import { endAbandoned, newTransactionalId } from "../../../../../src/stream/runtime/output/abandoned.ts";
 import { until } from "../../../../harness/eventually.ts";
 import { FakeCluster } from "../../../client/fake_cluster.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { Cluster } from "../../../../../src/client/cluster.ts";
 import type { OffsetToCommit } from "../../../../../src/client/group/group_offsets.ts";
-import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
+import { ErrorCode } from "../../../../../src/common/protocol/error_codes.ts";
 import { stream } from "../../../../../src/stream/index.ts";
 import { declared } from "../../../../../src/stream/graph/application.ts";
 import { Commits } from "../../../../../src/stream/runtime/output/commits.ts";

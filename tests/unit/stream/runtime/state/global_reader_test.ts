@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { BrokerError } from "../../../../../src/client/errors.ts";
-import { encodeUtf8 } from "../../../../../src/core/bytes/bytes.ts";
-import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
-import { listOffsets } from "../../../../../src/protocol/messages/02_list_offsets.ts";
-import { fetch } from "../../../../../src/protocol/messages/01_fetch.ts";
-import { BatchBuilder } from "../../../../../src/records/batch_builder.ts";
+import { encodeUtf8 } from "../../../../../src/common/core/bytes/bytes.ts";
+import { ErrorCode } from "../../../../../src/common/protocol/error_codes.ts";
+import { listOffsets } from "../../../../../src/common/protocol/messages/02_list_offsets.ts";
+import { fetch } from "../../../../../src/common/protocol/messages/01_fetch.ts";
+import { BatchBuilder } from "../../../../../src/common/records/batch_builder.ts";
 import { GlobalTables } from "../../../../../src/stream/task/global_tables.ts";
 import { globalTable, stream } from "../../../../../src/stream/index.ts";
 import { declared } from "../../../../../src/stream/graph/application.ts";

@@ -1,11 +1,11 @@
 /** Stores are read back from their topics, and from no more of them than counts. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8, textOf } from "../../../../../src/core/bytes/bytes.ts";
-import { ErrorCode } from "../../../../../src/protocol/error_codes.ts";
+import { encodeUtf8, textOf } from "../../../../../src/common/core/bytes/bytes.ts";
+import { ErrorCode } from "../../../../../src/common/protocol/error_codes.ts";
 import { EARLIEST } from "../../../../../src/client/offsets.ts";
-import { fetch } from "../../../../../src/protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../../../../src/protocol/messages/02_list_offsets.ts";
+import { fetch } from "../../../../../src/common/protocol/messages/01_fetch.ts";
+import { listOffsets } from "../../../../../src/common/protocol/messages/02_list_offsets.ts";
 import { stream, table } from "../../../../../src/stream/index.ts";
 import { declared } from "../../../../../src/stream/graph/application.ts";
 import { restoreStores } from "../../../../../src/stream/runtime/state/restore.ts";
@@ -13,7 +13,7 @@ import type { KeyValueStore } from "../../../../../src/stream/stores/key_value_s
 import { StateMemory } from "../../../../../src/stream/stores/rows/memory.ts";
 import { topologyOf } from "../../../../../src/stream/graph/subtopologies.ts";
 import { TaskState } from "../../../../../src/stream/task/task_state.ts";
-import { BatchBuilder } from "../../../../../src/records/batch_builder.ts";
+import { BatchBuilder } from "../../../../../src/common/records/batch_builder.ts";
 import { becomes } from "../../../../harness/eventually.ts";
 import { endOffsetOf, FakeCluster } from "../../../client/fake_cluster.ts";
 

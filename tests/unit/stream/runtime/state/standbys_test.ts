@@ -1,8 +1,8 @@
 /** Standby copies follow their changelogs, and give way to tasks. */
 
 import assert from "node:assert/strict";
-import { encodeUtf8 } from "../../../../../src/core/bytes/bytes.ts";
-import { BatchBuilder } from "../../../../../src/records/batch_builder.ts";
+import { encodeUtf8 } from "../../../../../src/common/core/bytes/bytes.ts";
+import { BatchBuilder } from "../../../../../src/common/records/batch_builder.ts";
 import { stream, table } from "../../../../../src/stream/index.ts";
 import { declared } from "../../../../../src/stream/graph/application.ts";
 import { Standbys } from "../../../../../src/stream/runtime/state/standbys.ts";

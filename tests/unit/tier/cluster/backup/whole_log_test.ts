@@ -1,8 +1,8 @@
 /** The copy of the log with the schemas. */
 
 import assert from "node:assert/strict";
-import { readWholeLog } from "../../../../../src/tier/cluster/backup/whole_log.ts";
-import { StoreError } from "../../../../../src/tier/store/object_store.ts";
+import { readWholeLog } from "../../../../../src/engine/tier/cluster/backup/whole_log.ts";
+import { StoreError } from "../../../../../src/engine/tier/store/object_store.ts";
 import { CrashDisk } from "../../../../harness/crash_disk.ts";
 import { manualPlatform, ManualTime } from "../../../../harness/log_world.ts";
 import { logOf } from "../../../../harness/tier_world.ts";

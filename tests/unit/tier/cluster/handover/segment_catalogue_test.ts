@@ -1,15 +1,15 @@
 /** What Kafka's catalogue of segments is told. That Kafka understands it is tested in tests/interop/tiered. */
 
 import assert from "node:assert/strict";
-import { SegmentCatalogue } from "../../../../../src/tier/cluster/handover/segment_catalogue.ts";
-import type { TieredSegment } from "../../../../../src/tier/catalogue/segment_manifest.ts";
-import type { StoredPartition } from "../../../../../src/tier/stored_partition.ts";
-import { ByteReader } from "../../../../../src/core/bytes/bytes.ts";
-import { codecOf } from "../../../../../src/protocol/codec.ts";
+import { SegmentCatalogue } from "../../../../../src/engine/tier/cluster/handover/segment_catalogue.ts";
+import type { TieredSegment } from "../../../../../src/engine/tier/catalogue/segment_manifest.ts";
+import type { StoredPartition } from "../../../../../src/engine/tier/stored_partition.ts";
+import { ByteReader } from "../../../../../src/common/core/bytes/bytes.ts";
+import { codecOf } from "../../../../../src/common/protocol/codec.ts";
 import {
   remoteLogSegmentMetadataRecord,
   remoteLogSegmentMetadataUpdateRecord,
-} from "../../../../../src/protocol/records/storage.ts";
+} from "../../../../../src/common/protocol/records/storage.ts";
 
 /** A partition with a segment for each letter, which its id begins with. */
 function storedWith(letters: string, index = 0): StoredPartition {

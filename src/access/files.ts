@@ -1,9 +1,0 @@
-/** Small text files that commands read. */
-
-import { propertiesText } from "../core/text/text_file.ts";
-import type { Disk } from "../platform/disk.ts";
-
-/** Reads a text file, and decodes it in whichever encoding an editor has saved it. */
-export function readTextFile(disk: Disk, path: string): string {
-  return propertiesText(path, disk.readFile(path));
-}

@@ -1,0 +1,41 @@
+/**
+ * ShareJobs (1002, a Sluice extension): lists the unfinished records of a share group in one partition, cancels one, or
+ * makes a delayed one available now. A change needs the permissions of a worker, which could finish the record too.
+ */
+
+import { runSteps } from "../../../common/core/work/runner.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { shareJobs } from "../../../common/protocol/own/share_jobs.ts";
+import { GroupPermission } from "../../../common/security/acl/permissions.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { BrokerContext } from "../context.ts";
+import { changeJob, listJobs } from "../shares/job_requests.ts";
+import { checkOffsetsChange, checkPlace, failure } from "../shares/share_requests.ts";
+
+export function shareJobsHandler(broker: BrokerContext): Handler {
+  return handler(shareJobs, async (request, context) => {
+    const { groupId, topicId, partition: index, action, offset } = request;
+    if (action !== "list" && action !== "cancel" && action !== "runNow") {
+      return {
+        ...failure(ErrorCode.INVALID_REQUEST, "unknown action; expected list, cancel or runNow"),
+        jobs: [],
+      };
+    }
+    const permission = action === "list" ? GroupPermission.DESCRIBE : GroupPermission.READ;
+    const refusal = checkOffsetsChange(broker, { groupId, permission }, context);
+    if (refusal !== null) return { ...refusal, jobs: [] };
+    const partition = checkPlace(broker, { topicId, index }, context) ||
+      broker.replicas.leaderById(topicId, index);
+    if (typeof partition === "number") return { ...failure(partition), jobs: [] };
+    const response = await broker.shares.sessions.visit(
+      groupId,
+      partition,
+      (share) =>
+        runSteps(action === "list" ? listJobs(share, request) : changeJob(share, action, offset), {
+          loop: broker.platform,
+          what: shareJobs.name,
+        }),
+    );
+    return { jobs: [], ...response };
+  }, { isOwn: true });
+}

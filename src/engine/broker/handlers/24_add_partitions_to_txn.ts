@@ -1,0 +1,79 @@
+/**
+ * AddPartitionsToTxn (24): adds partitions to a transaction before they are written to (KIP-98). v4+ is for brokers: it
+ * verifies or adds partitions for several transactions at once (KIP-890).
+ */
+
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import {
+  addPartitionsToTxn,
+  type AddPartitionsToTxnRequest,
+  type AddPartitionsToTxnResponse,
+} from "../../../common/protocol/messages/24_add_partitions_to_txn.ts";
+import { ClusterPermission, TopicPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { BrokerContext } from "../context.ts";
+import { isInternalTopic } from "../../../common/core/topic_names.ts";
+import { addPartitions, resultOf } from "../transactions/add_partitions.ts";
+import { fencedErrorCode } from "../transactions/errors.ts";
+
+const FIRST_BROKER_VERSION = 4;
+/** The first version whose clients know PRODUCER_FENCED (KIP-588). */
+const FIRST_FENCED_VERSION = 2;
+/** At this `transaction.version` and above, brokers add partitions to a transaction on behalf of the client. */
+const ADDED_BY_BROKERS = 2;
+
+export function addPartitionsToTxnHandler(broker: BrokerContext): Handler {
+  const isBroker = broker.access.onCluster(ClusterPermission.CLUSTER_ACTION);
+  return handler(addPartitionsToTxn, async (request, context) => {
+    const { apiVersion } = context;
+    if (apiVersion >= FIRST_BROKER_VERSION) return await addPartitionsOfBroker(broker, request);
+    const transaction = {
+      transactionalId: request.v3AndBelowTransactionalId,
+      producerId: request.v3AndBelowProducerId,
+      producerEpoch: request.v3AndBelowProducerEpoch,
+      verifyOnly: false,
+      topics: request.v3AndBelowTopics ?? [],
+    };
+    const { access } = broker;
+    const respond = (errorOf: (topic: string) => number) => ({
+      resultsByTopicV3AndBelow: resultOf(transaction, errorOf).topicResults,
+    });
+    if (!access.allows(context, TransactionPermission.WRITE, transaction.transactionalId)) {
+      return respond(() => ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    }
+    const refused = new Set(
+      transaction.topics.map(({ name }) => name)
+        .filter((name) => isInternalTopic(name) || !access.allows(context, TopicPermission.WRITE, name)),
+    );
+    if (refused.size > 0) {
+      return respond((topic) =>
+        refused.has(topic) ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : ErrorCode.OPERATION_NOT_ATTEMPTED
+      );
+    }
+    const { topicResults } = await addPartitions(broker, transaction, 0);
+    return {
+      resultsByTopicV3AndBelow: topicResults.map(({ name, resultsByPartition }) => ({
+        name,
+        resultsByPartition: resultsByPartition.map(({ partitionIndex, partitionErrorCode }) => ({
+          partitionIndex,
+          partitionErrorCode: fencedErrorCode(partitionErrorCode, apiVersion >= FIRST_FENCED_VERSION),
+        })),
+      })),
+    };
+  }, {
+    overlap: "same",
+    needs: (context) => context.apiVersion >= FIRST_BROKER_VERSION ? isBroker(context) : null,
+  });
+}
+
+/**
+ * Handles an AddPartitionsToTxn request from a broker that has received transactional records. If that broker is also
+ * the transaction's coordinator, it calls this function directly.
+ */
+export async function addPartitionsOfBroker(
+  broker: BrokerContext,
+  { transactions = [] }: AddPartitionsToTxnRequest,
+): Promise<AddPartitionsToTxnResponse> {
+  const results = transactions.map((one) => addPartitions(broker, one, ADDED_BY_BROKERS));
+  return { resultsByTransaction: await Promise.all(results) };
+}

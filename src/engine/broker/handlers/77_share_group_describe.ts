@@ -1,0 +1,54 @@
+/** ShareGroupDescribe (77): the members of share groups and their partitions (KIP-932). */
+
+import { describeShareError } from "../../coordinator/group/share/describe.ts";
+import type { DescribedShareGroup } from "../../coordinator/group/share/types.ts";
+import { eachOnce } from "../../../common/core/collections/lists.ts";
+import { mapInGroups } from "../../../common/core/work/steps.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { shareGroupDescribe } from "../../../common/protocol/messages/77_share_group_describe.ts";
+import { withoutRepeatedSubscriptions } from "../../../common/protocol/repeated_subscriptions.ts";
+import { ResourceType } from "../../../common/security/acl/names.ts";
+import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
+import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import type { BrokerContext } from "../context.ts";
+
+export function shareGroupDescribeHandler(broker: BrokerContext): Handler {
+  return handler(shareGroupDescribe, function* (request, context) {
+    const { groupIds, includeAuthorizedOperations, omitsRepeats } = request;
+    const describeWithPermissions = async (groupId: string) => {
+      const found = await describe(broker, groupId, context);
+      const group = omitsRepeats ? withoutRepeatedSubscriptions(found) : found;
+      if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
+      return {
+        ...group,
+        authorizedOperations: broker.access.operations(context, ResourceType.GROUP, groupId),
+      };
+    };
+    return { groups: yield* mapInGroups(eachOnce(groupIds), describeWithPermissions) };
+  });
+}
+
+async function describe(
+  { shares, access, groups }: BrokerContext,
+  groupId: string,
+  context: RequestContext,
+): Promise<DescribedShareGroup> {
+  const refuse = (errorCode: number, errorMessage?: string) =>
+    describeShareError(groupId, errorCode, errorMessage);
+  if (!shares.isEnabled) return refuse(ErrorCode.UNSUPPORTED_VERSION);
+  if (!access.allows(context, GroupPermission.DESCRIBE, groupId)) {
+    return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  }
+  if (groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
+  const group = await groups.ask(groupId, { type: "describeShareGroup", groupId }, refuse);
+  const isHidden = group.members.some(({ assignment }) =>
+    assignment.topicPartitions.some(({ topicName }) =>
+      !access.has(context, TopicPermission.DESCRIBE, topicName)
+    )
+  );
+  if (!isHidden) return group;
+  return refuse(
+    ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    "The group has described topic(s) that the client is not authorized to describe.",
+  );
+}

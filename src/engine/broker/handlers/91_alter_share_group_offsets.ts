@@ -1,0 +1,62 @@
+/**
+ * AlterShareGroupOffsets (91): sets the start offsets of a share group and resets its delivery counts in those
+ * partitions (KIP-932). The group must have no members. A missing group is created.
+ */
+
+import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
+import { isStaleMirrorWrite } from "../../../common/metadata/mirrors.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { alterShareGroupOffsets } from "../../../common/protocol/messages/91_alter_share_group_offsets.ts";
+import { GroupPermission } from "../../../common/security/acl/permissions.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { BrokerContext } from "../context.ts";
+import { NO_ERROR } from "../shares/led_share.ts";
+import { partitionKey } from "../shares/sessions.ts";
+import { checkOffsetsChange, failure, topicToChange, UNKNOWN_PARTITION } from "../shares/share_requests.ts";
+
+export function alterShareGroupOffsetsHandler(broker: BrokerContext): Handler {
+  return handler(alterShareGroupOffsets, async ({ groupId, topics }, context) => {
+    const refusal = checkOffsetsChange(broker, { groupId, permission: GroupPermission.READ }, context);
+    if (refusal !== null) return { ...refusal, responses: [] };
+    const checked = topics.map(({ topicName, partitions }) => {
+      const topic = topicToChange(broker, topicName, context);
+      const topicId = "id" in topic ? topic.id : ZERO_UUID;
+      const errorOf = (partition: number, startOffset: number) => {
+        if (!("id" in topic)) return topic;
+        if (isStaleMirrorWrite(broker.metadata.image, { clientId: context.clientId, topic: topicName })) {
+          return failure(ErrorCode.POLICY_VIOLATION, "the topic is no longer mirrored");
+        }
+        if (topic.partitions[partition] === undefined) return UNKNOWN_PARTITION;
+        return startOffset < -1
+          ? failure(ErrorCode.INVALID_REQUEST, `invalid start offset ${startOffset}`)
+          : NO_ERROR;
+      };
+      const places = partitions.map(({ partitionIndex: partition, startOffset }) => ({
+        topicId,
+        partition,
+        startOffset,
+        key: partitionKey(topicId, partition),
+        error: errorOf(partition, startOffset),
+      }));
+      return { topicName, topicId, places };
+    });
+    const valid = checked.flatMap(({ places }) => places.filter(({ error }) => error === NO_ERROR));
+    const partitions = [...new Map(valid.map((one) => [one.key, one])).values()];
+    const { errorCode, errorMessage, ...work } = await broker.shares.askGroup(groupId, {
+      type: "alter",
+      partitions,
+    });
+    if (errorCode !== ErrorCode.NONE) return { errorCode, errorMessage, responses: [] };
+    const results = await broker.shares.changeStates(groupId, "initialize", work);
+    const resultOf = new Map(partitions.map(({ key }, index) => [key, results[index]!]));
+    const responses = checked.map(({ topicName, topicId, places }) => ({
+      topicName,
+      topicId,
+      partitions: places.map(({ partition, key, error }) => ({
+        partitionIndex: partition,
+        ...error === NO_ERROR ? resultOf.get(key)! : error,
+      })),
+    }));
+    return { errorCode, responses };
+  });
+}

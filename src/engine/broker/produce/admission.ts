@@ -1,0 +1,223 @@
+/**
+ * The checks and transformations that are applied to a producer's batch before it is appended. Each topic has its own
+ * list of steps, which covers only the features that the topic uses. The list is rebuilt when the topic's configs
+ * change.
+ */
+
+import type { TopicConfig } from "../../../common/config/table.ts";
+import { isInternalTopic } from "../../../common/core/topic_names.ts";
+import type { AppendRefused, SoundRecords } from "../../log/append/append_result.ts";
+import type { VerificationGuard } from "../../log/producers/producer_state.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
+import { BatchCursor, verifyBatch } from "../../../common/records/batch.ts";
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import type { Access } from "../../server/access/access.ts";
+import type { AuditLog } from "../../server/access/audit_log.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
+import type { DiskGuard } from "../disks/disk_guard.ts";
+import type { SchemaChecks } from "./schema_checks.ts";
+import type { Partition } from "../replica/partition.ts";
+import type { Attempt, PartitionData } from "./produced_batches.ts";
+import { mayWriteApplications, signedBatch } from "./application_records.ts";
+import { inTopicCodec, type ReadyBatch } from "./recompression.ts";
+import { type SchemaRules, schemaRulesOf } from "./schema_rules.ts";
+import { admissionRefusal } from "../transactions/errors.ts";
+import type { MetadataImage } from "../../../common/metadata/image.ts";
+import { hasScramCredential } from "../../../common/metadata/users.ts";
+
+export interface AdmissionParts {
+  readonly config: BrokerConfig;
+  readonly access: Access;
+  readonly audit: AuditLog;
+  readonly metadata: { readonly image: MetadataImage };
+  readonly replicas: ReplicaManager;
+  readonly diskGuard: DiskGuard;
+  readonly schemaChecks: SchemaChecks;
+  readonly hasLease: () => boolean;
+}
+
+export const ACKS_ALL = -1;
+export const NO_RECORDS: Uint8Array = new Uint8Array(0);
+/** The first version in which zstd may be used (KIP-110). */
+const FIRST_ZSTD_VERSION = 7;
+const ZSTD = 4;
+const FROM_PRODUCER = { fromProducer: true };
+
+/** A batch that is about to be appended to a partition that this broker leads. */
+export interface Offer {
+  readonly broker: AdmissionParts;
+  readonly attempt: Attempt;
+  readonly partition: Partition;
+  /** The partition's entry in the Produce request, which contains the batch. */
+  readonly data: PartitionData;
+  /** The bytes to append. A step may replace them. */
+  records: Uint8Array;
+  /** The result of validating the batch's records, if they were already validated. */
+  checked: SoundRecords | undefined;
+  /** Proof that the transaction coordinator has verified this write; null if the log needs no verification. */
+  guard: VerificationGuard | null;
+}
+
+/** The result of preparing a batch asynchronously: the batch ready to append, or the reason for rejecting it. */
+export type Prepared = ReadyBatch | AppendRefused;
+
+/** The broker's rejection of a batch, with the error code and message for the producer. */
+export interface Refusal {
+  readonly errorCode: number;
+  readonly message: string | null;
+}
+
+/**
+ * The result of one admission step. Null passes the batch to the next step, and an error rejects it. A promise means
+ * that the batch is being prepared asynchronously, while other requests are served. The remaining steps are then
+ * skipped, and only `rechecks` run: the preparation includes recompression.
+ */
+export type Verdict = Refusal | AppendRefused | Promise<Prepared> | null;
+type Step = (offer: Offer) => Verdict;
+
+/** The admission steps that each batch of one topic must pass, in order. */
+export interface Admission {
+  readonly steps: readonly Step[];
+  /**
+   * The steps that are repeated after a batch was prepared asynchronously, because the partition may have changed in
+   * the meantime.
+   */
+  readonly rechecks: readonly Step[];
+}
+
+export function admissionOf(topic: string, config: TopicConfig): Admission {
+  const rules = schemaRulesOf(config);
+  const rechecks = [
+    checkTransaction,
+    ...config["remote.storage.enable"] ? [checkRemoteStorage] : [],
+    checkInSync,
+    checkDiskSpace,
+  ];
+  const steps = [
+    ...topic === APPLICATIONS_TOPIC ? [signApplication] : [],
+    ...isInternalTopic(topic) ? [refuseInternal] : [],
+    checkForm,
+    ...rechecks,
+    ...rules === null ? [] : [(offer: Offer) => checkSchemas(offer, rules)],
+    ...config["compression.type"] === "producer" ? [] : [(offer: Offer) => recompress(offer, config)],
+  ];
+  return { steps, rechecks };
+}
+
+/** The admission of a mirrored topic. Clients know this error code, and do not retry it. */
+export const READ_ONLY_MIRROR: Admission = {
+  steps: [
+    ({ partition: { topic } }) =>
+      refuse(
+        ErrorCode.POLICY_VIOLATION,
+        `"${topic}" is a read-only mirror until "sluice mirror promote" has finished`,
+      ),
+  ],
+  rechecks: [],
+};
+
+/** Decompresses and validates a batch in small time slices, so that other requests are served in between. */
+export function prepare({ broker, attempt, partition, records }: Offer): Promise<Prepared> {
+  const topic = broker.replicas.configOf(partition.topic);
+  return attempt.longBatches.prepare(records, { topic, log: partition.log.config });
+}
+
+function refuse(errorCode: number, message: string | null = null): Refusal {
+  return { errorCode, message: message && `produce: ${message}` };
+}
+
+/** Authorizes a write to the topic of deployed stream applications, and adds the sender's principal to each record. */
+function signApplication(offer: Offer): Verdict {
+  const { context } = offer.attempt;
+  if (!mayWriteApplications(offer.broker.access, context)) {
+    return refuse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+  }
+  const { principal } = context.connection;
+  const hasPassword = hasScramCredential(offer.broker.metadata.image, principal.name);
+  const signed = signedBatch(offer.data.records, principal, { hasPassword });
+  if (signed === null) {
+    const message =
+      `"${APPLICATIONS_TOPIC}" accepts only one valid record batch, uncompressed and not transactional`;
+    return refuse(ErrorCode.INVALID_RECORD, message);
+  }
+  offer.records = signed;
+  return null;
+}
+
+function refuseInternal({ partition: { topic } }: Offer): Verdict {
+  return refuse(
+    ErrorCode.INVALID_TOPIC_EXCEPTION,
+    `"${topic}" is an internal topic that only the broker can write`,
+  );
+}
+
+/**
+ * Checks the protocol rules for a partition's data in a Produce request, such as exactly one batch. The log validates
+ * the contents of the batch.
+ */
+function checkForm({ records, attempt: { request, context } }: Offer): Verdict {
+  if (records.length === 0) return refuse(ErrorCode.INVALID_RECORD, "missing record batch");
+  const batch = new BatchCursor(records);
+  if (!batch.next()) {
+    // A truncated batch is rejected here; all other faults are left to the log. The error is INVALID_RECORD, because a
+    // retry could not fix this batch.
+    return batch.fault === "truncated" ? refuse(ErrorCode.INVALID_RECORD, "incomplete record batch") : null;
+  }
+  if (batch.nextAt < records.length) {
+    return refuse(ErrorCode.INVALID_RECORD, "expected one record batch per partition, got more");
+  }
+  if (batch.isTransactional && request.transactionalId === null) {
+    const message = "missing transactional id for transactional records";
+    return refuse(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, message);
+  }
+  if (context.apiVersion < FIRST_ZSTD_VERSION && batch.compressionId === ZSTD) {
+    return refuse(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, "zstd requires Produce version 7 or later");
+  }
+  return null;
+}
+
+function checkTransaction(offer: Offer): Verdict {
+  const guard = offer.attempt.admissions?.get(offer.data) ?? null;
+  if (typeof guard === "number") return { errorCode: guard, message: admissionRefusal(guard) };
+  offer.guard = guard;
+  return null;
+}
+
+function checkRemoteStorage({ broker, partition: { tier, topic } }: Offer): Verdict {
+  if (tier === null) return null;
+  if (broker.config.get("remote.storage.read.only")) {
+    const message = `"${topic}" is read-only: this node serves it from the remote storage of another cluster`;
+    return refuse(ErrorCode.POLICY_VIOLATION, message);
+  }
+  if (!tier.isEndUnknown) return null;
+  const message = "the log is empty, and its end offset is not yet loaded from remote storage";
+  return refuse(ErrorCode.LEADER_NOT_AVAILABLE, message);
+}
+
+function checkInSync({ attempt, partition }: Offer): Verdict {
+  const isRefused = attempt.request.acks === ACKS_ALL && !partition.hasEnoughInSync;
+  return isRefused ? refuse(ErrorCode.NOT_ENOUGH_REPLICAS) : null;
+}
+
+function checkDiskSpace({ broker: { diskGuard, replicas }, partition, records }: Offer): Verdict {
+  if (diskGuard.admits(replicas.directoryOf(partition), records.length)) return null;
+  return refuse(ErrorCode.KAFKA_STORAGE_ERROR, "the disk is nearly full");
+}
+
+function checkSchemas(offer: Offer, rules: SchemaRules): Verdict {
+  // A corrupt batch skips the schema check and is not decompressed. The log will reject it.
+  if (verifyBatch(offer.records, 0, FROM_PRODUCER) !== null) return null;
+  const place = { topic: offer.partition.topic, rules };
+  return prepare(offer).then(async (ready) => {
+    if ("error" in ready) return ready;
+    return await offer.broker.schemaChecks.check(ready.checked?.rewritten ?? ready.records, place) ?? ready;
+  });
+}
+
+function recompress(offer: Offer, config: TopicConfig): Verdict {
+  const ready = inTopicCodec(offer.records, config);
+  if ("error" in ready) return ready;
+  offer.records = ready.records;
+  return null;
+}

@@ -1,0 +1,187 @@
+/**
+ * Finds copies of a replica's missing batches on the other replicas, or decides that the batches are lost. Only the
+ * leader declares a loss, after every replica has responded and remote storage was checked, or after an operator has
+ * accepted the loss. Followers adopt the leader's decision.
+ */
+
+import type { NodeId } from "../../../common/core/ids.ts";
+import type { OffsetRange } from "../../log/offset_range.ts";
+import type { RepairBatches } from "../../log/corruption/segment_repair.ts";
+import { BatchCursor, type BatchView } from "../../../common/records/batch.ts";
+import { StoreError } from "../../tier/store/object_store.ts";
+import type { Partition } from "../replica/partition.ts";
+import {
+  commonEnd,
+  historyOf,
+  type OtherReplicas,
+  type ReplicaResponse,
+  showsLoss,
+  sourceOf,
+} from "./other_replicas.ts";
+import { REPAIR_BYTES } from "./repair_reads.ts";
+
+const STORE = "remote storage";
+
+/**
+ * The data that another replica has for an offset range that is missing locally. The data may cover only the first part
+ * of the range; it ends at the offset `to`.
+ */
+type Holding =
+  | { readonly kind: "batches"; readonly to: number; readonly batches: Uint8Array }
+  /** The replica's log has no batch at these offsets, and the replica knows of no corruption. */
+  | { readonly kind: "gap"; readonly to: number }
+  /** The replica has an empty batch that stands for records that were declared lost. */
+  | { readonly kind: "placeholder"; readonly to: number }
+  /**
+   * The replica has no usable data: it is corrupt too, its history differs, or its log does not cover these offsets.
+   */
+  | { readonly kind: "nothing"; readonly to: number };
+
+/** The other replicas, and then those that a reassignment has removed and that may still have their logs. */
+export function holdersOf(others: Pick<OtherReplicas, "of">, partition: Partition): Set<NodeId> {
+  return new Set([...others.of(partition), ...partition.formerReplicas]);
+}
+
+/**
+ * Searches the other replicas and remote storage for a copy of the first offsets of `range`. `response` is the reply
+ * of the replica that has the copy.
+ */
+export async function findCopy(
+  others: Pick<OtherReplicas, "of" | "ask">,
+  partition: Partition,
+  range: OffsetRange,
+): Promise<RepairBatches & { readonly response?: ReplicaResponse }> {
+  let { to } = range;
+  let haveAllResponded = true;
+  let isDeposed = false;
+  let ofLeader: (RepairBatches & { readonly response: ReplicaResponse }) | undefined;
+  for (const id of holdersOf(others, partition)) {
+    const response = await others.ask(partition, id, { offset: range.from, maxBytes: REPAIR_BYTES });
+    if (response === null) {
+      // A former replica has usually deleted its log.
+      if (partition.state.replicas.includes(id)) haveAllResponded = false;
+      continue;
+    }
+    const copy = { ...copyIn(partition, response, range), response };
+    // A gap in a log that is not compacted counts only if the leader has it, and nobody has the records.
+    if (copy.kind === "found" && (copy.batches.length > 0 || partition.log.config.cleanupCompact)) {
+      return copy;
+    }
+    // A node that was frozen may still think that it leads. Its successor may have trimmed or uploaded these records.
+    isDeposed ||= response.epochs.some(({ epoch }) => epoch > partition.leaderEpoch);
+    if (id === partition.state.leader) ofLeader = copy;
+    to = Math.min(to, copy.to);
+  }
+  if (ofLeader !== undefined && ofLeader.kind !== "unknown") return { ...ofLeader, to };
+  const { log, tier, isLeader } = partition;
+  if (!isLeader) return { kind: "unknown", to };
+  if (log.config.tier !== null && range.from < log.copiedTo) {
+    return await fromStore(partition, { ...range, to });
+  }
+  const isRemoteChecked = log.config.tier === null || tier?.isReconciled === true;
+  const isLost = haveAllResponded && isRemoteChecked && !isDeposed || log.integrity.mayLose({ ...range, to });
+  return { kind: isLost ? "lost" : "unknown", to };
+}
+
+/** Returns the first part of a lost range that another replica has again, because an operator has put a file back. */
+export async function findRestored(
+  others: Pick<OtherReplicas, "of" | "ask">,
+  partition: Partition,
+  lost: OffsetRange,
+): Promise<OffsetRange | null> {
+  for (const id of holdersOf(others, partition)) {
+    for (let from = Math.max(lost.from, partition.log.logStartOffset); from < lost.to;) {
+      const response = await others.ask(partition, id, { offset: from, maxBytes: 1 });
+      if (response === null) break;
+      const held = holdingOf(partition, response, { from, to: lost.to });
+      if (held.kind === "batches") return { from, to: lost.to };
+      from = held.to;
+    }
+  }
+  return null;
+}
+
+/**
+ * Looks in remote storage for a copy of the missing offset range. If the whole local segment is missing, nothing is
+ * downloaded, because consumers can read that segment directly from remote storage.
+ */
+async function fromStore(partition: Partition, range: OffsetRange): Promise<RepairBatches> {
+  const { log, tier } = partition;
+  const { segments, logStartOffset, copiedTo } = log;
+  const to = Math.min(range.to, copiedTo);
+  if (tier === null || segments.list[segments.indexOf(range.from)]!.sizeBytes === 0) {
+    return { kind: "unknown", to };
+  }
+  try {
+    const batches = await tier.batchesFrom(range.from);
+    const stored = {
+      ...historyOf(partition),
+      batches,
+      logStartOffset,
+      highWatermark: copiedTo,
+      missingTo: -1,
+    };
+    const held = holdingOf(partition, stored, { ...range, to });
+    if (held.kind === "batches") return { ...held, kind: "found", origin: STORE };
+    if (held.kind === "gap") return noRecords(held.to, STORE);
+    if (held.kind === "placeholder") return { kind: "lost", to: held.to };
+  } catch (error) {
+    // Ignores errors of remote storage. The remote storage code already reports a corrupt object, and the next repair
+    // attempt reads the object again.
+    if (!(error instanceof StoreError)) throw error;
+  }
+  return { kind: log.integrity.mayLose({ ...range, to }) ? "lost" : "unknown", to };
+}
+
+/**
+ * Returns the copy of the first offsets of `range` in another replica's response; "lost" if that replica has lost them.
+ */
+export function copyIn(partition: Partition, response: ReplicaResponse, range: OffsetRange): RepairBatches {
+  const held = holdingOf(partition, response, range);
+  const origin = `broker ${response.id}`;
+  const source = sourceOf(partition, response);
+  if (held.kind === "batches") return { ...held, kind: "found", origin, source };
+  if (held.kind === "gap") return { ...noRecords(held.to, origin), source };
+  return { kind: held.kind === "placeholder" ? "lost" : "unknown", to: held.to };
+}
+
+function noRecords(to: number, origin: string): RepairBatches & { readonly kind: "found" } {
+  return { kind: "found", to, batches: new Uint8Array(0), origin };
+}
+
+function holdingOf(
+  partition: Partition,
+  response: Omit<ReplicaResponse, "id">,
+  { from, to }: OffsetRange,
+): Holding {
+  const { log } = partition;
+  const upTo = (offset: number) => offset > from ? Math.min(offset, to) : to;
+  if (from < response.logStartOffset) return { kind: "nothing", to: upTo(response.logStartOffset) };
+  const cursor = new BatchCursor(response.batches);
+  if (!cursor.next()) return { kind: "nothing", to: upTo(response.missingTo) };
+  const sameUpTo = commonEnd(historyOf(partition), response);
+  const isOurs = ({ lastOffset, partitionLeaderEpoch }: BatchView) => {
+    const epoch = log.epochs.epochAt(lastOffset);
+    return lastOffset < sameUpTo ||
+      (epoch < 0 ? lastOffset < response.highWatermark : epoch === partitionLeaderEpoch);
+  };
+  if (cursor.baseOffset > from && !cursor.isWrapper) {
+    const end = Math.min(cursor.baseOffset, to);
+    return { kind: end <= sameUpTo || isOurs(cursor) ? "gap" : "nothing", to: end };
+  }
+  if (showsLoss(cursor, response, log)) return { kind: "placeholder", to: upTo(cursor.nextOffset) };
+  // The log start offset may lie inside a batch. So if `from` is the log start offset, the first batch may begin before
+  // `from`.
+  let end = from === log.logStartOffset ? Math.min(from, cursor.baseOffset) : from;
+  let bytes = 0;
+  do {
+    const follows = cursor.baseOffset === end ||
+      cursor.baseOffset > end && (log.config.cleanupCompact || cursor.isWrapper);
+    if (!follows || cursor.nextOffset > to || showsLoss(cursor, response, log) || !isOurs(cursor)) break;
+    end = cursor.nextOffset;
+    bytes = cursor.nextAt;
+  } while (cursor.next());
+  return end > from
+    ? { kind: "batches", to: end, batches: response.batches.subarray(0, bytes) }
+    : { kind: "nothing", to };
+}

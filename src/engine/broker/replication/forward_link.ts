@@ -1,0 +1,308 @@
+/**
+ * The follower's side of forwarding (see forwarder.ts), on a dedicated connection to one leader. With forwarding, the
+ * leader pushes new batches to an in-sync follower without waiting for a Fetch. This class appends and acknowledges
+ * them. A "flow" is the forwarding of one partition in one leader epoch.
+ *
+ * A partition is either fetched or forwarded, never both. It goes back to its fetcher when the leader ends its flow,
+ * when the log cannot append the records at once, and when the connection is lost or silent.
+ */
+
+import { ClientConnection, type ClientConnectionOptions } from "../../../client/connection/connection.ts";
+import { assert, InvariantError } from "../../../common/core/assert.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import type { NodeId } from "../../../common/core/ids.ts";
+import type { Logger } from "../../../common/core/logger.ts";
+import { type Address, isTimeout } from "../../../common/platform/network/network.ts";
+import { Repeater } from "../../../common/platform/time/repeater.ts";
+import { forward } from "../../../common/protocol/own/forward.ts";
+import type { Encodable } from "../../../common/protocol/schema.ts";
+import { BatchCursor } from "../../../common/records/batch.ts";
+import { joinBatches } from "../../../common/records/join_batches.ts";
+import type { Partition } from "../replica/partition.ts";
+import type { FollowedPartition } from "./followed_partition.ts";
+import { type ForwardedRun, forwardedRuns, type ForwardResponse } from "./forwarded_runs.ts";
+import type { LeaderContact } from "./leader_contact.ts";
+import { waitAfter, type WaitSettings } from "./idle_wait.ts";
+
+export interface ForwardLinkParts {
+  readonly leaderId: NodeId;
+  readonly connection: ClientConnectionOptions;
+  readonly contact: LeaderContact;
+  readonly logger: Logger;
+  readonly self: () => { readonly id: NodeId; readonly epoch: number };
+  readonly settings: WaitSettings & { readonly maxBytes: number };
+  readonly hasRoom: (partition: Partition) => boolean;
+  /** Makes the fetcher fetch a partition again. */
+  readonly giveBack: (followed: FollowedPartition) => void;
+  /** Called when the link was given up because nothing has arrived since `sinceMs`. */
+  readonly onSilent: (error: unknown, sinceMs: number) => void;
+}
+
+interface Flow {
+  readonly id: number;
+  readonly followed: FollowedPartition;
+  /** The log end offset after the last forwarded records. */
+  endOffset: number;
+  isFlushing: boolean;
+}
+
+/** After a flow or the link has ended, this many fetches with records come before the next attempt. */
+const FETCHES_BETWEEN = 10;
+const MIN_PING_MS = 50;
+
+export class ForwardLink {
+  readonly #parts: ForwardLinkParts;
+  readonly #flows = new Map<number, Flow>();
+  readonly #byPartition = new Map<FollowedPartition, Flow>();
+  #connection: ClientConnection | null = null;
+  #isConnecting = false;
+  #fetchesToWait = 0;
+  #lastId = 0;
+  /** The epoch that this broker had when it connected. */
+  #brokerEpoch = -1;
+  /** The flows that the next request reports as begun, changed and ended. */
+  #begun: Encodable<typeof forward.request>["begun"][number][] = [];
+  readonly #changed = new Set<Flow>();
+  #ended: number[] = [];
+  #isSendScheduled = false;
+  readonly #pings: Repeater;
+  /** The current pause between two pings. */
+  #pingMs = 0;
+  /** For how long no flow has changed, counted in pings. */
+  #quietMs = 0;
+  #isFailing = false;
+  #closed = false;
+
+  constructor(parts: ForwardLinkParts) {
+    this.#parts = parts;
+    this.#pings = new Repeater(parts.connection.timers, () => this.#ping());
+  }
+
+  /**
+   * Offers a partition that has just appended the records of a Fetch from `address`. Returns whether it is forwarded
+   * from now on; the fetcher must then leave it alone.
+   */
+  take(followed: FollowedPartition, address: Address): boolean {
+    const { partition, leaderEpoch } = followed;
+    const isInSync = partition.state.isr.includes(partition.localId);
+    if (!isInSync || !this.#canAppendNow(partition) || followed.fetchesToWait-- > 0) return false;
+    if (this.#connection === null) {
+      if (!this.#isConnecting && this.#fetchesToWait-- <= 0) void this.#connect(address);
+      return false;
+    }
+    assert(!this.#byPartition.has(followed), "a partition is fetched or forwarded, never both");
+    const { topicId, index, log: { logEndOffset: offset } } = partition;
+    const flow = { id: ++this.#lastId, followed, endOffset: offset, isFlushing: false };
+    this.#flows.set(flow.id, flow);
+    this.#byPartition.set(followed, flow);
+    this.#begun.push({
+      id: flow.id,
+      topicId,
+      partition: index,
+      leaderEpoch,
+      offset,
+      maxBytes: this.#parts.settings.maxBytes,
+    });
+    this.tell(followed);
+    if (partition.needsFlush) void this.#flush(flow);
+    return true;
+  }
+
+  /** Reports the bounds of a partition's log to the leader, if the partition is forwarded. */
+  tell(followed: FollowedPartition): void {
+    const flow = this.#byPartition.get(followed);
+    if (flow === undefined) return;
+    this.#changed.add(flow);
+    this.#sendSoon();
+  }
+
+  /** Ends the flow of a partition, if it has one, without giving it back. */
+  drop(followed: FollowedPartition): void {
+    const flow = this.#byPartition.get(followed);
+    if (flow === undefined) return;
+    this.#flows.delete(flow.id);
+    this.#byPartition.delete(followed);
+    this.#changed.delete(flow);
+    followed.fetchesToWait = FETCHES_BETWEEN;
+    this.#ended.push(flow.id);
+    this.#sendSoon();
+  }
+
+  /** Closes the connection, and gives all partitions back. */
+  disconnect(): void {
+    const connection = this.#connection;
+    this.#connection = null;
+    this.#pings.runAfter(null);
+    connection?.close();
+    for (const flow of [...this.#flows.values()]) this.#giveBack(flow);
+    this.#begun = [];
+    this.#ended = [];
+    this.#lastId = 0;
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.disconnect();
+  }
+
+  /** Whether the log can append now: it is not being truncated, and its disk is neither full nor lagging. */
+  #canAppendNow(partition: Partition): boolean {
+    return !partition.role.isCutting && this.#parts.hasRoom(partition) &&
+      partition.log.active.diskDelayMs("follower") === 0;
+  }
+
+  async #connect(address: Address): Promise<void> {
+    this.#isConnecting = true;
+    const connection = await ClientConnection.open(address, this.#parts.connection).catch((error) =>
+      this.#onLost(error)
+    );
+    this.#isConnecting = false;
+    if (connection === undefined) return;
+    if (this.#closed || connection.versionsOf(forward) === undefined) return connection.close();
+    this.#connection = connection;
+    this.#brokerEpoch = this.#parts.self().epoch;
+    connection.listen(forward, (responses) => this.#onResponses(responses), (reason) => {
+      if (this.#connection !== connection) return;
+      const { contact, connection: { clock }, onSilent } = this.#parts;
+      this.#onLost(reason);
+      if (isTimeout(reason)) onSilent(reason, clock.monotonicMs() - contact.responseWaitMs);
+    });
+    this.#restartPings();
+  }
+
+  /**
+   * Disconnects, and logs repeated failures only at debug level. The fetcher warns if the leader is really out of
+   * reach.
+   */
+  #onLost(reason: unknown): void {
+    const { logger, leaderId: leader } = this.#parts;
+    const level = reason instanceof InvariantError ? "error" : this.#isFailing ? "debug" : "info";
+    logger[level]("forwarding from a leader has ended; fetching instead", {
+      leader,
+      reason: messageOf(reason),
+    });
+    this.#isFailing = true;
+    this.#fetchesToWait = FETCHES_BETWEEN;
+    this.disconnect();
+  }
+
+  #onResponses(responses: readonly ForwardResponse[]): void {
+    this.#isFailing = false;
+    for (const run of forwardedRuns(responses, this.#freeBytes)) this.#append(run);
+    for (const { ended } of responses) for (const id of ended) this.#giveBack(this.#find(id));
+  }
+
+  readonly #freeBytes = (id: number): number => {
+    const log = this.#flows.get(id)?.followed.partition.log;
+    if (log === undefined || log.isBusy) return 0;
+    return Math.min(log.config.segmentBytes, log.earlyRollBytes) - log.active.sizeBytes;
+  };
+
+  #append({ id, parts, highWatermark, logStartOffset }: ForwardedRun): void {
+    const flow = this.#find(id);
+    if (flow === undefined) return;
+    this.#quietMs = 0;
+    if (this.#pingMs > this.#pingPauseMs()) this.#restartPings();
+    const { followed, followed: { partition, partition: { log } } } = flow;
+    const startBefore = log.logStartOffset;
+    const records = parts.length === 0 ? null : joinBatches(parts);
+    const isAppendable = log.logEndOffset === flow.endOffset && this.#canAppendNow(partition) &&
+      this.#leavesNoGap(flow, records);
+    const taken = isAppendable ? followed.take({ records, highWatermark, logStartOffset }) : "retry";
+    if (taken === "retry" || taken === "failed") this.#giveBack(flow);
+    else if (log.logEndOffset > flow.endOffset || log.logStartOffset > startBefore) {
+      flow.endOffset = log.logEndOffset;
+      if (partition.needsFlush) void this.#flush(flow);
+      else this.tell(followed);
+    }
+  }
+
+  /** Returns undefined for a flow that this side has ended meanwhile. */
+  #find(id: number): Flow | undefined {
+    const flow = this.#flows.get(id);
+    if (flow === undefined) return undefined;
+    assert(flow.followed.isActive, "a flow ends with its leader epoch");
+    assert(!flow.followed.isReady, "a forwarded partition is not fetched");
+    return flow;
+  }
+
+  /** The log itself accepts a gap, because a fetch from a compacted log may have one. */
+  #leavesNoGap({ followed, endOffset }: Flow, records: Uint8Array | null): boolean {
+    if (records === null) return true;
+    const batch = new BatchCursor(records);
+    if (batch.next() && batch.baseOffset === endOffset) return true;
+    const fields = { partition: followed.name, leader: this.#parts.leaderId, endOffset };
+    this.#parts.logger.warn("forwarded records do not begin at the log end offset; fetching instead", fields);
+    return false;
+  }
+
+  /**
+   * With `flush.messages=1`, acknowledges after each flush. Records keep coming meanwhile, and share the next flush.
+   */
+  async #flush(flow: Flow): Promise<void> {
+    if (flow.isFlushing) return;
+    flow.isFlushing = true;
+    const { followed, followed: { partition } } = flow;
+    do {
+      const isDurable = await partition.flushed(partition.log.logEndOffset);
+      if (this.#byPartition.get(followed) !== flow) return;
+      if (!isDurable) return this.#giveBack(flow);
+      this.tell(followed);
+    } while (partition.needsFlush);
+    flow.isFlushing = false;
+  }
+
+  #giveBack(flow: Flow | undefined): void {
+    if (flow === undefined) return;
+    this.drop(flow.followed);
+    this.#parts.giveBack(flow.followed);
+  }
+
+  /** The responses that arrive together get one request. */
+  #sendSoon(): void {
+    if (this.#isSendScheduled) return;
+    this.#isSendScheduled = true;
+    void Promise.resolve().then(this.#send);
+  }
+
+  readonly #send = (): void => {
+    this.#post(false);
+    this.#isSendScheduled = false;
+  };
+
+  #post(isPing: boolean): void {
+    const { id: replicaId, epoch: brokerEpoch } = this.#parts.self();
+    // The leader must learn a new broker epoch for every partition, also for an idle one (KIP-903).
+    if (brokerEpoch !== this.#brokerEpoch) return this.disconnect();
+    const progress = [];
+    for (const flow of this.#changed) {
+      const { localEndOffset: logEndOffset, log } = flow.followed.partition;
+      if (log.logEndOffset !== flow.endOffset) this.#giveBack(flow);
+      else progress.push({ id: flow.id, logEndOffset, logStartOffset: log.logStartOffset });
+    }
+    this.#changed.clear();
+    const request = { replicaId, brokerEpoch, begun: this.#begun, progress, ended: this.#ended, isPing };
+    this.#begun = [];
+    this.#ended = [];
+    this.#connection?.post(forward, request);
+  }
+
+  /**
+   * A ping tells the leader that this follower is alive, as a waiting Fetch would, and proves the same of the leader.
+   */
+  #ping(): number | null {
+    this.#quietMs += this.#pingMs;
+    this.#post(true);
+    this.#connection?.expectBytes(this.#parts.contact.responseWaitMs);
+    return this.#connection === null ? null : this.#pingMs = this.#pingPauseMs();
+  }
+
+  #restartPings(): void {
+    this.#quietMs = 0;
+    this.#pings.runAfter(this.#pingMs = this.#pingPauseMs());
+  }
+
+  #pingPauseMs(): number {
+    return Math.max(MIN_PING_MS, waitAfter(this.#quietMs, this.#parts.settings));
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * UpdateMirror (1012, Sluice's own): a broker that mirrors topics from another cluster reports what it found there. The
+ * controller creates or updates the local topics, and records which partitions have stopped or missed records.
+ *
+ * A rejected topic is listed in the response and does not affect the others. A rejected partition report fails the
+ * whole request.
+ */
+
+import { mirrorsOf } from "../../../common/metadata/mirrors.ts";
+import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { updateMirror } from "../../../common/protocol/own/mirrors.ts";
+import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ControllerContext, PlanPoint } from "../context.ts";
+import { followTopic, recordIncident } from "../mirrors/mirrored_topics.ts";
+import { errorOf, isRefusal, refuse } from "../outcome.ts";
+import { topicCreations } from "./19_create_topics.ts";
+import { TopicPolicies } from "../partitions/topic_policies.ts";
+
+export function updateMirrorHandler(controller: ControllerContext): Handler {
+  return handler(updateMirror, async ({ name: mirror, topics, partitions }, context) => {
+    const plan = function* ({ image, view }: PlanPoint) {
+      if (mirrorsOf(image).mirror.get(mirror)?.state !== "running") {
+        return refuse(ErrorCode.INVALID_REQUEST, "the mirror is not running");
+      }
+      const policies = new TopicPolicies(controller, view, context);
+      const planning = {
+        mirror,
+        view,
+        policies,
+        creations: topicCreations(controller, view, policies),
+        random: controller.random,
+      };
+      const records: MetadataRecordDraft[] = [];
+      const refusedTopics: { name: string; reason: string }[] = [];
+      for (const topic of topics) {
+        const decision = yield* followTopic(topic, planning);
+        if (isRefusal(decision)) refusedTopics.push({ name: topic.name, reason: decision.message });
+        else records.push(...decision);
+      }
+      for (const partition of partitions) {
+        const decision = recordIncident(image, partition);
+        if (isRefusal(decision)) return decision;
+        records.push(...decision);
+      }
+      return { records, result: refusedTopics };
+    };
+    const outcome = await controller.write(plan, { what: updateMirror.name, awaitsBrokers: true });
+    return { ...errorOf(outcome), refusedTopics: isRefusal(outcome) ? [] : outcome.result };
+  }, { isOwn: true, needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
+}

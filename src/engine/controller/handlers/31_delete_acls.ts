@@ -1,0 +1,54 @@
+/** DeleteAcls (31), versions 1 to 3: removes the ACLs that match any of the filters (KIP-140, KIP-290). */
+
+import type { Uuid } from "../../../common/core/ids.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { deleteAcls, type DeleteAclsRequest } from "../../../common/protocol/messages/31_delete_acls.ts";
+import { refusalOf } from "../../../common/protocol/refusals.ts";
+import { AclSearch, unknownInFilter } from "../../../common/security/acl/filter.ts";
+import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
+import { NO_AUTHORIZER } from "../../server/shared_apis/describe_acls.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ControllerContext, PlanPoint } from "../context.ts";
+import { errorOf, isRefusal, refuse } from "../outcome.ts";
+import { MAX_ACLS_PER_REQUEST } from "../../../common/security/acl/new_acl.ts";
+
+export function deleteAclsHandler(controller: ControllerContext): Handler {
+  return handler(deleteAcls, async (request) => {
+    if (!controller.access.isRestricted) return refusalOf(deleteAcls, request, NO_AUTHORIZER);
+    const outcome = await controller.write((at) => plan(at, request));
+    if (!isRefusal(outcome)) return { filterResults: outcome.result };
+    return refusalOf(deleteAcls, request, errorOf(outcome));
+  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
+}
+
+function plan({ image }: PlanPoint, { filters }: DeleteAclsRequest) {
+  const removed = new Set<Uuid>();
+  const search = new AclSearch(image.acls.values());
+  const result = filters.map((one) => {
+    const filter = {
+      resourceType: one.resourceTypeFilter,
+      resourceName: one.resourceNameFilter,
+      patternType: one.patternTypeFilter,
+      principal: one.principalFilter,
+      host: one.hostFilter,
+      operation: one.operation,
+      permissionType: one.permissionType,
+    };
+    const unknown = unknownInFilter(filter);
+    if (unknown !== null) {
+      return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: unknown, matchingAcls: [] };
+    }
+    const matching = search.find(filter);
+    for (const { id } of matching) removed.add(id);
+    const matchingAcls = matching.map((acl) => ({ ...acl, errorCode: ErrorCode.NONE, errorMessage: null }));
+    return { errorCode: ErrorCode.NONE, errorMessage: null, matchingAcls };
+  });
+  if (removed.size > MAX_ACLS_PER_REQUEST) {
+    const message = `Cannot remove more than ${MAX_ACLS_PER_REQUEST} acls in a single delete operation.`;
+    return refuse(ErrorCode.INVALID_REQUEST, message);
+  }
+  const records = [...removed].map((
+    id,
+  ) => ({ type: "RemoveAccessControlEntryRecord", data: { id } } as const));
+  return { records, result };
+}

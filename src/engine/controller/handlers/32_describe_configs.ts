@@ -1,0 +1,39 @@
+/**
+ * DescribeConfigs (32) at a controller, for `kafka-configs --bootstrap-controller` (KIP-919). A request for a node's
+ * configs uses the resource type BROKER, even if the node is only a controller.
+ */
+
+import { topicNameProblem } from "../../../common/core/topic_names.ts";
+import { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { brokerConfigs } from "../../../common/metadata/image.ts";
+import { describeConfigs } from "../../../common/protocol/messages/32_describe_configs.ts";
+import { describeConfigsOf } from "../../server/shared_apis/describe_configs.ts";
+import { type Handler, handler } from "../../server/handlers.ts";
+import type { ControllerContext } from "../context.ts";
+import { applyReplicationDefaults, describedConfigs } from "../../../common/metadata/described_configs.ts";
+
+export function describeConfigsHandler(
+  { access, config, logger, meta, quorum }: ControllerContext,
+): Handler {
+  return handler(describeConfigs, (request, context) => {
+    const { image } = quorum;
+    // Applies this node's dynamic configs from the metadata log on top of its static configs, as a broker does.
+    const own = new BrokerConfig(config.statics);
+    own.setClusterDefaults(brokerConfigs(image));
+    own.setOverrides(brokerConfigs(image, meta.nodeId));
+    applyReplicationDefaults(own, image);
+    return describeConfigsOf(
+      {
+        access,
+        nodeId: meta.nodeId,
+        config: own,
+        logger,
+        isTopicName: (name) => topicNameProblem(name) === null,
+        hasTopic: (name) => image.topics.byName.has(name),
+        ...describedConfigs(() => image),
+      },
+      request,
+      context,
+    );
+  });
+}

@@ -1,0 +1,257 @@
+/**
+ * Plans the creation of the topics of one CreateTopics or UpdateMirror request: runs all checks, places the replicas
+ * and builds the records. The caller writes them.
+ */
+
+import { describeTopic } from "../../../common/config/changes/describe.ts";
+import { validateTopicSettings } from "../../../common/config/changes/alter.ts";
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import type { NodeId } from "../../../common/core/ids.ts";
+import {
+  collisionKey,
+  hasCollisionChars,
+  INTERNAL_TOPICS,
+  topicNameProblem,
+} from "../../../common/core/topic_names.ts";
+import { uuidFromRandom } from "../../../common/core/bytes/uuid.ts";
+import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
+import { AUTOMATIC_MIN_ISR, automaticFactor, markRecords } from "../../../common/metadata/replication_marks.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import type { CreateTopicsRequest, CreateTopicsResponse } from "../../../common/protocol/messages/19_create_topics.ts";
+import type { ClusterView } from "./cluster_view.ts";
+import { topicSettingRecords } from "../config_changes.ts";
+import { assignmentProblem, newPartitions, place } from "./new_partitions.ts";
+import { isRefusal, type Refusal, refuse } from "../outcome.ts";
+import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
+import { settledReplicas, withAutomaticMinIsr } from "./replication_defaults.ts";
+import { isCordoned } from "../../../common/metadata/directories.ts";
+import type { TopicPolicies } from "./topic_policies.ts";
+
+type TopicRequest = CreateTopicsRequest["topics"][number];
+type TopicResult = CreateTopicsResponse["topics"][number];
+
+/**
+ * The maximum number of partitions that one request may create, because they all go into one batch of the metadata log.
+ */
+export const MAX_PARTITIONS_PER_REQUEST = 10_000;
+
+/** The state that all topics of one request share. */
+export interface CreationContext {
+  readonly view: ClusterView;
+  readonly config: BrokerConfig;
+  readonly policies: TopicPolicies;
+  readonly random: (bound: number) => number;
+  readonly randomBytes: (length: number) => Uint8Array;
+  /** True if the logs are on a disk that ignores case, where "Orders" and "orders" would share their directories. */
+  readonly ignoresCase: boolean;
+}
+
+/** The plan for creating one topic: the metadata records to write, and the topic's entry in the response. */
+export interface TopicCreation {
+  readonly records: readonly MetadataRecordDraft[];
+  readonly partitionCount: number;
+  readonly result: TopicResult;
+}
+
+/** Collects the topics of one request, and checks that they also do not collide with each other. */
+export class TopicCreations {
+  readonly #context: CreationContext;
+  readonly #names = new Set<string>();
+  /**
+   * The topic names, keyed by the form that they have in metric names. Metric names do not distinguish '.' from '_', so
+   * "a.b" and "a_b" collide. Built on first use.
+   */
+  #byCollisionKey: Map<string, string> | null = null;
+  #partitionCount = 0;
+  /**
+   * The config lists returned for topics that set no configs of their own, without and with the automatic
+   * `min.insync.replicas`. Built on first use.
+   */
+  readonly #defaultConfigs: TopicResult["configs"][] = [];
+
+  constructor(context: CreationContext) {
+    this.#context = context;
+  }
+
+  /**
+   * Plans the creation of a topic, and yields after each partition. Returns the plan, or the error if the topic is
+   * rejected.
+   */
+  *plan(topic: TopicRequest): Generator<void, TopicCreation | Refusal> {
+    const problem = this.#nameProblem(topic.name);
+    if (problem !== null) return problem;
+    const { view, policies, randomBytes } = this.#context;
+    const settings = new Map(topic.configs.map(({ name, value }) => [name, value]));
+    const configError = validateTopicSettings(settings) ?? view.tieringProblem(settings, null);
+    if (configError !== null) return refuse(ErrorCode.INVALID_CONFIG, configError);
+    const replicas = this.#replicas(topic);
+    if (isRefusal(replicas)) return replicas;
+    const topicId = uuidFromRandom(randomBytes);
+    const partitions = yield* newPartitions(view, topicId, { first: 0, replicas });
+    if (isRefusal(partitions)) return partitions;
+    const own = settings as ReadonlyMap<string, string>;
+    const created = { id: topicId, name: topic.name, partitions: partitions.map(({ data }) => data) };
+    const factor = settledReplicas(created.partitions);
+    const change = { addedPartitions: partitions.length, replicas: factor, configs: own };
+    const violation = policies.admit(topic.name, change);
+    if (violation !== null) return violation;
+    this.#partitionCount += partitions.length;
+    this.#take(topic.name);
+    const defaults = view.replicationDefaults();
+    const isNamed = topic.replicationFactor !== -1 || topic.assignments.length > 0;
+    return {
+      records: [
+        { type: "TopicRecord", data: { name: topic.name, topicId } },
+        ...topicSettingRecords(view, created, { configs: own, defaults }),
+        ...markRecords(view.image, ["automaticFactor", topicId], defaults.choosesFactor && !isNamed),
+        ...partitions,
+      ],
+      partitionCount: partitions.length,
+      result: {
+        name: topic.name,
+        topicId,
+        errorCode: ErrorCode.NONE,
+        errorMessage: null,
+        numPartitions: partitions.length,
+        replicationFactor: factor,
+        configs: this.#describe(own, withAutomaticMinIsr(own, factor, defaults) !== own),
+      },
+    };
+  }
+
+  /** Returns a new topic's configs for the response. The result for topics without their own settings is cached. */
+  #describe(settings: ReadonlyMap<string, string>, hasAutomaticMinIsr: boolean): TopicResult["configs"] {
+    const { config } = this.#context;
+    const describe = () => describeConfigs(config, settings, hasAutomaticMinIsr);
+    if (settings.size > 0) return describe();
+    return this.#defaultConfigs[Number(hasAutomaticMinIsr)] ??= describe();
+  }
+
+  #nameProblem(name: string): Refusal | null {
+    const invalid = topicNameProblem(name);
+    if (invalid !== null) return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, invalid);
+    if (name === METADATA_TOPIC) {
+      return refuse(
+        ErrorCode.INVALID_REQUEST,
+        `Creation of internal topic ${name} is prohibited.`,
+      );
+    }
+    const { byName } = this.#context.view.image.topics;
+    if (byName.has(name) || this.#names.has(name)) {
+      return refuse(ErrorCode.TOPIC_ALREADY_EXISTS, `Topic '${name}' already exists.`);
+    }
+    const other = this.#mayCollide(name) ? this.#collisionIndex().get(this.#keyOf(name)) : undefined;
+    if (other === undefined || other === name) return null;
+    const reason = collisionKey(other) === collisionKey(name) ? "" : " (the disk of this node ignores case)";
+    const message = `Topic '${name}' collides with existing topic: ${other}${reason}`;
+    return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION, message);
+  }
+
+  #mayCollide(name: string): boolean {
+    return this.#context.ignoresCase || hasCollisionChars(name);
+  }
+
+  #keyOf(name: string): string {
+    return collisionKey(this.#context.ignoresCase ? name.toLowerCase() : name);
+  }
+
+  #collisionIndex(): Map<string, string> {
+    if (this.#byCollisionKey === null) {
+      this.#byCollisionKey = new Map();
+      const { view, ignoresCase } = this.#context;
+      // No topic may take the directories of one that the cluster creates later.
+      const reserved = ignoresCase ? [METADATA_TOPIC, ...INTERNAL_TOPICS] : [];
+      for (const name of [...reserved, ...view.image.topics.byName.keys(), ...this.#names]) {
+        if (this.#mayCollide(name)) this.#byCollisionKey.set(this.#keyOf(name), name);
+      }
+    }
+    return this.#byCollisionKey;
+  }
+
+  #take(name: string): void {
+    this.#names.add(name);
+    if (this.#mayCollide(name)) this.#byCollisionKey?.set(this.#keyOf(name), name);
+  }
+
+  #replicas(topic: TopicRequest): Iterable<readonly NodeId[]> | Refusal {
+    if (topic.assignments.length > 0) {
+      const replicas = assignedReplicas(this.#context.view, topic);
+      return isRefusal(replicas) ? replicas : this.#partitionLimitProblem(replicas.length) ?? replicas;
+    }
+    const { replicationFactor, numPartitions } = topic;
+    if (replicationFactor < -1 || replicationFactor === 0) {
+      return refuse(
+        ErrorCode.INVALID_REPLICATION_FACTOR,
+        "Replication factor must be larger than 0, or -1 to use the default value.",
+      );
+    }
+    if (numPartitions < -1 || numPartitions === 0) {
+      return refuse(
+        ErrorCode.INVALID_PARTITIONS,
+        "Number of partitions was set to an invalid non-positive value.",
+      );
+    }
+    const { config, view, random } = this.#context;
+    const count = numPartitions === -1 ? config.get("num.partitions") : numPartitions;
+    const factor = replicationFactor === -1 ? this.#defaultFactor() : replicationFactor;
+    return this.#partitionLimitProblem(count) ?? place(view, { count, replicationFactor: factor }, random);
+  }
+
+  #defaultFactor(): number {
+    const { config, view } = this.#context;
+    if (!view.replicationDefaults().choosesFactor) return config.get("default.replication.factor");
+    // A broker that is down gets its replica too. With one broker per core, placement would prefer a second broker of a
+    // running machine to it, so the replica is added when the broker returns.
+    if (config.get("broker.cores") !== "1") return automaticFactor(view.replicaPlaces);
+    return automaticFactor([...view.image.brokers.values()].filter((one) => !isCordoned(one)).length);
+  }
+
+  /** Returns an error if `count` more partitions would exceed the limit per request, otherwise null. */
+  #partitionLimitProblem(count: number): Refusal | null {
+    if (this.#partitionCount + count <= MAX_PARTITIONS_PER_REQUEST) return null;
+    return refuse(ErrorCode.POLICY_VIOLATION, "Excessively large number of partitions per request.");
+  }
+}
+
+function assignedReplicas(view: ClusterView, topic: TopicRequest): readonly (readonly NodeId[])[] | Refusal {
+  const conflict = (what: string) =>
+    refuse(
+      ErrorCode.INVALID_REQUEST,
+      `A manual partition assignment was specified, but ${what} was not set to -1.`,
+    );
+  if (topic.replicationFactor !== -1) return conflict("replication factor");
+  if (topic.numPartitions !== -1) return conflict("numPartitions");
+  const replicas: NodeId[][] = [];
+  for (const { partitionIndex, brokerIds } of topic.assignments) {
+    if (replicas[partitionIndex] !== undefined) {
+      const message = `Found multiple manual partition assignments for partition ${partitionIndex}`;
+      return refuse(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+    }
+    if (partitionIndex < 0 || partitionIndex >= topic.assignments.length) {
+      const message = "partitions should be a consecutive 0-based integer sequence";
+      return refuse(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+    }
+    const problem = assignmentProblem(view, brokerIds, {
+      replicationFactor: topic.assignments[0]!.brokerIds.length,
+    });
+    if (problem !== null) return problem;
+    replicas[partitionIndex] = brokerIds as NodeId[];
+  }
+  return replicas;
+}
+
+function describeConfigs(
+  config: BrokerConfig,
+  settings: ReadonlyMap<string, string>,
+  hasAutomaticMinIsr: boolean,
+): TopicResult["configs"] {
+  return describeTopic(config, settings, { minIsr: hasAutomaticMinIsr ? AUTOMATIC_MIN_ISR : undefined }).map((
+    row,
+  ) => ({
+    name: row.name,
+    value: row.value,
+    readOnly: row.isReadOnly,
+    configSource: row.source,
+    isSensitive: row.isSensitive,
+  }));
+}

@@ -1,0 +1,330 @@
+/**
+ * The registry of a node's open logs, with the data directory and disk of each. It also deletes logs, renames them as
+ * stray, reopens offline logs, and takes a whole data directory offline after an I/O error.
+ *
+ * A deleted or stray log leaves the registry at once. The rename of its directory may have to wait for open files.
+ */
+
+import { runSteps } from "../../../common/core/work/runner.ts";
+import { mapInGroups } from "../../../common/core/work/steps.ts";
+import { DiskError } from "../../../common/platform/disk.ts";
+import { type DirectoryMark, markedName, uniqueId } from "../files/directory_entries.ts";
+import {
+  DELETE_DIRECTORY_SUFFIX,
+  LOG_SUFFIX,
+  offsetOfName,
+  parsePartitionDirectoryName,
+  STRAY_DIRECTORY_SUFFIX,
+  type TopicPartition,
+} from "../files/file_names.ts";
+import type { LogContext } from "../log_context.ts";
+import type { LogDirectory, SavedOffsets } from "../log_directory.ts";
+import type { LogDisk } from "../files/log_disk.ts";
+import type { PartitionLog } from "../partition_log.ts";
+import { mustHaveOwnDirectory } from "../files/letter_case.ts";
+import { join } from "../files/paths.ts";
+import { openLog } from "../recovery/log_loader.ts";
+import { removeDirectoryGradually } from "../retention/gradual_removal.ts";
+import { ClosingFolders } from "./closing_folders.ts";
+import type { FoundLog } from "./found_logs.ts";
+import type { LogScheduler } from "./scheduler.ts";
+
+/** A log whose directory is marked as deleted. */
+interface DeletedLog {
+  readonly directory: LogDirectory;
+  /** The path of the renamed directory. */
+  readonly target: string;
+}
+
+export class OpenLogs {
+  /** The sizes of the deleted logs whose files are still to be removed, by path. */
+  readonly deletedSizes = new Map<string, number>();
+  /** The directories whose disk has failed. They stay offline until the next start. */
+  readonly failed = new Set<LogDirectory>();
+  /**
+   * Maps a log that ended before its checkpointed offsets at startup to those offsets. Only checkpoints without a topic
+   * id, such as Kafka's, are listed: they may describe an earlier log with the same name.
+   */
+  readonly unfitting = new WeakMap<PartitionLog, SavedOffsets>();
+  /**
+   * Logs that must not be used, because the partition has moved to another data directory and startup found only the
+   * old log. The value is the offline directory that probably holds the new log.
+   */
+  readonly outdated = new WeakMap<PartitionLog, LogDirectory>();
+  readonly closing: ClosingFolders;
+  readonly #context: LogContext;
+  readonly #scheduler: LogScheduler;
+  readonly #byName = new Map<string, PartitionLog>();
+  readonly #directoryOf = new Map<PartitionLog, LogDirectory>();
+  readonly #diskOf = new Map<PartitionLog, LogDisk>();
+  /** The logs that went offline after a disk error. Some of them may have been replaced since. */
+  readonly #offline = new Set<PartitionLog>();
+  /** Deleted logs whose files are due for removal. */
+  readonly #due: DeletedLog[] = [];
+  #isRemoving = false;
+
+  constructor(context: LogContext, scheduler: LogScheduler) {
+    this.#context = context;
+    this.#scheduler = scheduler;
+    this.closing = new ClosingFolders(context.timers);
+  }
+
+  get size(): number {
+    return this.#byName.size;
+  }
+
+  values(): Iterable<PartitionLog> {
+    return this.#byName.values();
+  }
+
+  /** Returns the open log with the name `topic-partition`. */
+  named(name: string): PartitionLog | undefined {
+    return this.#byName.get(name);
+  }
+
+  directoryOf(log: PartitionLog): LogDirectory {
+    return this.#directoryOf.get(log)!;
+  }
+
+  diskOf(log: PartitionLog): LogDisk {
+    return this.#diskOf.get(log)!;
+  }
+
+  /** Registers a log with its data directory, but does not yet make it available by name. */
+  attach(log: PartitionLog, directory: LogDirectory, disk: LogDisk): void {
+    directory.logs.set(log.name, log);
+    directory.unopened.delete(log.name);
+    this.#directoryOf.set(log, directory);
+    this.#diskOf.set(log, disk);
+    log.listen({
+      onCut: async () => {
+        await directory.writeCheckpoint("recoveryPoints");
+        await directory.writeCheckpoint("logStartOffsets");
+        await directory.writeCheckpoint("highWatermarks");
+        if (log.config.cleanupCompact) await directory.writeCheckpoint("cleanerOffsets");
+      },
+      saveStart: () => directory.writeCheckpoint("logStartOffsets"),
+      onFailed: (error) => {
+        this.#offline.add(log);
+        this.onFailed(directory, error);
+      },
+    });
+  }
+
+  /** The paths of the directories with a log that cannot be used. */
+  *directoriesOfOffline(): Generator<string> {
+    for (const log of this.#offline) if (this.named(log.name) === log) yield this.directoryOf(log).path;
+  }
+
+  /** Registers an opened or created log like {@link attach}, and also makes it available by name. */
+  adopt(log: PartitionLog, directory: LogDirectory, disk: LogDisk): void {
+    this.attach(log, directory, disk);
+    this.#publish(log);
+  }
+
+  #publish(log: PartitionLog): void {
+    this.#byName.set(log.name, log);
+    const { activity } = this.#context;
+    activity.highWatermarkChanges++;
+    activity.configChanges++;
+    activity.busyLogs.add(log.name);
+  }
+
+  /**
+   * Makes lookups by name return `next` instead of `current`. `next` must already be registered with {@link attach}.
+   * `current` stays open, so that reads in progress can finish.
+   */
+  replace(current: PartitionLog, next: PartitionLog): void {
+    this.directoryOf(current).logs.delete(current.name);
+    this.#publish(next);
+  }
+
+  /**
+   * Reopens an offline log from its files, and replaces it with the reopened log. Returns null if the log was deleted
+   * meanwhile. Throws DiskError; then the log stays offline.
+   */
+  async reopen(log: PartitionLog): Promise<PartitionLog | null> {
+    await log.settle();
+    const isCurrent = () => this.#byName.get(log.name) === log && !this.#scheduler.stopped;
+    if (!isCurrent()) return null;
+    const { directory, config, recoveryPoint, logStartOffset, highWatermark, firstDirtyOffset, topicId } =
+      log;
+    const next = await openLog(log.context, {
+      directory,
+      config,
+      recoveryPoint,
+      logStartOffset,
+      highWatermark,
+      firstDirtyOffset,
+      lastEnd: "unknown",
+      // A data directory is "adopted" once Sluice has saved a segment inventory for each of its logs. This is unrelated
+      // to `OpenLogs.adopt`.
+      lastWriter: this.directoryOf(log).isAdopted ? "sluice" : "other",
+      isRepairable: true,
+    });
+    try {
+      const formerEpochs = log.isShort ? log.integrity.formerEpochs : log.epochs.entries;
+      next.repair.inheritEnd(log.integrity, log.logEndOffset, formerEpochs);
+      if (next.topicId === null && topicId !== null) await next.saveTopicId(topicId);
+      await next.inventory.save();
+      if (!isCurrent()) return null;
+      next.takePlaceOf(log);
+      this.adopt(next, this.directoryOf(log), this.diskOf(log));
+      this.#forget(log);
+      return next;
+    } finally {
+      if (this.#byName.get(log.name) !== next) next.abandon();
+    }
+  }
+
+  #forget(log: PartitionLog): void {
+    this.#diskOf.delete(log);
+    this.#directoryOf.delete(log);
+    this.#offline.delete(log);
+  }
+
+  /** Deletes a log. Its files are removed after `file.delete.delay.ms`. Throws DiskError. */
+  remove(log: PartitionLog): void {
+    const directory = this.directoryOf(log);
+    const sizeBytes = log.segments.sizeBytes + log.segments.removedBytes;
+    this.#retire(log, DELETE_DIRECTORY_SUFFIX, (target) => {
+      this.deletedSizes.set(target, sizeBytes);
+      this.#scheduler.after(log.config.fileDeleteDelayMs, () => this.#queueRemoval({ directory, target }));
+    });
+  }
+
+  /**
+   * Renames a log's directory to a `-stray` name, which startup never opens. Returns the new path. Throws DiskError.
+   */
+  setAside(log: PartitionLog): string {
+    const directory = this.directoryOf(log);
+    return this.#retire(log, STRAY_DIRECTORY_SUFFIX, (target) => {
+      this.#scheduler.inBackground(this.#syncStrayFiles(directory, target));
+    });
+  }
+
+  /**
+   * Makes the directory name `name` available for a new log. If a failed deletion has left a directory with this name
+   * and with segments in it, renames that directory with the suffix `-stray`. Throws DiskError.
+   */
+  freeName({ path }: LogDirectory, name: string): void {
+    const { disk, random } = this.#context;
+    const left = join(path, name);
+    this.closing.renameNow(left);
+    if (!disk.exists(left)) return;
+    mustHaveOwnDirectory(disk, path, name);
+    if (!disk.list(left).some((file) => offsetOfName(file.name, LOG_SUFFIX) !== null)) return;
+    const partition = parsePartitionDirectoryName(name)!;
+    disk.rename(left, join(path, markedName(partition, uniqueId(random), STRAY_DIRECTORY_SUFFIX)));
+  }
+
+  /** Deletes one of the directories of a partition whose log is not open. Throws DiskError. */
+  removeUnopened(partition: TopicPartition, { directory, name }: FoundLog): void {
+    const { disk, random } = this.#context;
+    if (this.closing.has(join(directory.path, name))) return;
+    const target = join(directory.path, markedName(partition, uniqueId(random), DELETE_DIRECTORY_SUFFIX));
+    disk.rename(join(directory.path, name), target);
+    this.#queueRemoval({ directory, target });
+  }
+
+  /**
+   * Closes a log and renames its directory with the suffix `mark`, which frees its name. `onRenamed` follows,
+   * perhaps later. Returns the new path. Throws DiskError.
+   */
+  #retire(log: PartitionLog, mark: DirectoryMark, onRenamed: (target: string) => void): string {
+    const directory = this.directoryOf(log);
+    const disk = this.diskOf(log);
+    const partition = parsePartitionDirectoryName(log.name)!;
+    const target = join(directory.path, markedName(partition, uniqueId(this.#context.random), mark));
+    log.abandon();
+    this.#forget(log);
+    if (this.#byName.get(log.name) === log) this.#byName.delete(log.name);
+    if (directory.logs.get(log.name) === log) directory.logs.delete(log.name);
+    directory.noteRetired(log.name);
+    const renaming = this.closing.rename(disk, log.directory, target);
+    // Rewrites the cleaner checkpoint, so that a new log with this name does not count as already compacted.
+    if (log.firstDirtyOffset > 0) this.#scheduler.inBackground(directory.writeCheckpoint("cleanerOffsets"));
+    if (renaming === null) onRenamed(target);
+    else {this.#scheduler.inBackground(renaming.then(() =>
+        this.#scheduler.stopped ? undefined : onRenamed(target)
+      ));}
+    return target;
+  }
+
+  /**
+   * Syncs the segments of a log that was renamed to `-stray`, because no later flush covers that log. If an earlier
+   * process was killed, the data may still be only in the page cache.
+   */
+  async #syncStrayFiles({ path }: LogDirectory, target: string): Promise<void> {
+    const { disk } = this.#context;
+    for (const { name } of disk.list(target)) {
+      if (!name.endsWith(LOG_SUFFIX)) continue;
+      const file = disk.open(join(target, name));
+      await file.sync().finally(() => file.close());
+    }
+    await disk.syncDirectory(path);
+  }
+
+  /** Queues the files of a deleted log for removal. The queue is processed in order, in the background. */
+  #queueRemoval(deleted: DeletedLog): void {
+    this.#due.push(deleted);
+    if (!this.#isRemoving) this.#scheduler.inBackground(this.#removeDue());
+  }
+
+  /**
+   * Removes the files of deleted logs, a few logs at a time. Thousands may be due at once, and removing them together
+   * would delay all other disk work.
+   */
+  async #removeDue(): Promise<void> {
+    const work = { loop: this.#context, what: "log: remove deleted logs" };
+    this.#isRemoving = true;
+    while (this.#due.length > 0) {
+      for (const [directory, logs] of Map.groupBy(this.#due.splice(0), ({ directory }) => directory)) {
+        // Syncs the `-delete` renames before any file is removed. Otherwise a power cut could bring back a log with
+        // missing files.
+        if (!await isDone(this.#context.disk.syncDirectory(directory.path))) continue;
+        if (!await isDone(directory.forgetRemoved())) continue;
+        await runSteps(mapInGroups(logs, ({ target }) => isDone(this.#removeFiles(target))), work);
+        if (!this.#scheduler.stopped) await isDone(directory.forgetUnusedNames());
+      }
+    }
+    this.#isRemoving = false;
+  }
+
+  async #removeFiles(path: string): Promise<void> {
+    if (!this.#scheduler.stopped) await removeDirectoryGradually(this.#context, path);
+    this.deletedSizes.delete(path);
+  }
+
+  /**
+   * Handles a disk error of one log. An I/O error takes all logs of that data directory offline. Logs in other
+   * directories continue.
+   */
+  onFailed(directory: LogDirectory, error: DiskError): void {
+    // The running marker tells the next start that the disk has lost no writes. After any error other than a missing
+    // file, that is no longer certain.
+    if (error.code === "not-found") directory.noteLostFile();
+    else directory.removeRunningMarker();
+    // During shutdown, an error does not take the other logs offline, so that they can still be closed cleanly.
+    if (error.code !== "io" || this.#scheduler.stopped || this.failed.has(directory)) return;
+    this.failed.add(directory);
+    for (const log of directory.logs.values()) log.takeOffline(error);
+    const count = directory.logs.size + directory.unopened.size;
+    const message = `log directory ${directory.path} is offline with its ${count} logs: ${error.message}`;
+    this.#context.report({ kind: "offline", log: directory.path, message });
+  }
+}
+
+/**
+ * Awaits one step of removing a log. Returns false if the step fails with a DiskError. The remaining files are then
+ * removed when the node next starts.
+ */
+async function isDone(work: Promise<void>): Promise<boolean> {
+  try {
+    await work;
+    return true;
+  } catch (error) {
+    if (error instanceof DiskError) return false;
+    throw error;
+  }
+}

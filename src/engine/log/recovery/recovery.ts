@@ -1,0 +1,388 @@
+/**
+ * Recovers a log after an unclean stop, or when its active segment is inconsistent after a clean one.
+ *
+ * Data after the recovery point may be lost, partly written or out of order. For that part of the log, recovery:
+ * - verifies every batch;
+ * - truncates the log at the first batch that is incomplete or has a wrong checksum;
+ * - truncates the log where a power cut lost the end of a segment;
+ * - rebuilds the offset and time indexes and the leader epochs, because their files may be wrong too. The producer
+ *   state is rebuilt later, in open_producers.ts.
+ *
+ * Recovery is faster if the process was killed but the machine kept running, because no written data is lost. It then
+ * reads only the batch headers, skips most checksums, and does not sync the active segment.
+ *
+ * Some corruption cannot come from a crash, for example an invalid batch that was already synced. Recovery marks such a
+ * segment for repair and does not truncate the log. There are two exceptions: invalid bytes at the very end of the log
+ * are always truncated, and a log that is not repairable (the metadata log) is truncated at the first invalid batch.
+ */
+
+import { assert } from "../../../common/core/assert.ts";
+import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
+import type { DiskFile } from "../../../common/platform/disk.ts";
+import { type BatchView, LOG_OVERHEAD_BYTES, verifyBatch } from "../../../common/records/batch.ts";
+import { firstOffsetOf, MisplacedBatches } from "../segments/batch_order.ts";
+import { DELETED_SUFFIX, OFFSET_INDEX_SUFFIX } from "../files/file_names.ts";
+import type { LeaderEpochCache } from "../files/leader_epoch_cache.ts";
+import type { LogContext } from "../log_context.ts";
+import { baseName } from "../files/paths.ts";
+import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
+import { CutRecords } from "./cut_records.ts";
+import { EpochLearner } from "./epoch_replay.ts";
+import type { Segment } from "../segments/segment.ts";
+import { TxnIndex } from "../segments/txn_index.ts";
+import type { SavedState } from "./saved_state.ts";
+import type { OpenedSegments } from "./open_segments.ts";
+import { sparseEndOf } from "./segment_gaps.ts";
+import { rebuildIndexes, resumeSegment } from "../segments/index_rebuild.ts";
+import { scanBatches, type ScanFault } from "../segments/segment_scan.ts";
+import { decide, SCAN_CASES, type ScanFacts } from "./recovery_table.ts";
+
+/** The unit that a disk writes atomically. */
+const SECTOR_BYTES = 512;
+const OFFSET_BYTES = 8;
+/** How many bytes are read and written back at a time when recovery rewrites unflushed data. */
+const REWRITE_BYTES = 1024 * 1024;
+/** The limit of unsynced bytes during a rewrite. Syncing a whole segment at once would also delay all other writes. */
+const UNSYNCED_BYTES = 16 * REWRITE_BYTES;
+
+const STOPS: Partial<Record<ScanFault, ScanFacts["stop"]>> = {
+  "truncated": "incomplete batch",
+  "crc mismatch": "wrong checksum",
+};
+
+export interface RecoveryOptions extends SavedState {
+  readonly context: LogContext;
+  readonly epochs: LeaderEpochCache;
+}
+
+/** The result of one segment's scan. */
+interface RecoveredSegment {
+  readonly nextOffset: number;
+  readonly end: number;
+  /**
+   * The file position at which the possibly unflushed data begins. All batches before it are below the recovery point.
+   */
+  readonly unflushedFrom: number;
+  /** True if the segment has no offset gaps, which means that it was not compacted. */
+  readonly isDense: boolean;
+  /** Why the batch at {@link end} is invalid; null if all batches are valid. */
+  readonly fault: ScanFault | null;
+  /** Describes corruption that the scan has passed, such as a bad batch between valid ones; null if there is none. */
+  readonly corruption: string | null;
+  /** The file position of the segment's last batch, not counting batches whose offsets are invalid. */
+  readonly lastAt: number;
+}
+
+/** Verifies and truncates the segments from the recovery point on, and rebuilds their indexes. Throws DiskError. */
+export function* recoverSegments(
+  segments: readonly Segment[],
+  options: RecoveryOptions,
+): Steps<OpenedSegments> {
+  const { context, directory, recoveryPoint, epochs, shutdown, isRepairable } = options;
+  const corruptionBelow = !isRepairable ? 0 : shutdown.hasAllWrites ? Infinity : recoveryPoint;
+  const list: Segment[] = [];
+  let nextOffset = 0;
+  let scannedBytes = 0;
+  let cutBytes = 0;
+  let isDense = true;
+  let action: typeof SCAN_CASES[number]["action"] = "keep";
+  /** Why the log is truncated; null if it is not. */
+  let reason: string | null = null;
+  const suspects: OpenedSegments["suspects"][number][] = [];
+  const cut = new CutRecords(context, directory);
+  epochs.truncateFromEnd(recoveryPoint);
+  for (const [index, segment] of segments.entries()) {
+    const endOffset = segments[index + 1]?.baseOffset ?? Infinity;
+    list.push(segment);
+    // A segment that ends exactly at the recovery point is still scanned, because its indexes may not have been saved.
+    if (endOffset < recoveryPoint) continue;
+    const { abortedTxns } = segment;
+    let found = yield* recoverSegment(segment, { ...options, endOffset, corruptionBelow });
+    scannedBytes += segment.sizeBytes;
+    isDense &&= found.isDense;
+    const isComplete = endOffset < Infinity && endOffset <= corruptionBelow;
+    const following = segments.slice(index + 1);
+    action = decide(SCAN_CASES, {
+      isComplete,
+      stop: found.fault === null ? "none" : STOPS[found.fault] ?? "invalid header",
+      wasWritten: found.nextOffset < corruptionBelow,
+      mayBeTorn: following.length === 0 && !shutdown.isClean,
+      hasUnsyncedGap: !isComplete && found.fault === null && hasUnsyncedGap(found, following, options),
+      mayBeCompacted: !found.isDense && !options.expected.recordsAllChanges,
+    });
+    if (action === "repair") {
+      found = { ...found, end: segment.sizeBytes, corruption: found.corruption ?? found.fault };
+    }
+    // The saved index may be all that is left of an abort marker. The repair of the segment adds what the index lacks.
+    const lastAbort = abortedTxns?.entries.at(-1)?.lastOffset;
+    if (
+      isComplete && lastAbort !== undefined && (found.corruption !== null || lastAbort >= found.nextOffset)
+    ) {
+      segment.abortedTxns = abortedTxns;
+    }
+    if (action !== "keep" && action !== "repair") {
+      reason = found.fault ?? `offsets ${found.nextOffset} to ${endOffset - 1} are missing`;
+    }
+    if (found.corruption !== null) {
+      suspects.push({ baseOffset: segment.baseOffset, reason: found.corruption });
+    }
+    cutBytes += segment.sizeBytes - found.end;
+    nextOffset = found.nextOffset;
+    if (reason !== null) {
+      if (found.end < segment.sizeBytes) {
+        yield cut.keep(segment, [{ from: found.end, to: segment.sizeBytes }]);
+      }
+      cutBytes += yield* removeFollowing(following, cut, options);
+    }
+    const isSealed = endOffset < Infinity && reason === null;
+    yield* finishSegment(segment, found, { isSealed, isDurable: !shutdown.isCacheIntact });
+    if (reason !== null) break;
+  }
+  if (cutBytes > 0) cut.prune();
+  const log = baseName(directory);
+  const segmentsRemoved = segments.length - list.length;
+  const message = `recovered ${log} from offset ${recoveryPoint}: verified ${scannedBytes} bytes, ` +
+    (reason === null
+      ? "nothing was truncated"
+      : `truncated ${cutBytes} bytes and ${segmentsRemoved} segments from offset ${nextOffset} on ` +
+        `(${reason})${cut.place}`);
+  context.report({
+    kind: "recovered",
+    log,
+    scannedBytes,
+    cutBytes,
+    logEndOffset: nextOffset,
+    message,
+  });
+  if (suspects.length > 0 || (cutBytes > 0 && action !== "truncate torn write")) options.onLoss?.();
+  const last = list.at(-1);
+  if (last !== undefined) {
+    last.sealed = false;
+    if (last.indexes === null) yield* rebuildIndexes(last, options.config.indexIntervalBytes);
+  }
+  // Corrupt headers resemble the gaps of compaction. Without that policy, only intact segments can show it.
+  const evidence = list.filter(({ baseOffset }) =>
+    options.config.cleanupCompact || !suspects.some((one) => one.baseOffset === baseOffset)
+  );
+  const end = action === "truncate and fetch" ? "records missing" : "scanned";
+  return {
+    list,
+    nextOffset,
+    end,
+    suspects,
+    sparseTo: isDense || !isRepairable ? 0 : yield* sparseEndOf(evidence),
+  };
+}
+
+/**
+ * Removes the segments after the truncation point, and returns their total size in bytes. Starts with the last segment,
+ * so that a crash leaves no gap.
+ */
+function* removeFollowing(
+  segments: readonly Segment[],
+  cut: CutRecords,
+  options: RecoveryOptions,
+): Steps<number> {
+  let bytes = 0;
+  for (const segment of segments.toReversed()) {
+    bytes += segment.sizeBytes;
+    cut.keepWhole(segment);
+    segment.rename(DELETED_SUFFIX);
+    segment.removeFiles();
+  }
+  if (segments.length > 0) yield options.context.disk.syncDirectory(options.directory);
+  return bytes;
+}
+
+/** Whether offsets are missing before the next segment that a power cut may have taken. */
+function hasUnsyncedGap(
+  found: RecoveredSegment,
+  following: readonly Segment[],
+  { context, shutdown }: RecoveryOptions,
+): boolean {
+  const missing = (following[0]?.baseOffset ?? 0) - found.nextOffset;
+  // A power cut loses the end of only one segment. So a gap with more offsets than a segment can hold is not a loss.
+  if (shutdown.isCacheIntact || missing <= 0 || missing > MAX_RELATIVE_OFFSET) return false;
+  // An index file is written only after all earlier records are durable.
+  return !following.some((segment) => context.disk.exists(segment.path(OFFSET_INDEX_SUFFIX)));
+}
+
+interface SegmentRecovery extends RecoveryOptions {
+  readonly endOffset: number;
+  /**
+   * Below this offset, a crash cannot have caused an invalid batch. Its segment is marked for repair, and not
+   * truncated.
+   */
+  readonly corruptionBelow: number;
+}
+
+/**
+ * Scans one segment and rebuilds its indexes. After a kill without a reboot, reads only the batch headers. Does a full
+ * scan of a repairable log if a header looks wrong or the offsets have gaps.
+ */
+function* recoverSegment(segment: Segment, options: SegmentRecovery): Steps<RecoveredSegment> {
+  if (options.shutdown.isCacheIntact) {
+    const { epochs } = options;
+    const known = epochs.entries.slice();
+    const found = yield* scanAndIndex(segment, { ...options, checkCrc: false });
+    if (options.corruptionBelow === 0) return found;
+    // Verifies the checksum of the last batch, because the log end offset depends on its header.
+    const last = yield* scanBatches(segment, { from: found.lastAt, checkCrc: true, onBatch() {} });
+    if (found.fault === null && found.corruption === null && found.isDense && last.fault === null) {
+      return found;
+    }
+    epochs.clear();
+    for (const { epoch, startOffset } of known) epochs.assign(epoch, startOffset);
+  }
+  return yield* scanAndIndex(segment, { ...options, checkCrc: true });
+}
+
+/**
+ * Verifies the batches of a segment, and rebuilds its indexes and leader epochs. The segment ends before `endOffset`.
+ *
+ * A batch with a valid checksum is kept even if its base offset or leader epoch is wrong. That is possible because the
+ * checksum does not cover these two fields.
+ */
+function* scanAndIndex(
+  segment: Segment,
+  options: SegmentRecovery & { readonly checkCrc: boolean },
+): Steps<RecoveredSegment> {
+  const { config, recoveryPoint, endOffset, checkCrc } = options;
+  const epochs = new EpochLearner(options.epochs);
+  let lastAt = 0;
+  let skipped: ScanFault | null = null;
+  segment.resetIndexes();
+  let unflushedFrom = 0;
+  let nextOffset = segment.baseOffset;
+  let isDense = true;
+  let hasMarkers = false;
+  let corruption: string | null = null;
+  const misplaced = new MisplacedBatches();
+  const noteGap = (to: number) => {
+    if (!misplaced.mayFill({ from: nextOffset, to })) return;
+    corruption ??= `expected offset ${nextOffset}, but found a batch with another offset`;
+  };
+  const { end, fault } = yield* scanBatches(segment, {
+    endOffset,
+    checkCrc,
+    headersOnly: !checkCrc,
+    mayBeTorn: endOffset === Infinity,
+    onFault: (fault) => {
+      skipped = fault;
+      return checkCrc && nextOffset < options.corruptionBelow;
+    },
+    onBatch: (batch, position, wholeBatch) => {
+      const { baseOffset, lastOffset, partitionLeaderEpoch: epoch } = batch;
+      const firstOffset = firstOffsetOf(batch, nextOffset);
+      noteGap(firstOffset);
+      if (skipped !== null) corruption ??= `${skipped} after offset ${nextOffset}`;
+      if (lastOffset < recoveryPoint) unflushedFrom = position + batch.sizeBytes;
+      else {
+        if (epoch >= 0 && epoch < epochs.lastEpoch) {
+          corruption ??= `leader epoch ${epoch} follows ${epochs.lastEpoch} at offset ${baseOffset}`;
+        }
+        epochs.add(epoch, baseOffset);
+      }
+      if (batch.isControl && batch.producerId >= 0) hasMarkers = true;
+      // Verifies the checksums of transactional and control batches even in a header-only scan. A corrupt producer id
+      // in them would open a transaction that never ends.
+      const isOfTransaction = batch.isControl || batch.isTransactional && wholeBatch;
+      if (isOfTransaction && !checkCrc && verifyBatch(batch.bytes, batch.at) === "crc mismatch") {
+        const kind = batch.isControl ? "control" : "transactional";
+        corruption ??= `the ${kind} batch at offset ${baseOffset} is corrupt`;
+      }
+      segment.indexBatch(batch, position, config.indexIntervalBytes);
+      if (firstOffset > nextOffset || batch.recordsCount <= batch.lastOffsetDelta) isDense = false;
+      nextOffset = batch.nextOffset;
+      lastAt = position;
+    },
+    onMisplaced: (batch, position) => {
+      const isTorn = !options.shutdown.isCacheIntact && hasTornOffset(batch, position, nextOffset);
+      if (!isTorn) {
+        misplaced.add(batch);
+        isDense = false;
+      }
+      return !isTorn;
+    },
+  });
+  epochs.finish();
+  noteGap(fault === null ? endOffset : Infinity);
+  // If the segment has transaction markers, its index of aborted transactions is built later, from the producer state.
+  // Only the producer state has the first offset of each transaction, which the index needs.
+  segment.abortedTxns = hasMarkers ? null : new TxnIndex();
+  return { nextOffset, end, unflushedFrom, isDense, fault, corruption, lastAt };
+}
+
+/**
+ * Returns true if a power cut explains the batch's wrong base offset. `expected` is the correct offset.
+ *
+ * A batch may start in the last few bytes of a disk sector. If a power cut loses only that sector, the first bytes of
+ * the batch become 0.
+ *
+ * The batch can still pass verification. The checksum does not cover the base offset, and the first bytes of the length
+ * field are usually 0 anyway.
+ */
+function hasTornOffset({ baseOffset }: BatchView, position: number, expected: number): boolean {
+  const lostBytes = SECTOR_BYTES - position % SECTOR_BYTES;
+  const leftBytes = Math.max(0, OFFSET_BYTES - lostBytes);
+  return lostBytes < LOG_OVERHEAD_BYTES && baseOffset === expected % 2 ** (8 * leftBytes);
+}
+
+/**
+ * Truncates a segment after its last valid batch. Then syncs the segment, so that the recovery point can advance past
+ * it. The active segment is synced only if `isDurable` is set; otherwise the next flush syncs it.
+ */
+function* finishSegment(
+  segment: Segment,
+  found: RecoveredSegment,
+  { isSealed, isDurable }: { readonly isSealed: boolean; readonly isDurable: boolean },
+): Steps<void> {
+  const { end, unflushedFrom } = found;
+  if (end < segment.sizeBytes) {
+    segment.truncate(end);
+    yield* resumeSegment(segment);
+  }
+  segment.pins++;
+  try {
+    if (isDurable) yield* rewrite(segment.file(), { from: unflushedFrom, to: end });
+    if (isDurable && !isSealed) renewSize(segment.file(), end);
+    if (isSealed || isDurable) yield segment.file().sync();
+    if (!isSealed) return;
+    segment.seal();
+    yield segment.saveIndexes({ sync: true });
+  } finally {
+    segment.pins--;
+  }
+}
+
+/**
+ * Reads a range of a file and writes it back unchanged, so that the next sync writes it to disk.
+ *
+ * This guards against a sync that failed in an earlier process. After such a failure, the operating system may mark the
+ * cached bytes as written although they are not on disk. Later syncs would skip them, and a power cut would lose them.
+ */
+function* rewrite(
+  file: DiskFile,
+  { from, to }: { readonly from: number; readonly to: number },
+): Steps<void> {
+  const buffer = new Uint8Array(Math.min(to - from, REWRITE_BYTES));
+  for (let position = from; position < to; position += buffer.length) {
+    const part = buffer.subarray(0, Math.min(buffer.length, to - position));
+    const length = yield* waitFor(file.read(part, position));
+    assert(length === part.length, "what was verified can be read again");
+    file.write(part, position);
+    if ((position - from) % UNSYNCED_BYTES === UNSYNCED_BYTES - REWRITE_BYTES) yield file.sync();
+    yield;
+  }
+}
+
+/**
+ * Forces the next sync to write the file's size to disk, by growing the file by one byte and shrinking it again.
+ *
+ * This is needed because an earlier process may have truncated the file without a sync. A power cut could then bring
+ * the truncated bytes back.
+ */
+function renewSize(file: DiskFile, size: number): void {
+  file.truncate(size + 1);
+  file.truncate(size);
+}

@@ -1,0 +1,84 @@
+/** Opens the object store for tiered storage: a directory or an S3 bucket, wrapped with compression and encryption. */
+
+import { UsageError } from "../../../common/core/errors.ts";
+import { toHex } from "../../../common/core/bytes/hex.ts";
+import type { Logger } from "../../../common/core/logger.ts";
+import { pathOfFileUrl } from "../../../common/core/text/file_url.ts";
+import { textOfFile } from "../../../common/core/text/text_file.ts";
+import { type Disk, DiskError } from "../../../common/platform/disk.ts";
+import type { Platform } from "../../../common/platform/platform.ts";
+import { EncodedStore, type SegmentFormat } from "../encoding/encoded_store.ts";
+import { KeyRing } from "../encoding/key_ring.ts";
+import { FolderStore } from "./folder_store.ts";
+import type { ObjectStore } from "./object_store.ts";
+import type { BucketSettings } from "../s3/open_bucket.ts";
+
+const KEY_PAIRS = "rsm.config.encryption.key.pairs";
+
+/** The settings of remote storage. Besides an S3 URL, `url` may be `file:///DIRECTORY`. */
+export interface StoreSettings extends BucketSettings {
+  /** The PEM file with further certificate authorities for the endpoint. */
+  readonly caFile: string | null;
+  /** How new segments are stored. */
+  readonly format: SegmentFormat;
+  /** The files of the key pairs for encrypted segments, by id. */
+  readonly keyPairs: ReadonlyMap<string, KeyPairFiles>;
+}
+
+/** The paths of the two PEM files of a key pair. */
+export interface KeyPairFiles {
+  readonly publicKey: string;
+  readonly privateKey: string;
+}
+
+/**
+ * Opens the configured store.
+ *
+ * If `logger` is given, the store also cleans up unfinished uploads, and logs failures of that cleanup. Only a node
+ * that writes to the store should pass a logger.
+ */
+export async function openStore(
+  settings: StoreSettings,
+  platform: Platform,
+  logger: Pick<Logger, "info" | "warn"> | null = null,
+): Promise<ObjectStore> {
+  const keys = new KeyRing(
+    new Map(
+      [...settings.keyPairs].map(([id, { publicKey, privateKey }]) => [id, {
+        publicKey: readPem(KEY_PAIRS, publicKey, platform.disk),
+        privateKey: readPem(KEY_PAIRS, privateKey, platform.disk),
+      }]),
+    ),
+  );
+  const randomBytes = (length: number) => platform.random.bytes(length);
+  const store = await openPlainStore(settings, platform, logger);
+  return new EncodedStore(store, { loop: platform, randomBytes, keys, format: settings.format });
+}
+
+function readPem(config: string, path: string, disk: Disk): string {
+  try {
+    return textOfFile(disk.readFile(path)) ?? "";
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    throw new UsageError(`${config}: ${error.message}`);
+  }
+}
+
+async function openPlainStore(
+  settings: StoreSettings,
+  platform: Platform,
+  logger: Pick<Logger, "info" | "warn"> | null,
+): Promise<ObjectStore> {
+  const { protocol } = new URL(settings.url);
+  if (protocol === "file:") {
+    const folder = pathOfFileUrl(settings.url).replace(/\/+$/, "");
+    return new FolderStore(platform.disk, folder, { writerId: `-${toHex(platform.random.bytes(4))}` });
+  }
+  const { caFile } = settings;
+  const authorities = caFile === null ? null : readPem("remote.storage.ca.file", caFile, platform.disk);
+  if (authorities?.includes("-----BEGIN CERTIFICATE-----") === false) {
+    throw new UsageError(`remote.storage.ca.file: ${caFile} contains no certificate in PEM format`);
+  }
+  const { openBucket } = await import("../s3/open_bucket.ts");
+  return openBucket(settings, platform, { authorities, logger });
+}

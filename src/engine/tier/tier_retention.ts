@@ -1,0 +1,64 @@
+/**
+ * Computes the retention limit of a partition with remote storage, counting remote and local segments together. The
+ * caller deletes the records. `log.copiedTo` is the offset up to which the local log has been uploaded.
+ */
+
+import { sum } from "../../common/core/collections/lists.ts";
+import type { PartitionLog } from "../log/partition_log.ts";
+import { newestMs, type RetentionLimit } from "../log/retention/retention.ts";
+import type { RetentionClock } from "../log/retention/retention_clock.ts";
+import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
+
+/** Returns the offset before which retention deletes all records (0 for none), and the limit that requires it. */
+export async function retainedFrom(
+  log: PartitionLog,
+  stored: readonly SegmentInForce[],
+  clock: RetentionClock,
+): Promise<{ readonly offset: number; readonly limit: RetentionLimit }> {
+  const { retentionMs, retentionBytes } = log.config.tier ?? { retentionMs: -1, retentionBytes: -1 };
+  const limitMs = retentionMs < 0 ? -Infinity : clock.limitMs(retentionMs);
+  const pieces = [...segmentsOf(log, stored)];
+  let surplusBytes = retentionBytes < 0 ? -1 : sum(pieces.map((one) => one.sizeBytes)) - retentionBytes;
+  let offset = 0;
+  let limit: RetentionLimit = { retentionMs };
+  for (const { to, sizeBytes, newestMs, isDeletable } of pieces) {
+    surplusBytes -= sizeBytes;
+    if (!isDeletable || (surplusBytes < 0 && await newestMs() >= limitMs)) break;
+    offset = to;
+    limit = surplusBytes < 0 ? { retentionMs } : { retentionBytes };
+  }
+  return {
+    offset: offset > 0 ? Math.min(offset, await log.context.expiry.heldFrom?.(log) ?? Infinity) : 0,
+    limit,
+  };
+}
+
+/** The partition's segments: those in the store, then those that are only on the disk. */
+function* segmentsOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
+  for (const part of stored) {
+    // Skips a remote segment that lies after a gap in remote storage. The gap begins at `copiedTo`. All records after
+    // that offset are still on the local disk, and the next loop counts them.
+    if (part.from > log.copiedTo) continue;
+    const newest = part.segment.maxTimestampMs;
+    yield {
+      to: part.to,
+      sizeBytes: sizeOf(part),
+      isDeletable: true,
+      newestMs: () => Promise.resolve(newest),
+    };
+  }
+  for (const segment of log.segments.list) {
+    const to = log.endOf(segment);
+    if (to <= log.copiedTo || segment.sizeBytes === 0) continue;
+    const { sizeBytes } = segment;
+    yield { to, sizeBytes, isDeletable: to <= log.highWatermark, newestMs: () => newestMs(log, segment) };
+  }
+}
+
+/**
+ * Estimates how many bytes the records from offset `from` to offset `to` use in a segment. Assumes that every offset of
+ * the segment uses the same number of bytes.
+ */
+export function sizeOf({ segment, from, to }: SegmentInForce): number {
+  return segment.sizeBytes * (to - from) / (segment.endOffset - segment.baseOffset);
+}

@@ -1,0 +1,153 @@
+/**
+ * Chooses where commands look up and register the schemas of records: in a registry that the user names, or else
+ * through the schema API of Sluice brokers, or else, as with Apache Kafka, by reading the topic `_schemas`.
+ */
+
+import { registerSchema } from "../../admin/schemas/change.ts";
+import { type SchemaEntry, unlessMissing, versionsPath } from "../../admin/schemas/registry_api.ts";
+import { Cluster } from "../../../client/cluster.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import { lazily } from "../../../common/core/work/lazily.ts";
+import type { Platform } from "../../../common/platform/platform.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import type { Sandbox } from "../../registry/sandbox/sandbox.ts";
+import type { FoundSchema } from "../../registry/reading/found_schemas.ts";
+import { ParsedSchemas } from "../../registry/parsed.ts";
+import type { SchemaReference, StoredSchema } from "../../registry/records.ts";
+import { RegistryState } from "../../registry/state.ts";
+import { schemaNamed } from "../../registry/reading/schema_named.ts";
+import { foundSchema, type SchemaFinder } from "../../registry/schema_finder.ts";
+import { SchemasTopic } from "../../registry/topic.ts";
+import type { SchemaType } from "../../../common/schemas/schema.ts";
+import type { Caller } from "../caller.ts";
+import { clusterSchemas } from "./cluster_source.ts";
+import { hasNamedRegistry, openRegistry, type RegistryOptions } from "./registry.ts";
+import type { RegistryClient } from "./registry_client.ts";
+
+/** Opens the schemas of the registry that the user has named, or else the schemas of the cluster. */
+export async function openSchemas(
+  { cluster, sandbox }: { readonly cluster: Cluster; readonly sandbox: Sandbox },
+  options: RegistryOptions,
+  context: Caller,
+): Promise<SchemaFinder> {
+  const schemas = new ParsedSchemas(sandbox, context.platform.clock);
+  const overHttp = lazily(async () => registrySchemas(await openRegistry(options, context), schemas));
+  if (await hasNamedRegistry(options, context)) return await overHttp();
+  // Uses separate connections, because a consumer's connections are blocked by long-polling fetches.
+  const own = new Cluster(cluster.options);
+  try {
+    return await clusterSchemas(own, sandbox) ??
+      topicSchemas(own, { schemas, overHttp, platform: context.platform });
+  } catch (error) {
+    own.close();
+    throw error;
+  }
+}
+
+/**
+ * Finds schemas by reading the whole topic `_schemas`. If the user may not read that topic, the cluster's HTTP registry
+ * is used instead. New schemas are always registered over HTTP.
+ */
+function topicSchemas(
+  cluster: Cluster,
+  { schemas, overHttp, platform }: {
+    readonly schemas: ParsedSchemas;
+    readonly overHttp: () => Promise<SchemaFinder>;
+    readonly platform: Platform;
+  },
+): SchemaFinder {
+  const topic = new SchemasTopic({
+    loop: platform,
+    reading: () => cluster,
+    writing: () => cluster,
+    replicationFactor: () => 1,
+  });
+  let isRefused = false;
+  const tryReadTopic = async () => {
+    try {
+      if (!isRefused) await topic.read();
+    } catch (error) {
+      isRefused = error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+      if (!isRefused) throw error;
+    }
+    return !isRefused;
+  };
+  const found = (stored: StoredSchema | undefined) => foundSchema(stored, schemas, () => topic.state);
+  return {
+    async find(name, column) {
+      const known = () => found(schemaNamed(name, column.topic, topic.state));
+      return known() ?? (await tryReadTopic() ? known() : await (await overHttp()).find(name, column));
+    },
+    newest: async (subject) =>
+      await tryReadTopic()
+        ? found(topic.state.version(topic.state.resolveAlias(subject), "latest"))
+        : await (await overHttp()).newest(subject),
+    register: async (subject, body) => await (await overHttp()).register(subject, body),
+    close: () => cluster.close(),
+  };
+}
+
+/** Reads schemas from a registry over HTTP. */
+function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): SchemaFinder {
+  const get = async <T>(path: string) => await unlessMissing<T>(registry.ask("GET", path)) ?? null;
+  const found = async (entry: SchemaEntry, id: number, subjects: readonly string[]): Promise<FoundSchema> => {
+    const state = new RegistryState();
+    const text = textOf(entry);
+    await addReferences(registry, text.references, state);
+    return { id, schema: schemas.of({ subject: "", ...text }, state, "with"), subjects: () => subjects };
+  };
+  return {
+    async find(name, { topic, part }) {
+      const usual = `${topic}-${part}`;
+      const path = `/schemas/${typeof name === "string" ? "guids" : "ids"}/${name}`;
+      // Passes the subject, because the registry uses it to choose the context in which it looks up the id.
+      const query = `subject=${encodeURIComponent(usual)}`;
+      const entry = await get<SchemaEntry>(`${path}?${query}`) ?? await get<SchemaEntry>(path);
+      if (entry === null) return null;
+      // A record without a schema may begin with bytes that look like a numeric schema id. To detect this, the subjects
+      // of a numeric id are looked up. A GUID (`name` is a string) cannot match by accident, so it needs no lookup.
+      if (typeof name === "string") return await found(entry, entry.id ?? -1, [usual]);
+      const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
+      return await found(entry, name, Array.isArray(subjects) ? subjects : []);
+    },
+    async newest(subject) {
+      const entry = await get<SchemaEntry>(`${versionsPath(subject)}/latest`);
+      return entry && await found(entry, entry.id, [subject]);
+    },
+    register: (subject, body) => registerSchema(registry, { subject, body }),
+    close: () => {},
+  };
+}
+
+function textOf({ schema, schemaType = "AVRO", references = [] }: SchemaEntry) {
+  return {
+    schema,
+    schemaType: schemaType as SchemaType,
+    references: references as readonly SchemaReference[],
+  };
+}
+
+/** Fetches the referenced schemas recursively, and adds them to `state`. */
+async function addReferences(
+  registry: RegistryClient,
+  references: readonly SchemaReference[],
+  state: RegistryState,
+): Promise<void> {
+  for (const { subject, version } of references) {
+    if (state.version(subject, version) !== undefined) continue;
+    const path = `${versionsPath(subject)}/${version}?deleted=true`;
+    const found = await registry.ask("GET", path) as SchemaEntry;
+    const schema = textOf(found);
+    const value = {
+      subject,
+      version,
+      id: found.id,
+      ...schema,
+      metadata: null,
+      ruleSet: null,
+      deleted: false,
+    };
+    state.apply({ type: "SCHEMA", subject, version, value });
+    await addReferences(registry, schema.references, state);
+  }
+}

@@ -1,0 +1,36 @@
+/** Converts config values as people write them to the form that every Kafka accepts, and compares them. */
+
+import { type ConfigResource, ResourceType } from "../../../client/admin/configs.ts";
+import { unitOf } from "../../../common/config/definition.ts";
+import { baseName } from "../../../common/config/listeners/listener_prefix.ts";
+import { parseHumanValue, plainValue } from "../../../common/config/sources/human_values.ts";
+import { brokerTable, definitionIn, groupTable, type Table, topicTable } from "../../../common/config/table.ts";
+import { parseWithUnit } from "../../../common/config/units.ts";
+
+/** Returns the table of known configs for the type of a resource. */
+export function tableOf({ type }: Pick<ConfigResource, "type">): Table {
+  if (type === ResourceType.TOPIC) return topicTable;
+  return type === ResourceType.GROUP ? groupTable : brokerTable;
+}
+
+/**
+ * Converts `7d` or `10MiB` to a plain number; Apache Kafka knows no units. A config that Sluice does not know has the
+ * unit at the end of its name. Any other text is left for the brokers to judge.
+ */
+export function sentValue(table: Table, name: string, text: string): string {
+  const definition = definitionIn(table, baseName(name));
+  if (definition === undefined) return String(parseWithUnit(text.trim(), unitOf(name, {})) ?? text);
+  if (definition.type === "password") return text;
+  return parseHumanValue(name, definition, text).ok ? plainValue(name, definition, text) : text;
+}
+
+/** Whether two texts are the same value of a config, as `0.50` and `0.5` are. */
+export function isSameValue(table: Table, name: string, texts: readonly [string, string]): boolean {
+  const [a, b] = texts.map((text) => sentValue(table, name, text)) as [string, string];
+  if (a === b || definitionIn(table, baseName(name)) !== undefined) return a === b;
+  // The type is unknown, but brokers return numbers, booleans and lists in their own spelling.
+  const isNumber = (text: string) => /^-?\d{1,15}(\.\d*)?(e-?\d+)?$/i.test(text);
+  const spelled = (text: string) =>
+    text.replace(/^(true|false)$/i, (word) => word.toLowerCase()).replace(/ *, */g, ",");
+  return isNumber(a) && isNumber(b) ? Number(a) === Number(b) : spelled(a) === spelled(b);
+}

@@ -1,0 +1,175 @@
+/**
+ * Reads and parses the dead-letter records ("letters") of a share group (KIP-1191), for job lists and redrives. A
+ * redrive resends them to their original topics, and commits its progress in the consumer group `GROUP.redrive`. This
+ * file only reads those offsets.
+ */
+
+import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import type { FetchedRecord, FetchedRecords } from "../../../client/consumer/fetched.ts";
+import type { Position } from "../../../client/consumer/positions.ts";
+import { RangeReader } from "../../../client/consumer/range_reader.ts";
+import { GroupAdmin } from "../../../client/group/group_admin.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import type { ProducerRecord } from "../../../client/producer/options.ts";
+import { textOf } from "../../../common/core/bytes/bytes.ts";
+import { DeadLetterConfig, REDRIVE_SUFFIX } from "../../../common/core/dead_letters.ts";
+import { DeadLetterHeader } from "../../../common/protocol/records/queue_headers.ts";
+import { checkedPoints } from "../checked_points.ts";
+import { partitionsOf } from "../topics/partitions.ts";
+
+const FETCH = { maxBytes: 131_072, isolation: "read_uncommitted" } as const;
+const LETTER_HEADERS: ReadonlySet<string> = new Set(Object.values(DeadLetterHeader));
+
+export type Content = Required<Pick<ProducerRecord, "key" | "value" | "headers">>;
+
+/** A dead letter: the topic, partition and offset of the failed record, and any content copied from that record. */
+export interface Letter extends TopicPartition {
+  readonly offset: number;
+  readonly copy: Content;
+  /** Whether `copy` is known to be the whole record. */
+  readonly isWhole: boolean;
+  /** Distinguishes the record from others that had its offset, as in a recreated topic; empty if unknown. */
+  readonly origin: string;
+  /** The time at which the share group gave up on the record, in Unix milliseconds. */
+  readonly timestamp: number;
+  readonly deliveryCount: number;
+  readonly reason: string;
+  /** The letter's own offset in the dead-letter topic. */
+  readonly at: number;
+}
+
+/** An offset range of the dead-letter topic, from `begin` (inclusive) to `end` (exclusive). */
+export interface LetterRange extends TopicPartition {
+  readonly begin: number;
+  readonly end: number;
+  /** How many offsets before `begin` were deleted before a redrive had read them. */
+  readonly deleted?: number;
+}
+
+/** The consumer group whose committed offsets record the progress of a share group's redrives. */
+export const redriveGroupOf = (group: string): string => group + REDRIVE_SUFFIX;
+
+/** The group's dead-letter topic; empty if it has none. */
+export async function letterTopicOf(cluster: Cluster, group: string): Promise<string> {
+  const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
+  return configs.find(({ name }) => name === DeadLetterConfig.topic)?.value ?? "";
+}
+
+/** The parts of a dead-letter topic after `from`, or else after the last redrive. */
+export async function letterRanges(
+  cluster: Cluster,
+  { group, topic, from }: {
+    readonly group: string;
+    readonly topic: string;
+    readonly from?: Position | undefined;
+  },
+): Promise<LetterRange[]> {
+  const done = from === undefined ? await new GroupAdmin(cluster, redriveGroupOf(group)).committed() : [];
+  const points = await checkedPoints(cluster, await partitionsOf(cluster, topic), from ?? { at: "start" });
+  return points.map((point) => {
+    const offset = from ? point.offset : Number(done.find((one) => keyOf(one) === keyOf(point))?.offset ?? 0);
+    // A position beyond the end belongs to an earlier topic of this name.
+    const begin = offset > point.endOffset && from === undefined ? 0 : offset;
+    return {
+      topic,
+      partition: point.partition,
+      begin: Math.max(point.startOffset, begin),
+      end: point.endOffset,
+      deleted: Math.max(0, point.startOffset - begin),
+    };
+  });
+}
+
+/** Reads at most `limit` letters of a range. Yields them in groups, each with the offset at which the rest begins. */
+export async function* readLetters(
+  cluster: Cluster,
+  range: LetterRange,
+  { group, limit }: { readonly group: string; readonly limit: number },
+): AsyncGenerator<{ readonly letters: Letter[]; readonly next: number }, void> {
+  let left = limit;
+  if (left <= 0) return;
+  for await (const piece of new RangeReader(cluster, range, { ...FETCH, from: range.begin, to: range.end })) {
+    const letters: Letter[] = [];
+    let next = piece.nextOffset;
+    for (const record of piece.records()) {
+      if (letters.length === left) {
+        next = record.offset;
+        break;
+      }
+      const letter = letterOf(record, group);
+      if (letter !== null) letters.push(letter);
+    }
+    left -= letters.length;
+    yield { letters, next };
+    if (left === 0) return;
+  }
+}
+
+/** Reads the record at a letter's original offset, and some that follow. Returns null at the end of that log. */
+export function readOriginals(cluster: Cluster, letter: Letter): Promise<FetchedRecords | null> {
+  return new RangeReader(cluster, letter, { ...FETCH, from: letter.offset }).next();
+}
+
+/**
+ * Parses a dead letter. Returns null if the record is not a dead letter, or belongs to another group.
+ *
+ * A header name can occur twice: first as a copy from the original record, and then as a header of the dead letter
+ * itself. This function reads only the letter's own headers.
+ */
+function letterOf(record: FetchedRecord, group: string): Letter | null {
+  const { headers } = record;
+  const own = headers.slice(Math.max(0, headers.findLastIndex(({ key }) => key === DeadLetterHeader.topic)));
+  const text = (name: string) => {
+    const value = own.findLast(({ key }) => key === name)?.value ?? null;
+    return value === null ? "" : textOf(value) ?? "";
+  };
+  const [topic, partition, offset] = [
+    DeadLetterHeader.topic,
+    DeadLetterHeader.partition,
+    DeadLetterHeader.offset,
+  ]
+    .map(text);
+  if (text(DeadLetterHeader.group) !== group || !/^\d{1,9} \d{1,15}$/.test(`${partition} ${offset}`)) {
+    return null;
+  }
+  const copy = copyIn(record);
+  const origin = text(DeadLetterHeader.origin);
+  // Whole letters of earlier releases have no origin. A letter whose record was deleted has a reason, but no copy.
+  const hasReason = own.some(({ key }) => key === DeadLetterHeader.reason);
+  return {
+    topic: topic!,
+    partition: Number(partition),
+    offset: Number(offset),
+    copy,
+    isWhole: origin !== "" || copy.headers.length > 0 || hasReason && (copy.key ?? copy.value) !== null,
+    origin,
+    timestamp: Number(record.timestamp),
+    deliveryCount: Number(text(DeadLetterHeader.deliveryCount)) || 0,
+    reason: text(DeadLetterHeader.reason) || text(DeadLetterHeader.message),
+    at: record.offset,
+  };
+}
+
+/** Copies the key, value and headers of a record. The copy stays valid after the record cursor advances. */
+export function contentOf({ key, value, headers }: FetchedRecord): Content {
+  return {
+    key: key?.slice() ?? null,
+    value: value?.slice() ?? null,
+    headers: headers.map(({ key, value }) => ({ key, value: value?.slice() ?? null })),
+  };
+}
+
+/**
+ * Returns the content copied from the failed record, without the dead-letter headers. That record may itself be a
+ * dead-letter record, so only the last set of such headers is removed.
+ */
+function copyIn(letter: FetchedRecord): Content {
+  const { headers, ...content } = contentOf(letter);
+  const first = headers.findLastIndex(({ key }) => key === DeadLetterHeader.topic);
+  return {
+    ...content,
+    headers: headers.filter(({ key }, index) => index < first || !LETTER_HEADERS.has(key)),
+  };
+}

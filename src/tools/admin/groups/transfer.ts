@@ -1,0 +1,188 @@
+/** The operations that export and import the committed offsets of groups, and that clone a group from its offsets. */
+
+import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import { DEAD, GroupAdmin } from "../../../client/group/group_admin.ts";
+import type { OffsetToCommit } from "../../../client/group/group_offsets.ts";
+import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import { EARLIEST, LATEST, reachableOffsets } from "../../../client/offsets.ts";
+import { GroupPermission } from "../../../common/security/acl/permissions.ts";
+import { OperationError } from "../errors.ts";
+import { groupId, place, warnings, warningsOf } from "../fields.ts";
+import { changeOperation, operation } from "../operation.ts";
+import { concurrentIfSingle, planOf, type Step } from "../plan.ts";
+import { list, long, oneOf, optional, string, struct } from "../schema.ts";
+import { mayMissTopics } from "../access/hidden_topics.ts";
+import { commitSteps } from "./change.ts";
+import { uncopiedConfigs, uncopiedJobs } from "./uncopied.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../../common/core/work/concurrently.ts";
+import { anchor, withAnchors, withTranslatedOffsets } from "./anchors.ts";
+
+const offsets = list(struct({
+  group: groupId,
+  ...place,
+  offset: long({ minimum: 0 }),
+  metadata: string({ maxLength: 32_767 }),
+  type: optional(oneOf([SHARE_PROTOCOL], { description: "Set for the start offset of a share group." })),
+  anchor: optional(anchor),
+}));
+
+async function readOffsets(cluster: Cluster, group: string) {
+  const admin = new GroupAdmin(cluster, group);
+  const { state, protocolType } = await admin.describe();
+  const committed = await admin.committed(protocolType);
+  if (committed.length === 0 && state === DEAD) {
+    throw new OperationError("missing", `there is no group "${group}"`);
+  }
+  const type = protocolType === SHARE_PROTOCOL && { type: SHARE_PROTOCOL } as const;
+  return {
+    offsets: committed.map(({ topic, partition, offset, metadata }) => (
+      { group, topic, partition, offset, metadata, ...type }
+    )),
+    ...warningsOf([
+      await mayMissTopics(cluster)
+        ? `the copy of group "${group}" may be incomplete: it contains only the topics that this user is authorized to see`
+        : undefined,
+      ...type ? await uncopiedJobs(cluster, group, committed) : [],
+    ]),
+  };
+}
+
+export const exportOffsets = operation({
+  name: "exportOffsets",
+  tag: "Consumer groups",
+  summary: "Reads the committed offsets of a group, in the form that importOffsets takes",
+  needs: [GroupPermission.DESCRIBE],
+  input: { group: groupId },
+  output: struct({ offsets, warnings }),
+  async run(cluster, { group }) {
+    const { offsets, warnings = [] } = await readOffsets(cluster, group);
+    const all = [...warnings];
+    return {
+      offsets: await withAnchors(cluster, offsets, (warning) => all.push(warning)),
+      ...warningsOf(all),
+    };
+  },
+});
+
+/** Returns a function that warns of an offset outside its partition, which brokers store like any other. */
+async function rangeWarnings(cluster: Cluster, offsets: readonly OffsetToCommit[]) {
+  await cluster.refresh([...new Set(offsets.map(({ topic }) => topic))]);
+  const exists = ({ topic, partition }: OffsetToCommit) =>
+    cluster.known(topic)?.partitions[partition] !== undefined;
+  const places = [...new Map(offsets.filter(exists).map((one) => [keyOf(one), one])).values()];
+  const [starts, ends] = await Promise.all([
+    reachableOffsets(cluster, places, EARLIEST),
+    reachableOffsets(cluster, places, LATEST),
+  ]);
+  return (one: OffsetToCommit): string | undefined => {
+    // The commit itself fails for a missing partition.
+    if (!exists(one)) return undefined;
+    const start = starts.get(keyOf(one));
+    const end = ends.get(keyOf(one));
+    if (start === undefined || end === undefined) {
+      return `${one.offset} is not checked, because the start or end of the partition is unknown`;
+    }
+    if (one.offset > end) {
+      return `${one.offset} is beyond the partition's end, ${end}; consumers may skip records or read them again`;
+    }
+    return one.offset < start
+      ? `${one.offset} is before the partition's start, ${start}; the records between them are deleted`
+      : undefined;
+  };
+}
+
+/** The steps that commit copied offsets. Their preview tests the metadata against the limit of the `coordinator`. */
+async function copySteps(
+  cluster: Cluster,
+  coordinator: number,
+  commit: Parameters<typeof commitSteps>[1],
+): Promise<Step[]> {
+  if (commit.type === SHARE_PROTOCOL || !commit.offsets.some(({ metadata }) => metadata)) {
+    return commitSteps(cluster, commit);
+  }
+  const configs = await describeConfigs(cluster, { type: ResourceType.BROKER, name: `${coordinator}` }, {
+    isOptional: true,
+  }).catch(
+    (error) => {
+      // The commit needs no right to read configs, so the plan goes on with a caveat.
+      if (error instanceof BrokerError) return [];
+      throw error;
+    },
+  );
+  const limit = configs.find(({ name }) => name === "offset.metadata.max.bytes")?.value;
+  if (limit) return commitSteps(cluster, { ...commit, maxMetadataLength: Number(limit) });
+  const caveat =
+    "not checked: the length of the metadata; the broker does not show offset.metadata.max.bytes";
+  return commitSteps(cluster, commit).map((one) => ({ ...one, caveat }));
+}
+
+export const importOffsets = changeOperation({
+  name: "importOffsets",
+  tag: "Consumer groups",
+  summary: "Sets the committed offsets of groups without members",
+  needs: [GroupPermission.READ],
+  input: { offsets },
+  async plan(cluster, input) {
+    const translated = await withTranslatedOffsets(cluster, input.offsets);
+    const ofRange = await rangeWarnings(cluster, translated);
+    const steps = await mapConcurrently(
+      Map.groupBy(translated, (one) => one.group),
+      async ([group, offsets]) => {
+        const { type } = offsets[0]!;
+        const kindOf = (type: string | undefined) => type === SHARE_PROTOCOL ? "share" : "consumer";
+        const others = new Map(
+          offsets.filter((one) => kindOf(one.type) !== kindOf(type)).map((one) => [
+            keyOf(one),
+            `the offset is that of a ${kindOf(one.type)} group, but is imported for a ${
+              kindOf(type)
+            } group, like the group's first offset`,
+          ]),
+        );
+        const warningOf = (one: OffsetToCommit) =>
+          [others.get(keyOf(one)), ofRange(one)].filter(Boolean).join("; ") || undefined;
+        const admin = new GroupAdmin(cluster, group);
+        const { state, protocolType, coordinator } = await admin.describe();
+        const committed = state === DEAD ? [] : await admin.committed(protocolType);
+        return await copySteps(cluster, coordinator, { group, type, offsets, committed, warningOf });
+      },
+      OWN_CONNECTIONS,
+    );
+    return planOf(...concurrentIfSingle(steps));
+  },
+});
+
+export const cloneGroup = changeOperation({
+  name: "cloneGroup",
+  tag: "Consumer groups",
+  summary: "Creates a group with the committed offsets of another",
+  needs: [GroupPermission.DESCRIBE],
+  input: { group: groupId, to: groupId },
+  async plan(cluster, { group, to }) {
+    const { offsets, warnings = [] } = await readOffsets(cluster, group);
+    if (offsets.length === 0) {
+      throw new OperationError(
+        "conflict",
+        `group "${group}" has no committed offsets${
+          await mayMissTopics(cluster) ? " of topics that this user is authorized to see" : ""
+        }`,
+      );
+    }
+    const { type } = offsets[0]!;
+    const target = new GroupAdmin(cluster, to);
+    const { protocolType, coordinator } = await target.describe();
+    if ((await target.committed(protocolType || type)).length > 0) {
+      throw new OperationError("conflict", `group "${to}" already has offsets; delete it first`);
+    }
+    const ofRange = await rangeWarnings(cluster, offsets);
+    const uncopied = [...warnings, ...await uncopiedConfigs(cluster, group)];
+    // The warnings about the whole copy are shown once, with its first offset.
+    const warningOf = (one: OffsetToCommit) =>
+      [...one === offsets[0] ? uncopied : [], ofRange(one)].filter(Boolean).join("; ");
+    return planOf(
+      ...await copySteps(cluster, coordinator, { group: to, type, offsets, committed: [], warningOf }),
+    );
+  },
+});

@@ -1,0 +1,189 @@
+/**
+ * The checks of `sluice doctor`, one function for each kind of problem. If the cluster does not respond to a check, the
+ * check does not count as passed.
+ */
+
+import { describeLogDirs, type LogDirDescription } from "../../../client/admin/cluster.ts";
+import type { ClusterOverview } from "../../../client/admin/overview.ts";
+import {
+  MORE_REPLICAS,
+  singleReplicaDefaultAdvice,
+  singleReplicaTopics,
+} from "../../../client/admin/single_replicas.ts";
+import { listTopics } from "../../../client/admin/topics.ts";
+import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
+import { brokerFindings } from "./broker_checks.ts";
+import { busyTopicFindings } from "./busy_topics.ts";
+import { connectionFindings } from "./connections.ts";
+import { deadLetterFindings } from "./dead_letters.ts";
+import { groupFindings } from "./groups.ts";
+import { type Finding, MAX_NAMED_PARTITIONS, notRun, shortened } from "./finding.ts";
+import { listPrograms } from "../applications.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { storageFindings } from "./storage_checks.ts";
+import { mirrorFindings } from "./mirrors.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+
+/**
+ * How long a voter may go without fetching from the quorum leader before it is reported, in milliseconds. A healthy
+ * voter fetches at least twice a second.
+ */
+const SILENT_VOTER_MS = 5_000;
+/** How many records a voter may lag behind the leader before it is reported. */
+const MAX_LAG = 1_000;
+
+export async function findingsOf(
+  cluster: Cluster,
+  overview: ClusterOverview,
+  { unreachable = [] }: { readonly unreachable?: readonly number[] } = {},
+): Promise<Finding[]> {
+  const ifAllReachable = async (
+    check: string,
+    run: (cluster: Cluster, overview: ClusterOverview) => Promise<Finding[]>,
+  ) => unreachable.length === 0 ? await run(cluster, overview) : [notRun(check, unreachable)];
+  const reachable = overview.brokers.filter(({ id }) => !unreachable.includes(id));
+  const topics = await listTopics(cluster);
+  const dirs = ofTopics(await describeLogDirs(cluster, null, { storage: true, strays: true }), topics);
+  const replicas = dirs.flatMap(({ replicas }) => replicas).sort((a, b) => a.sizeBytes - b.sizeBytes);
+  const sizes = new Map(replicas.map((replica) => [keyOf(replica), replica.sizeBytes]));
+  return [
+    ...await brokerFindings(cluster, overview, unreachable),
+    ...controllers(overview),
+    partitions(overview),
+    ...leaderless(topics),
+    ...await singleReplicas(cluster, overview, topics),
+    ...await singleReplicaDefault(cluster, overview),
+    ...storageFindings(dirs, { ...overview, brokers: reachable }),
+    ...unreachable.flatMap((id) => ["health", "disk"].map((part) => notRun(`${part} of broker ${id}`, [id]))),
+    ...busyTopicFindings(dirs, topics),
+    ...await ifAllReachable("stream programs", applicationFindings),
+    ...await ifAllReachable(
+      "dead letters",
+      () => deadLetterFindings(cluster, (place) => sizes.get(keyOf(place)) ?? 0),
+    ),
+    ...await ifAllReachable("groups", groupFindings),
+    ...await ifAllReachable("connections", connectionFindings),
+    ...await ifAllReachable("mirrors", mirrorFindings),
+  ];
+}
+
+/** Brokers also list the replicas of topics that ACLs hide from the user. */
+function ofTopics(dirs: readonly LogDirDescription[], topics: readonly TopicMetadata[]): LogDirDescription[] {
+  const names = new Set(topics.map(({ name }) => name));
+  const isVisible = ({ topic }: { readonly topic: string }) => names.has(topic);
+  return dirs.map(({ replicas, unopened = [], ...dir }) => ({
+    ...dir,
+    replicas: replicas.filter(isVisible),
+    unopened: unopened.filter(isVisible),
+  }));
+}
+
+function controllers({ quorum, hasController }: ClusterOverview): Finding[] {
+  const check = "controllers";
+  if (quorum === null) {
+    if (hasController) {
+      return [{ status: "ok", check, detail: "the controller responds; the cluster has no KRaft quorum" }];
+    }
+    const detail = "no leader responds; a majority of the controllers must be running for any change";
+    return [{ status: "wrong", check, detail }];
+  }
+  const voters = quorum.replicas.filter(({ isVoter }) => isVoter);
+  const leader = voters.find(({ id }) => id === quorum.leaderId);
+  const followers = voters.filter(({ id }) => id !== quorum.leaderId);
+  // Uses the leader's own timestamp as the current time, because the fetch times of the followers also come from the
+  // leader's clock.
+  const nowMs = leader?.lastCaughtUpMs ?? -1;
+  const silent = followers.filter(({ lastFetchMs }) => nowMs - lastFetchMs > SILENT_VOTER_MS);
+  const behind = followers.filter((one) => one.lag > MAX_LAG && !silent.includes(one));
+  const ids = (replicas: typeof voters) => replicas.map(({ id }) => id).join(", ");
+  const troubles = [
+    ...silent.length > 0 ? [`no contact with ${ids(silent)}`] : [],
+    ...behind.length > 0 ? [`${ids(behind)} lags behind`] : [],
+  ];
+  const leads = `node ${quorum.leaderId} is the leader of ${voters.length} voters`;
+  const removed = quorum.replicas.filter(({ isRemoved }) => isRemoved);
+  return [
+    troubles.length > 0
+      ? { status: "wrong", check, detail: `${leads}, and ${troubles.join(", and ")}` }
+      : { status: "ok", check, detail: leads },
+    ...removed.map(({ id }): Finding => ({
+      status: "note",
+      check: `node ${id}`,
+      detail:
+        'it is running, but was removed from the cluster; to admit it again, run "sluice cluster remove ' +
+        `${id} --cancel"`,
+    })),
+  ];
+}
+
+function partitions({ totals, hasController }: ClusterOverview): Finding {
+  const check = "partitions";
+  const troubles = [
+    [totals.offline, "without a leader"],
+    [totals.underMinIsr, "with too few in-sync replicas for acks=all"],
+    [totals.underReplicated, "with a missing replica"],
+  ] as const;
+  const found = troubles.filter(([count]) => count > 0).map(([count, what]) => `${count} ${what}`);
+  if (found.length > 0) {
+    return { status: "wrong", check, detail: `of ${totals.partitions}, there are ${found.join(", ")}` };
+  }
+  return !hasController
+    ? { status: "note", check, detail: "replica state is unknown without an active controller" }
+    : { status: "ok", check, detail: `all ${totals.partitions} have a leader and all their replicas` };
+}
+
+/**
+ * Reports the partitions that have no leader, up to a maximum number. Each finding names the brokers that had the
+ * partition's records.
+ */
+function leaderless(topics: readonly TopicMetadata[]): Finding[] {
+  const found = topics.flatMap(({ name, partitions }) =>
+    partitions.filter(({ leaderId }) => leaderId < 0).map(({ index, replicas }): Finding => ({
+      status: "wrong",
+      check: `leader of ${name}-${index}`,
+      detail:
+        `none; its replicas on ${replicas.length === 1 ? "broker" : "brokers"} ${replicas.join(", ")} are ` +
+        "down, out of date or on a lost disk",
+    }))
+  );
+  return shortened(found, "leaders");
+}
+
+/** This is only a note, because a topic may have one replica on purpose. */
+async function singleReplicas(
+  cluster: Cluster,
+  { brokers }: ClusterOverview,
+  topics: readonly TopicMetadata[],
+): Promise<Finding[]> {
+  const names = brokers.length < 2 ? [] : await singleReplicaTopics(cluster, topics);
+  if (names.length === 0) return [];
+  const more = names.length > MAX_NAMED_PARTITIONS ? ` and ${names.length - MAX_NAMED_PARTITIONS} more` : "";
+  const named = names.toSorted().slice(0, MAX_NAMED_PARTITIONS).join(", ");
+  const detail =
+    `one disk failure would destroy the topics with one replica: ${named}${more}; ${MORE_REPLICAS}`;
+  return [{ status: "note", check: "replicas", detail }];
+}
+
+async function singleReplicaDefault(cluster: Cluster, { brokers }: ClusterOverview): Promise<Finding[]> {
+  const advice = brokers.length < 2 ? null : await singleReplicaDefaultAdvice(cluster);
+  if (advice === null) return [];
+  return [{ status: "note", check: "new topics", detail: `a new topic gets only one replica; ${advice}` }];
+}
+
+/** Checks the stream applications that are deployed to the cluster. */
+async function applicationFindings(cluster: Cluster): Promise<Finding[]> {
+  try {
+    const { programs } = await listPrograms.run(cluster, {});
+    return programs.map(({ name, state, reason }): Finding => {
+      const check = `stream program ${name}`;
+      if (state !== "failing") return { status: state === "running" ? "ok" : "note", check, detail: state };
+      return {
+        status: "wrong",
+        check,
+        detail: `it is failing: ${reason}; see "sluice stream logs ${name}"`,
+      };
+    });
+  } catch (error) {
+    return [{ status: "note", check: "stream programs", detail: `cannot be checked: ${messageOf(error)}` }];
+  }
+}

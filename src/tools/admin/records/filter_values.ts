@@ -1,0 +1,247 @@
+/** The values that a filter works with: the parts of one record, and the operators and methods on them. */
+
+import { decodeUncached } from "../../../common/core/bytes/utf8.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { parseExact, plainNumber, printExact, WrittenNumber } from "../../../common/core/text/exact_json.ts";
+import { parseMoment } from "../../../common/core/text/moment.ts";
+import type { Decoded, ReadableRecord } from "../../registry/reading/readable_records.ts";
+import {
+  add,
+  comparison,
+  divide,
+  isNumeric,
+  multiply,
+  numberOf,
+  remainder,
+  subtract,
+} from "./filter_numbers.ts";
+import { RecordCursor } from "../../../common/records/record.ts";
+import { type FieldScanner, NEEDS_PARSING } from "./field_scanner.ts";
+
+/**
+ * The maximum work of a filter for one record, measured in characters read. One million characters take a few
+ * milliseconds.
+ */
+const MAX_COST = 16_000_000;
+/** Beyond these limits, parsing a value once is faster than scanning it for each field. */
+const MAX_SCANS = 2;
+const MAX_SCANNED_BYTES = 1_024;
+/** The cost of trying to read a text as a time. */
+const TIME_COST = 100;
+/** Only a number with at least 16 digits may be rounded when JavaScript parses it. */
+const LONG_NUMBER = /\d[\d.]{15}/;
+const LONG_NUMBERS = /\d[\d.]{15,}(?:[eE][+-]?\d+)?/g;
+
+/** The evaluation context of a filter for one record. The record's key and value are parsed on first use. */
+export class Scope {
+  readonly record: ReadableRecord;
+  readonly partition: number;
+  /** The current array element of each enclosing `some` or `every` call, outermost first. */
+  readonly elements: unknown[] = [];
+  /**
+   * How the filter has used a key or value that its schema could not decode: not at all, as raw text ("read"), or by
+   * accessing a field of it.
+   */
+  undecoded: "unused" | "read" | "field" = "unused";
+  /** Whether a text could not be parsed as a time where one was expected. A non-match then counts as unknown. */
+  hasUnreadTime = false;
+  /** The raw texts of the key and the value, if they could not be decoded. */
+  #undecodedTexts: string[] | null = null;
+  /** Whether the filter has used something that may have lost digits. It must then run again with `isExact`. */
+  needsExact = false;
+  readonly #isExact: boolean;
+  /** The long numbers of the key and the value, as they were rounded, without their signs. */
+  #rounded: Set<number> | null = null;
+  #key: unknown;
+  #value: unknown;
+  #cost = 0;
+  #scans = 0;
+
+  /**
+   * `isExact` selects the JSON parser that keeps all digits. It is several times slower, so a filter first runs without
+   * it, and runs again only if `needsExact` is set.
+   */
+  constructor(record: ReadableRecord, partition: number, isExact: boolean) {
+    this.#isExact = isExact;
+    this.record = record;
+    this.partition = partition;
+  }
+
+  get key(): unknown {
+    return this.#key ??= this.#read(this.record.key, this.record.decodedKey);
+  }
+
+  get value(): unknown {
+    return this.#value ??= this.#read(this.record.value, this.record.decodedValue);
+  }
+
+  /** Reads a field of a value that has no schema, or returns NEEDS_PARSING. */
+  scanValue(scanner: FieldScanner): unknown {
+    const { record } = this;
+    if (this.#value !== undefined || record.decodedValue !== undefined || !(record instanceof RecordCursor)) {
+      return NEEDS_PARSING;
+    }
+    const { payload, valueAt, valueEnd } = record;
+    if (++this.#scans > MAX_SCANS || valueEnd - valueAt > MAX_SCANNED_BYTES) return NEEDS_PARSING;
+    return scanner.read(payload, valueAt, valueEnd);
+  }
+
+  /** The record's headers as an object. If a header name occurs several times, the last value wins. */
+  get headers(): unknown {
+    const { headers } = this.record;
+    this.spend(headers.length * 100);
+    return Object.fromEntries(headers.map(({ key, value }) => [key, value && this.#decode(value)]));
+  }
+
+  /**
+   * Adds `cost` to the work done for this record. Throws {@link UsageError} if the total exceeds the limit. The search
+   * fails in that case, because silently skipping the record could hide a match.
+   */
+  spend(cost: number): void {
+    if ((this.#cost += cost) <= MAX_COST) return;
+    throw new UsageError(
+      `the filter is too expensive to evaluate for the record at offset ${this.record.offset} of ` +
+        `partition ${this.partition}; simplify the filter, or skip this record by starting the filter ` +
+        `with "offset != ${this.record.offset} &&"`,
+    );
+  }
+
+  /** Returns a field of a value, and notes if the value only stands in for one that could not be decoded. */
+  fieldOf(owner: unknown, name: unknown): unknown {
+    if (this.#undecodedTexts?.includes(owner as string) && name !== "length") this.undecoded = "field";
+    const field = fieldOf(owner, name);
+    if (this.#rounded !== null) {
+      this.needsExact ||= Array.isArray(field) ||
+        (isNumeric(field) && this.#rounded.has(Math.abs(Number(plainNumber(field)))));
+    }
+    return field;
+  }
+
+  /** Converts a text that is compared with a number to Unix milliseconds, if it is a time. */
+  timeOrText(text: string, isTimeExpected: boolean): number | string {
+    if (!Number.isNaN(Number(text))) return text;
+    this.spend(TIME_COST);
+    const ms = parseTime(text);
+    if (ms === null && isTimeExpected) this.hasUnreadTime = true;
+    return ms ?? text;
+  }
+
+  /** Converts a value to text. Returns null for null and undefined. */
+  textOf(value: unknown): string | null {
+    if (value === null || value === undefined) return null;
+    if (typeof value === "object" && this.#rounded !== null) this.needsExact = true;
+    const text = typeof value === "object" ? printExact(value) : String(value);
+    this.spend(text.length * (typeof value === "object" ? 4 : 1));
+    return text;
+  }
+
+  #decode(bytes: Uint8Array): string {
+    this.spend(bytes.length);
+    return decodeUncached(bytes);
+  }
+
+  /**
+   * Parses a key or value. Without a schema, only objects and arrays are parsed as JSON, so a key such as "007" stays
+   * text.
+   */
+  #read(bytes: Uint8Array | null, decoded: Decoded | undefined): unknown {
+    if (bytes === null) return null;
+    const text = this.#decode(decoded?.json ?? bytes);
+    if (decoded?.json === null) {
+      (this.#undecodedTexts ??= []).push(text);
+      if (this.undecoded === "unused") this.undecoded = "read";
+      return text;
+    }
+    if (!decoded?.json && text[0] !== "{" && !/^\s*[[{]/.test(text)) return text;
+    try {
+      if (!LONG_NUMBER.test(text)) return plain(JSON.parse(text));
+      if (this.#isExact || text[0] !== "{") return plain(parseExact(text));
+      for (const digits of text.match(LONG_NUMBERS)!) (this.#rounded ??= new Set()).add(Number(digits));
+      return JSON.parse(text);
+    } catch (error) {
+      if (error instanceof SyntaxError) return text;
+      throw error;
+    }
+  }
+}
+
+/**
+ * Converts a parsed JSON number to a number of a filter, which keeps its digits. Other values are returned
+ * unchanged.
+ */
+export function plain(value: unknown): unknown {
+  if (value instanceof WrittenNumber) return numberOf(value.text);
+  return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER
+    ? numberOf(String(value))
+    : value;
+}
+
+/**
+ * Returns the field `name` of `owner`, ignoring inherited properties. Returns undefined if `owner` is null or
+ * undefined.
+ */
+function fieldOf(owner: unknown, name: unknown): unknown {
+  if (owner === null || owner === undefined || typeof name === "object") return undefined;
+  if (owner instanceof WrittenNumber) return undefined;
+  const key = String(name);
+  return Object.hasOwn(owner, key) ? plain((owner as Record<string, unknown>)[key]) : undefined;
+}
+
+/**
+ * Replaces an object with NaN before an operator uses it. Otherwise JavaScript's type conversion could call a field
+ * such as `toString`.
+ */
+export const primitive = (value: unknown): unknown =>
+  typeof value === "object" && value !== null && !isNumeric(value) ? NaN : value;
+
+// deno-lint-ignore eqeqeq -- the operator of the filter language
+const looselyEqual = comparison((a, b) => a == b);
+const strictlyEqual = (a: unknown, b: unknown) => isNumeric(a) && isNumeric(b) ? looselyEqual(a, b) : a === b;
+const written = (value: unknown) => value instanceof WrittenNumber ? value.text : String(value);
+
+/**
+ * The implementations of the filter's binary operators, such as `<` and `+`. Both operands must be primitive values.
+ */
+export const operators: Readonly<Record<string, (a: unknown, b: unknown) => unknown>> = {
+  "==": looselyEqual,
+  "!=": (a, b) => !looselyEqual(a, b),
+  "===": strictlyEqual,
+  "!==": (a, b) => !strictlyEqual(a, b),
+  "<": comparison((a, b) => a < b),
+  "<=": comparison((a, b) => a <= b),
+  ">": comparison((a, b) => a > b),
+  ">=": comparison((a, b) => a >= b),
+  "+": (a, b) => typeof a === "string" || typeof b === "string" ? written(a) + written(b) : add(a, b),
+  "-": subtract,
+  "*": multiply,
+  "/": divide,
+  "%": remainder,
+};
+
+/** Returns whether `list` contains `wanted`. A number and a bigint of the same value count as equal. */
+export function hasElement(list: readonly unknown[], wanted: unknown): boolean {
+  return list.some((one) => strictlyEqual(plain(one), wanted));
+}
+
+/**
+ * The string methods that a filter may call. The filter compiler reads the `length` property of each function to know
+ * how many arguments the method takes.
+ */
+export const textMethods: Readonly<Record<string, (text: string, argument: string) => unknown>> = {
+  includes: (text, part) => text.includes(part),
+  startsWith: (text, part) => text.startsWith(part),
+  endsWith: (text, part) => text.endsWith(part),
+  toLowerCase: (text) => text.toLowerCase(),
+  toUpperCase: (text) => text.toUpperCase(),
+  trim: (text) => text.trim(),
+};
+
+const MAX_TIME_LENGTH = 100;
+
+/** Reads a time in ISO 8601, in UTC unless it has an offset. Returns null for any other text. */
+export function parseTime(text: string): number | null {
+  // Java writes the region after the offset (RFC 9557).
+  return text.length > MAX_TIME_LENGTH
+    ? null
+    : parseMoment(text.replace(/(?<=Z|[+-]\d\d:\d\d)\[[^\]]+\]$/, ""));
+}

@@ -1,0 +1,284 @@
+/**
+ * The second step from a JSON record to bytes, for commands and REST: encodes keys and values with their schemas. Its
+ * input are the drafts of `draftOf`. An exported key or value whose JSON was not edited keeps its original bytes,
+ * unless another schema is chosen.
+ */
+
+import type { FetchedRecord } from "../../../../client/consumer/fetched.ts";
+import { parseGiven, printExact } from "../../../../common/core/text/exact_json.ts";
+import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
+import type { Decoded, ReadableRecords, Reading } from "../../../registry/reading/readable_records.ts";
+import type { SandboxedSchema } from "../../../registry/sandbox/sandboxed_schema.ts";
+import { encoded, whyNotEncoded, type Writer } from "../../../registry/sandbox/record_encoder.ts";
+import { SchemaError } from "../../../../common/schemas/schema.ts";
+import {
+  RECORD_PARTS,
+  type RecordPart,
+  SCHEMA_HEADERS,
+  type SchemaName,
+  withId,
+} from "../../../../common/schemas/wire_format.ts";
+import { InvalidValue } from "../../schema.ts";
+import { compareCopies, type ImportedRecord } from "../copies.ts";
+import { coversJson, hasEditedJson } from "../export_checksum.ts";
+import { decodedField } from "../new_record.ts";
+import { type InputRecord, withWarning } from "../input_record.ts";
+import type { SchemaChoice } from "../schema_choice.ts";
+import { editWithoutSchema, type OptionNames, unusedDecoded } from "./draft.ts";
+import { type Draft, JsonPart } from "./json_part.ts";
+import { LimitError } from "../../../registry/sandbox/helper.ts";
+
+/** The caller's access to the schema registry. Its functions are called for each record, so they must cache. */
+export interface Encoding {
+  readonly topic: string;
+  readonly names: OptionNames;
+  /** The caller's schemas for all keys and all values. */
+  readonly writers?: ReadonlyMap<RecordPart, Writer>;
+  /** Decodes records as a consumer of `topic` would. */
+  readonly reader: Pick<Reading<FoundSchema>, "maySee"> & { readonly readable: ReadableRecords };
+  /** Allows encoding to stop at a schema error. Only the errors among the results are then meaningful. */
+  readonly stopsAtError?: boolean;
+  /** Resolves to the reason if the schema cannot be used. */
+  writerOf(choice: SchemaChoice, part: RecordPart): Promise<Writer | Error>;
+  /** Like `writerOf` for the subject `TOPIC-key` or `TOPIC-value`. Resolves to null if there is no such subject. */
+  subjectWriter(part: RecordPart): Promise<Writer | Error | null>;
+  /** Resolves to null if the registry does not have the schema. */
+  schemaOf(name: SchemaName, part: RecordPart): Promise<SandboxedSchema | null>;
+}
+
+/** JSON that does not match its schema. The message continues "the key" or "the value". */
+export class SchemaMismatch extends InvalidValue {}
+
+/** A key or value, and the index of its record. */
+interface Pending {
+  readonly index: number;
+  readonly given: JsonPart;
+}
+
+type Job = Pending & ImportedRecord;
+
+/** Bytes that name no schema are not decoded at all. */
+const NO_SCHEMA: Decoded = { json: null, schema: null, problem: "no schema has this id" };
+
+/** Returns for each draft its record, or the reason why it is refused. */
+export async function encodeDrafts(
+  drafts: readonly Draft[],
+  encoding: Encoding,
+): Promise<(InputRecord | Error)[]> {
+  const results: (Draft | Error)[] = [...drafts];
+  for (const part of RECORD_PARTS) await new PartEncoder(results, part, encoding).run();
+  return results as (InputRecord | Error)[];
+}
+
+/** Encodes either the keys or the values of `results`, in place. */
+class PartEncoder {
+  readonly #results: (Draft | Error)[];
+  readonly #part: RecordPart;
+  readonly #encoding: Encoding;
+
+  constructor(results: (Draft | Error)[], part: RecordPart, encoding: Encoding) {
+    this.#results = results;
+    this.#part = part;
+    this.#encoding = encoding;
+  }
+
+  async run(): Promise<void> {
+    const part = this.#part;
+    const { writers, names } = this.#encoding;
+    const jobs: Job[] = [];
+    const exported: Pending[] = [];
+    for (const [index, draft] of this.#results.entries()) {
+      const given = draft instanceof Error ? null : draft[part];
+      if (!(given instanceof JsonPart)) continue;
+      const { schema, fallback } = given;
+      if (schema === "original") {
+        exported.push({ index, given });
+        continue;
+      }
+      const writer = schema === "caller"
+        ? writers!.get(part)!
+        : schema === "topic"
+        ? await this.#encoding.subjectWriter(part)
+        : await this.#encoding.writerOf(schema, part);
+      if (writer === null) this.#set(index, fallback!);
+      else if (!(writer instanceof Error)) {
+        if (await isProtobufTypeUnknown(given, writer)) {
+          this.#refuse(
+            index,
+            `could be any Protobuf message of its subject; pass ${names[part]}, or edit "${
+              decodedField(part)
+            }" of an export`,
+          );
+        } else jobs.push(await this.#jobOf({ index, given }, writer));
+      } else if (choosesOriginal(given) && fallback !== null && !choiceOf(given)!.required) {
+        // The choice is part of an export, and may name a subject of another cluster.
+        exported.push({ index, given: new JsonPart(given.json, { ...given, schema: "original" }) });
+      } else this.#set(index, writer);
+    }
+    const retries = await this.#encode(jobs.concat(await this.#editsAmong(exported)));
+    await this.#encode(retries);
+  }
+
+  #refuse(index: number, reason: string): void {
+    this.#set(index, new InvalidValue(reason).inside(this.#part));
+  }
+
+  async #jobOf({ index, given }: Pending, writer: Writer): Promise<Job> {
+    const job = { index, given, writer, json: given.json, original: null, isExact: choiceOf(given)?.exact };
+    if (given.original === null) return job;
+    const { schema: name, data } = given.original;
+    const hasSameSchema = given.schema === "original" || choosesOriginal(given) || name === writer.id;
+    const schema = hasSameSchema ? writer.schema : await this.#encoding.schemaOf(name, this.#part);
+    return { ...job, original: { data, schema, hasSameSchema } };
+  }
+
+  /**
+   * Returns jobs that use the schema which the exported bytes name in this cluster. Without that schema, only unedited
+   * bytes can be stored.
+   */
+  async #editsAmong(exported: readonly Pending[]): Promise<Job[]> {
+    const part = this.#part;
+    const { names } = this.#encoding;
+    const writers = new Map<number, Writer>();
+    const jobs: Job[] = [];
+    for (
+      const [at, { json, schema: found, isAtLimit }] of (await this.#decode(exported)).entries()
+    ) {
+      const { index, given } = exported[at]!;
+      if (found === null || isAtLimit) {
+        if (!coversJson(given.checksum)) {
+          this.#results[index] = withWarning(this.#draftAt(index), unusedDecoded(part, names));
+        }
+        const isEdited = hasEditedJson(given.checksum, given.json);
+        this.#set(index, isEdited ? editWithoutSchema(part, names) : given.fallback!);
+      } else if (json === null) {
+        const reason = `differs from the bytes of the ${part}, which cannot be decoded`;
+        this.#set(index, this.#wrongSchemaError(index, found.id, reason));
+      } else {
+        const { id, schema } = found;
+        if (!writers.has(id)) writers.set(id, { id, schema });
+        jobs.push(await this.#jobOf({ index, given }, writers.get(id)!));
+      }
+    }
+    return jobs;
+  }
+
+  /** Decodes the exported bytes as a consumer of the target topic would. */
+  async #decode(exported: readonly Pending[]): Promise<Decoded[]> {
+    const part = this.#part;
+    const { topic, reader: { readable, ...reading } } = this.#encoding;
+    const forEachWaiting = async (visit: (record: FetchedRecord) => boolean | Promise<boolean>) => {
+      for (const [offset, { index, given }] of exported.entries()) {
+        const { headers = [] } = this.#draftAt(index);
+        await visit({ offset, timestamp: -1, key: null, value: null, [part]: given.fallback, headers });
+      }
+    };
+    const decoded: Decoded[] = [];
+    await readable.forEach({ topic, partition: -1, forEachWaiting }, (record) => {
+      decoded.push(record[decodedField(part)] ?? NO_SCHEMA);
+      return true;
+    }, reading);
+    return decoded;
+  }
+
+  /** Encodes the jobs, and stores the results. Returns the failed jobs that have an alternative JSON text to try. */
+  async #encode(jobs: readonly Job[]): Promise<Job[]> {
+    const party = `writing ${this.#encoding.topic}`;
+    const compared = await compareCopies(jobs, party);
+    for (const { index, given, writer, isUnchanged, refusal } of compared) {
+      if (refusal) {
+        const isOfId = given.schema === "original";
+        this.#set(
+          index,
+          isOfId ? this.#wrongSchemaError(index, writer.id, refusal.message) : refusal.inside(this.#part),
+        );
+        continue;
+      }
+      if (!isUnchanged) continue;
+      if (given.schema !== "caller" && given.fallback !== null) this.#set(index, given.fallback);
+      else this.#setEncoded(index, withId(writer.id!, given.original!.data));
+    }
+    const changed = compared.filter(({ isUnchanged, refusal }) => !isUnchanged && !refusal);
+    const retries: Job[] = [];
+    let done = 0;
+    for await (const some of encoded(changed, party)) {
+      for (const result of some) {
+        const job = changed[done++]!;
+        const { otherwise } = job.given;
+        if (!(result instanceof SchemaError)) this.#setEncoded(job.index, result);
+        else if (otherwise !== null && !(result instanceof LimitError)) {
+          const given = new JsonPart(otherwise, { ...job.given, otherwise: null });
+          retries.push({ ...job, given, json: otherwise, original: isJson(otherwise) ? job.original : null });
+        } else {
+          this.#set(job.index, this.#mismatch(job, result));
+          if (this.#encoding.stopsAtError) return [];
+        }
+      }
+    }
+    return retries;
+  }
+
+  #mismatch({ index, given, writer }: Job, error: SchemaError): InvalidValue {
+    if (given.schema !== "original") {
+      return new SchemaMismatch(whyNotEncoded(error, "does not match its schema")).inside(this.#part);
+    }
+    const reason = whyNotEncoded(error, "does not match their schema");
+    return this.#wrongSchemaError(
+      index,
+      writer.id,
+      `differs from the bytes of the ${this.#part}, and ${reason}`,
+    );
+  }
+
+  #wrongSchemaError(index: number, id: number | null, reason: string): InvalidValue {
+    const part = this.#part;
+    const { topic, names } = this.#encoding;
+    const subject = `${this.#draftAt(index).origin?.topic ?? topic}-${part}`;
+    return new InvalidValue(
+      `${reason}; if schema id ${id} names another schema in this cluster, pass ${
+        names[part]
+      } with a subject such as ${subject}`,
+    ).inside(decodedField(part));
+  }
+
+  #draftAt(index: number): Draft {
+    return this.#results[index] as Draft;
+  }
+
+  #set(index: number, result: Uint8Array | Error): void {
+    this.#results[index] = result instanceof Error
+      ? result
+      : { ...this.#draftAt(index), [this.#part]: result };
+  }
+
+  /** New bytes do not have the previous schema, so a header that names it is removed. */
+  #setEncoded(index: number, bytes: Uint8Array): void {
+    const draft = this.#draftAt(index);
+    const headers = draft.headers?.filter(({ key }) => key !== SCHEMA_HEADERS[this.#part]) ?? [];
+    this.#results[index] = { ...draft, headers, [this.#part]: bytes };
+  }
+}
+
+/** Whether the target's subject has several Protobuf messages, and no exported bytes tell which one to write. */
+async function isProtobufTypeUnknown({ schema, original }: JsonPart, writer: Writer): Promise<boolean> {
+  return schema === "topic" && original === null && (await writer.schema.facts()).hasSeveralMessages === true;
+}
+
+function isJson(text: string): boolean {
+  try {
+    printExact(parseGiven(text));
+    return true;
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof RangeError) return false;
+    throw error;
+  }
+}
+
+const choiceOf = ({ schema }: JsonPart) => typeof schema === "string" ? undefined : schema;
+
+/** Whether a record chooses the schema of its original by id. A GUID cannot be compared with an id, and is accepted. */
+function choosesOriginal(given: JsonPart): boolean {
+  const id = choiceOf(given)?.id;
+  const name = given.original?.schema;
+  return id !== undefined && (name === id || typeof name === "string");
+}

@@ -1,0 +1,143 @@
+/** Searches a part of a topic, and returns a continuation token with which the next call continues the search. */
+
+import { createHash } from "node:crypto";
+import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
+import { refuseMistakenTime } from "../checked_points.ts";
+import { partitionIndex, positionOr, timeParameter } from "../fields.ts";
+import { Problem } from "../problem.ts";
+import { boolean, integer, oneOf, optional, type ShapeOf, string, struct, withDefault } from "../schema.ts";
+import { freshTopic } from "../topics/partitions.ts";
+import { type ScanRange, SEARCH_ORDERS, type SearchOptions, searchRanges, SearchStep } from "./search.ts";
+import { recordFilter, searchParams } from "./search_terms.ts";
+
+export const searchInput = {
+  from: positionOr("earliest"),
+  ...searchParams,
+  order: withDefault(
+    oneOf(SEARCH_ORDERS, {
+      description:
+        "`partition` finishes one partition before the next. With `oldest` and `newest` the partitions " +
+        "take turns, from their starts or from their ends.",
+    }),
+    "partition",
+  ),
+  since: optional(timeParameter("Only records from this time on.")),
+  until: optional(timeParameter("Only records before this time.")),
+  limit: withDefault(
+    integer({ description: "The most matches to return.", minimum: 1, maximum: 10_000 }),
+    100,
+  ),
+  scan: withDefault(
+    integer({ description: "The most records to read.", minimum: 1, maximum: 1_000_000 }),
+    100_000,
+  ),
+  continuation: optional(
+    string({ description: "The `continuation` of the previous response.", maxLength: 32_768 }),
+  ),
+};
+
+export const searchProgress = {
+  scanned: integer({ description: "The number of records that this request has read." }),
+  unreadable: optional(
+    struct({ count: integer(), partition: partitionIndex, offset: integer(), problem: string() }, {
+      description:
+        "Records that may match, but could not be decoded; with the place and the problem of the first.",
+    }),
+  ),
+  hasMissed: optional(
+    boolean({ description: "True if records were deleted before the search came to them." }),
+  ),
+  total: integer({ description: "The number of offsets that were left to read before this request." }),
+  remaining: integer({ description: "The number of offsets that are left now." }),
+  isDone: boolean({ description: "Whether the search has read all records." }),
+  continuation: optional(string()),
+};
+
+/** The part of a search that depends on who asks: the schemas that they may see, and the form of the matches. */
+type Reader = Pick<SearchOptions, "forEach" | "onMatch" | "isFull">;
+
+export async function searchTopic(
+  cluster: Cluster,
+  input: ShapeOf<typeof searchInput> & Pick<SearchOptions, "topic" | "isolation"> & {
+    readonly partitions: readonly number[] | undefined;
+  },
+  reader: Reader,
+): Promise<ShapeOf<typeof searchProgress>> {
+  const { topic, partitions, isolation, continuation } = input;
+  const [since, until] = [input.since, input.until].map((time) =>
+    time?.at === "ago" ? cluster.options.clock.wallMs() - time.ms : time?.timestampMs
+  );
+  const { matches, exactKey } = await recordFilter(input);
+  const from = since === undefined || input.from.at !== "start"
+    ? input.from
+    : { at: "time" as const, timestampMs: since };
+  const ranges = continuation === undefined
+    ? await searchRanges(cluster, topic, { from, partitions, isolation })
+    : rangesOf(continuation);
+  if (until !== undefined && continuation === undefined) {
+    const places = ranges.map(({ partition }) => ({ topic, partition }));
+    await refuseMistakenTime(cluster, places, { at: "time", timestampMs: until }, isolation);
+  }
+  const topicSuffix = topicSuffixOf(
+    await (continuation === undefined ? cluster.topic(topic) : freshTopic(cluster, topic)),
+  );
+  if (continuation?.endsWith(topicSuffix) === false) {
+    throw new Problem(
+      400,
+      `the continuation token is for another topic, or "${topic}" was deleted and created again; start a new search`,
+    );
+  }
+  const total = offsetsIn(ranges);
+  const step = new SearchStep(cluster, {
+    ...input,
+    ...reader,
+    filter: {
+      exactKey,
+      matches: (record, partition) =>
+        (since === undefined || record.timestamp >= since) &&
+        (until === undefined || record.timestamp < until) &&
+        matches(record, partition),
+    },
+  });
+  const left = await step.run(ranges);
+  return {
+    scanned: step.scanned,
+    total,
+    remaining: offsetsIn(left),
+    isDone: left.length === 0,
+    ...step.unreadable && { unreadable: step.unreadable },
+    ...step.hasMissed && { hasMissed: true },
+    ...left.length > 0 && { continuation: continuationOf(left) + topicSuffix },
+  };
+}
+
+const offsetsIn = (ranges: readonly ScanRange[]) =>
+  sum(ranges.map(({ next, end }) => Math.max(0, end - next)));
+
+/** The end of a continuation token, which identifies its topic. */
+const TOPIC_SUFFIX = /\.[\da-f]{12}$/;
+
+/** Uses the name too, because old Kafka brokers have no topic ids. */
+function topicSuffixOf({ name, topicId }: TopicMetadata): string {
+  return `.${createHash("sha256").update(`${name} ${topicId}`).digest("hex").slice(0, 12)}`;
+}
+
+/** Encodes the unread offset ranges as a continuation token: `PARTITION-NEXT-END` entries, separated by commas. */
+export function continuationOf(ranges: readonly ScanRange[]): string {
+  return ranges.map(({ partition, next, end }) => `${partition}-${next}-${end}`).join(",");
+}
+
+/** Parses a token made by {@link continuationOf}. Throws a {@link Problem} for invalid text. */
+export function rangesOf(text: string): ScanRange[] {
+  return text.replace(TOPIC_SUFFIX, "").split(",").map((part) => {
+    const match = /^(\d{1,9})-(\d{1,15})-(\d{1,15})$/.exec(part);
+    if (match === null) {
+      throw new Problem(
+        400,
+        'invalid continuation token; pass the unchanged "continuation" value from an earlier response',
+      );
+    }
+    return { partition: Number(match[1]), next: Number(match[2]), end: Number(match[3]) };
+  });
+}

@@ -1,0 +1,129 @@
+/** Formats numbers, sizes and times for display. */
+
+import { humanBytes } from "../../../../common/core/text/amounts.ts";
+import { sum } from "../../../../common/core/collections/lists.ts";
+
+const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
+const short = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
+
+/** Shown for unknown values. */
+export const UNKNOWN = "–";
+
+/** Formats a count with thousands separators, such as `12,345`. */
+export function count(value: number | null | undefined): string {
+  return value === null || value === undefined || value < 0 ? UNKNOWN : whole.format(value);
+}
+
+/** Formats a number in compact form, such as `12.3K`, for narrow spaces. */
+export function compact(value: number | null | undefined): string {
+  if (value === null || value === undefined || value < 0 || !Number.isFinite(value)) return UNKNOWN;
+  return short.format(value);
+}
+
+/** Formats a size in bytes, such as `3.4 MiB`. */
+export function bytes(value: number | null | undefined): string {
+  if (value === null || value === undefined || value < 0 || !Number.isFinite(value)) return UNKNOWN;
+  return humanBytes(value);
+}
+
+/** Formats a byte rate, such as `3.4 MiB/s`. */
+export function byteRate(value: number | null | undefined): string {
+  const text = bytes(value);
+  return text === UNKNOWN ? text : `${text}/s`;
+}
+
+/** Formats a rate per second, such as `12.3K/s`. */
+export function rate(value: number | null | undefined): string {
+  const text = compact(value);
+  return text === UNKNOWN ? text : `${text}/s`;
+}
+
+/**
+ * The time units of one minute and longer, with their lengths in milliseconds. `rest` is the next smaller unit, which
+ * shows the remainder, as in `1 h 40 min`.
+ */
+const longUnits = [
+  { name: "d", ms: 86_400_000, rest: { name: "h", ms: 3_600_000 } },
+  { name: "h", ms: 3_600_000, rest: { name: "min", ms: 60_000 } },
+  { name: "min", ms: 60_000, rest: { name: "s", ms: 1_000 } },
+];
+
+/** Formats a duration given in milliseconds, such as `0.4 ms`, `120 ms`, `4.2 s`, `3 min`, `1 h 40 min` or `5 d`. */
+export function duration(ms: number | null | undefined): string {
+  if (ms === null || ms === undefined || ms < 0 || !Number.isFinite(ms)) return UNKNOWN;
+  if (ms < 1) return `${Number(ms.toPrecision(2))} ms`;
+  if (ms < 10) return `${ms.toFixed(1)} ms`;
+  if (ms < 1_000) return `${Math.round(ms)} ms`;
+  if (ms < 60_000) return `${Number((ms / 1_000).toFixed(1))} s`;
+  for (const { name, ms: unitMs, rest } of longUnits) {
+    const rounded = Math.round(ms / rest.ms) * rest.ms;
+    if (rounded < unitMs) continue;
+    const more = Math.floor(rounded % unitMs / rest.ms);
+    return `${Math.floor(rounded / unitMs)} ${name}${more === 0 ? "" : ` ${more} ${rest.name}`}`;
+  }
+  return "1 min";
+}
+
+/**
+ * Returns the number of sub-millisecond digits in a timestamp: 0 for milliseconds, 3 for microseconds, 6 for
+ * nanoseconds. Some producers send microseconds or nanoseconds.
+ */
+function digitsBehindMs(value: number | bigint): number {
+  if (value >= 1e18) return 6;
+  return value >= 1e15 && value < 1e16 ? 3 : 0;
+}
+
+/**
+ * Formats a record's timestamp as `2026-11-20 14:03:07.123+01:00`, in the user's time zone. Filters accept this form.
+ * - A very large value is taken as microseconds or nanoseconds, which some producers send. It gets more digits.
+ * - A value that cannot be a time is shown as a plain number.
+ */
+export function timestamp(value: number | bigint | null | undefined): string {
+  if (value === null || value === undefined || value < 0) return UNKNOWN;
+  const digits = digitsBehindMs(value);
+  const whole = String(BigInt(value));
+  const at = new Date(Number(whole.slice(0, whole.length - digits)));
+  if (Number.isNaN(at.getTime())) return whole;
+  const day = `${at.getFullYear()}-${padded(at.getMonth() + 1)}-${padded(at.getDate())}`;
+  return `${day} ${clock(at)}.${padded(at.getMilliseconds(), 3)}${whole.slice(whole.length - digits)}${
+    zone(at)
+  }`;
+}
+
+/** The offset of the user's time zone from UTC at a moment, such as `+01:00`. */
+export function zone(at = new Date()): string {
+  const minutes = Math.round(Math.abs(at.getTimezoneOffset()));
+  return `${at.getTimezoneOffset() > 0 ? "-" : "+"}${padded(Math.floor(minutes / 60))}:${
+    padded(minutes % 60)
+  }`;
+}
+
+/** Formats the sum of sizes, of which the negative or null ones are unknown. */
+export function totalBytes(sizes: readonly (number | null)[]): string {
+  const known = sizes.filter((size) => size !== null && size >= 0) as number[];
+  if (known.length === sizes.length) return bytes(sum(known));
+  return known.length === 0 ? UNKNOWN : `at least ${bytes(sum(known))}`;
+}
+
+/** Formats a time of day, such as `14:03:07`, in the user's time zone. */
+export function clock(at: Date): string {
+  return [at.getHours(), at.getMinutes(), at.getSeconds()].map((part) => padded(part)).join(":");
+}
+
+function padded(part: number, width = 2): string {
+  return String(part).padStart(width, "0");
+}
+
+/** Formats a count with its noun, such as `1 partition` or `3 partitions`. */
+export function plural(amount: number, one: string, many = `${one}s`): string {
+  return `${whole.format(amount)} ${amount === 1 ? one : many}`;
+}
+
+/** Formats a total lag. If some partitions are unavailable or hidden, the total is marked as a lower bound. */
+export function lagText(
+  { lag, isLagComplete }: { readonly lag: number | null; readonly isLagComplete: boolean },
+  format = count,
+): string {
+  if (isLagComplete || lag === null) return format(lag);
+  return lag === 0 ? UNKNOWN : `at least ${format(lag)}`;
+}

@@ -1,0 +1,203 @@
+/** @jsxImportSource preact */
+/** The layout around every screen: the logo, the navigation and the connection status. */
+
+import type { ComponentChildren } from "preact";
+import { visible } from "../../../../common/core/text/visible.ts";
+import { Chip } from "./parts/basics.tsx";
+import { Icon, type IconName } from "./icons.tsx";
+import {
+  connection,
+  hasRegistry,
+  isLoggedOut,
+  layout,
+  loginHref,
+  problem,
+  pulse,
+  session,
+} from "./state/live.ts";
+import { route } from "./state/route.ts";
+import { chooseTheme, type Theme, theme } from "./state/theme.ts";
+import { isClusterHidden, isStale, runsApplications, troubles } from "./state/view.ts";
+import { followers, MANY_FOLLOWERS } from "./state/tabs.ts";
+import { areFindingsHidden, findings } from "./state/findings.ts";
+
+/** The entries of the navigation. `isShown` hides a screen that does not apply to this cluster or user. */
+const navigationEntries: readonly {
+  readonly path: string;
+  readonly label: string;
+  readonly icon: IconName;
+  isShown?(): boolean;
+}[] = [
+  { path: "", label: "Overview", icon: "overview" },
+  { path: "brokers", label: "Brokers", icon: "brokers" },
+  { path: "topics", label: "Topics", icon: "topics" },
+  { path: "groups", label: "Groups", icon: "groups" },
+  { path: "schemas", label: "Schemas", icon: "schemas", isShown: () => hasRegistry.value },
+  { path: "programs", label: "Stream applications", icon: "programs", isShown: () => runsApplications.value },
+  { path: "access", label: "Access", icon: "access", isShown: () => !isClusterHidden.value },
+  { path: "flow", label: "Flow", icon: "flow" },
+  { path: "quorum", label: "Quorum", icon: "quorum", isShown: () => pulse.value?.isQuorumHidden !== true },
+  { path: "manual", label: "Manual", icon: "manual" },
+  { path: "laboratory", label: "Lab", icon: "laboratory", isShown: () => session.value.demo },
+];
+
+const nextTheme: Readonly<Record<Theme, Theme>> = { system: "light", light: "dark", dark: "system" };
+const themeIcons: Readonly<Record<Theme, IconName>> = { system: "system", light: "sun", dark: "moon" };
+
+function ThemeButton() {
+  const now = theme.value;
+  return (
+    <button
+      type="button"
+      class="button compact"
+      aria-label={`Theme: ${now}. Change to ${nextTheme[now]}`}
+      title={`Theme: ${now}`}
+      onClick={() => chooseTheme(nextTheme[now])}
+    >
+      <Icon name={themeIcons[now]} />
+    </button>
+  );
+}
+
+function Navigation() {
+  const [current = ""] = route.value.path;
+  const shown = navigationEntries.filter(({ isShown }) => isShown?.() ?? true);
+  return (
+    <nav class="nav" aria-label="Screens">
+      <ul>
+        {shown.map(({ path, label, icon }) => (
+          <li key={path}>
+            <a href={`#/${path}`} aria-current={current === path ? "page" : undefined}>
+              <Icon name={icon} />
+              {label}
+            </a>
+          </li>
+        ))}
+      </ul>
+    </nav>
+  );
+}
+
+/** The cluster's health in one word. */
+function HealthStatus() {
+  if (isLoggedOut.value) return <Chip tone="warn">Logged out</Chip>;
+  if (connection.value === "lost") return <Chip tone="warn">No connection</Chip>;
+  if (connection.value === "connecting") return <Chip>Connecting</Chip>;
+  const [worst] = troubles.value;
+  if (worst?.tone === "bad") return <Chip tone="bad">Unhealthy</Chip>;
+  if (worst !== undefined || findings.value?.[0]?.status === "wrong") {
+    return <Chip tone="warn">Degraded</Chip>;
+  }
+  if (areFindingsHidden.value) return <Chip>Not checked</Chip>;
+  return findings.value === null ? <Chip>Checking</Chip> : <Chip tone="good">Healthy</Chip>;
+}
+
+function FollowersNote() {
+  if (followers.value < MANY_FOLLOWERS) return null;
+  return (
+    <div class="lost" role="status">
+      {followers.value}{" "}
+      tabs follow the records of a topic. Each holds one of the browser's six connections to this server, so
+      pages may stop responding. Close some of these tabs.
+    </div>
+  );
+}
+
+function StaleNote() {
+  if (isLoggedOut.value) {
+    return (
+      <div class="lost" role="status">
+        Your session has ended. To keep what you have typed here,
+        <a href={loginHref()} target="_blank" rel="noopener">log in again in a new tab</a>
+      </div>
+    );
+  }
+  if (!isStale.value) return null;
+  return (
+    <div class="lost" role="status">
+      {connection.value === "lost"
+        ? `No broker responds${
+          problem.value === null ? "" : ` (${problem.value})`
+        }. The page shows the last known state, and keeps retrying.`
+        : "The cluster has no active controller. The page shows the last known brokers and leaders."}
+    </div>
+  );
+}
+
+/** The top bar: the clusters of `sluice dashboard`, and the logged-in user. */
+function SessionBar() {
+  const { remote, user } = session.value;
+  if (remote === undefined && user === undefined) return null;
+  return (
+    <div class="remote row small">
+      {remote !== undefined && (
+        <nav class="row" aria-label="Clusters">
+          {remote.clusters.map(({ name, href }) => (
+            <a
+              key={name}
+              class="button compact"
+              href={href}
+              aria-current={name === remote.cluster ? "true" : undefined}
+            >
+              {name}
+            </a>
+          ))}
+        </nav>
+      )}
+      {remote?.isReadOnly && <Chip>Read-only</Chip>}
+      {user !== undefined && (
+        <button
+          type="button"
+          class="button compact"
+          onClick={() => void fetch("logout", { method: "POST" }).finally(() => location.reload())}
+        >
+          Log out {visible(user)}
+        </button>
+      )}
+    </div>
+  );
+}
+
+export function Frame({ children }: { children: ComponentChildren }) {
+  return (
+    <div class={`frame ${session.value.remote?.isReadOnly ? "read-only" : ""}`}>
+      <a
+        class="skip"
+        href="#content"
+        onClick={(event) => {
+          event.preventDefault();
+          document.querySelector("h1")?.focus();
+        }}
+      >
+        Skip to the content
+      </a>
+      <aside class="side">
+        <a class="brand" href="#/">
+          <img src={document.querySelector<HTMLLinkElement>('link[rel="icon"]')?.href ?? ""} alt="" />
+          Sluice
+        </a>
+        <Navigation />
+        <footer>
+          <span role="status">
+            <HealthStatus />
+          </span>
+          <span class="of-cluster">
+            {layout.value &&
+              `Sluice ${layout.value.software}${
+                layout.value.nodeId < 0 ? "" : `, by broker ${layout.value.nodeId}`
+              }`}
+          </span>
+          <span>
+            <ThemeButton />
+          </span>
+        </footer>
+      </aside>
+      <main class="main" id="content">
+        <SessionBar />
+        <FollowersNote />
+        <StaleNote />
+        {children}
+      </main>
+    </div>
+  );
+}

@@ -1,0 +1,28 @@
+/** @jsxImportSource preact */
+/** The recent rebalances, membership changes and refusals of a group, newest first. */
+
+import type { describeGroup } from "../../../../../admin/groups/describe.ts";
+import type { OutputOf } from "../../../../../admin/operation.ts";
+import { inWords } from "../../../../../../common/core/text/durations.ts";
+import { eventDetails } from "../../../../../../common/core/text/group_events.ts";
+import { visible } from "../../../../../../common/core/text/visible.ts";
+import { Panel } from "../../parts/basics.tsx";
+import { ColumnTable } from "../../parts/table.tsx";
+
+export function GroupEvents({ events = [] }: { events: OutputOf<typeof describeGroup>["events"] }) {
+  if (events.length === 0) return null;
+  return (
+    <Panel title="Recent events" flush>
+      <ColumnTable
+        label="Recent events"
+        rows={events.map((event, index) => ({ ...event, index })).reverse()}
+        keyOf={({ index }) => String(index)}
+        columns={[
+          { head: "When", cell: ({ ageMs }) => `${inWords(ageMs)} ago` },
+          { head: "Event", cell: ({ kind }) => kind },
+          { head: "Details", class: "wrap", cell: (event) => visible(eventDetails(event)) },
+        ]}
+      />
+    </Panel>
+  );
+}

@@ -1,0 +1,144 @@
+/**
+ * The checks that requests must pass before routing. They limit the headers, the body, and the number of concurrent
+ * requests. The routes are loaded when the first request passes these checks.
+ *
+ * Health and metrics requests skip the concurrency limit, and requests that still wait for their body do not count
+ * toward it. The handler also serves HEAD as GET, converts errors to responses, and counts the responses.
+ */
+
+import { messageOf } from "../../common/core/errors.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import { FairSlots } from "../../common/core/work/fair_slots.ts";
+import { lazily } from "../../common/core/work/lazily.ts";
+import type { App } from "./app.ts";
+import { pathOf } from "./origin/url.ts";
+import type { HttpLoad } from "./load.ts";
+import { Problem, problemOf } from "../admin/problem.ts";
+import { problemResponse } from "./problem_response.ts";
+import { anybody, type SentHandler, userOf } from "./sender.ts";
+import {
+  asGetRequest,
+  type HttpHeaders,
+  type HttpRequest,
+  type HttpResponse,
+  withoutBody,
+} from "../../common/platform/http_messages.ts";
+
+/** The loaders of the routes. Each loader is called when its routes are first needed. */
+export interface Apps {
+  /** Loads only the health and metrics routes. */
+  readonly probes: () => Promise<App>;
+  readonly all: () => Promise<App>;
+}
+
+export interface GateLimits {
+  readonly maxBodyBytes: number;
+  readonly maxHeaderBytes: number;
+  readonly maxRequests: number;
+}
+
+/** Returns the size of the headers in bytes, in HTTP/1.1 format. */
+function headerBytes(headers: HttpHeaders): number {
+  let total = 0;
+  for (const [name, value] of headers) total += name.length + value.length + 4;
+  return total;
+}
+
+/** Whether the request is for health or metrics. */
+function isProbe({ url }: HttpRequest): boolean {
+  return /^\/(metrics|health)(\/|$)/.test(pathOf(url));
+}
+
+/** The request and response counters of the HTTP server. */
+export class HttpCounters {
+  /** Requests whose handler is running. A response that is still streaming no longer counts. */
+  active = 0;
+  /** The number of responses per status class, indexed by the first digit of the status code. */
+  readonly responses = new Float64Array(6);
+}
+
+/** The dependencies of the checks that run before routing. */
+export interface GateParts {
+  readonly limits: GateLimits;
+  readonly logger: Logger;
+  readonly counters: HttpCounters;
+  readonly load: Pick<HttpLoad, "awaitedBodies">;
+}
+
+/** Creates a handler that loads its routes on first use. */
+export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts): SentHandler {
+  const slots = new FairSlots(() => limits.maxRequests);
+  const probes = lazily(apps.probes);
+  const all = lazily(apps.all);
+  let loaded: App | undefined;
+  const appFor = async (request: HttpRequest) => {
+    if (isProbe(request)) return await probes();
+    return loaded = await all();
+  };
+  const handle: SentHandler = async (request, info) => {
+    const app = loaded ?? await appFor(request);
+    if (request.method !== "HEAD") return await app.handle(request, info);
+    return await withoutBody(await app.handle(asGetRequest(request), info));
+  };
+  return async (request, info) => {
+    let response: HttpResponse;
+    const user = userOf(info.sender);
+    const isFull = !slots.admits(user, load.awaitedBodies.taken);
+    // Health and metrics requests bypass the concurrency limit. An overloaded node is still healthy, and an
+    // orchestrator must not restart it.
+    if (isFull && !isProbe(request)) response = refuse(tooBusy(limits), request);
+    else {
+      counters.active++;
+      slots.take(user);
+      try {
+        checkSize(request, limits);
+        response = await (loaded?.quick?.(request, info.sender ?? anybody) ?? handle(request, info));
+      } catch (error) {
+        if (problemOf(error).status === 500) {
+          const stack = error instanceof Error ? error.stack : undefined;
+          logger.error("an HTTP request failed", {
+            path: pathOf(request.url),
+            reason: messageOf(error),
+            stack,
+          });
+        }
+        response = refuse(problemOf(error), request);
+      } finally {
+        counters.active--;
+        slots.release(user);
+      }
+    }
+    counters.responses[Math.floor(response.status / 100)]!++;
+    return response;
+  };
+}
+
+function refuse(problem: Problem, { url }: HttpRequest): HttpResponse {
+  return problemResponse(problem, pathOf(url));
+}
+
+function tooBusy({ maxRequests }: GateLimits): Problem {
+  return new Problem(
+    503,
+    `too many requests: ${maxRequests} are in progress, which is the limit (http.max.requests)`,
+  );
+}
+
+/** Throws a {@link Problem} for a request that is too large. */
+function checkSize({ headers }: HttpRequest, { maxBodyBytes, maxHeaderBytes }: GateLimits): void {
+  const length = Number(headers.get("content-length") ?? 0);
+  if (length > maxBodyBytes) {
+    throw new Problem(
+      413,
+      `the request body is too large: it has ${length} bytes, and http.max.body.bytes is ${maxBodyBytes}`,
+    );
+  }
+  const bytes = headerBytes(headers);
+  if (bytes > maxHeaderBytes) {
+    throw new Problem(
+      431,
+      `the request headers are too large: they have ${bytes} bytes, and http.max.header.bytes is ` +
+        `${maxHeaderBytes}`,
+    );
+  }
+}

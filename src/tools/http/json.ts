@@ -1,0 +1,141 @@
+/**
+ * Serializes JSON responses. Large ones are serialized in steps and sent in chunks, so that they do not block the event
+ * loop. A complete text ends with a line break, so that it prints well in a terminal; a list of pieces does not.
+ */
+
+import { Buffer } from "node:buffer";
+import { toBase64 } from "../../common/core/bytes/base64.ts";
+import { membersOf, printExact, WrittenJson } from "../../common/core/text/exact_json.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import type { PlainSteps } from "../../common/core/work/steps.ts";
+import { type HttpResponse, TextResponse } from "../../common/platform/http_messages.ts";
+
+/**
+ * The nesting depth down to which JSON is serialized in small steps. Deeper values are serialized in one step. This
+ * depth covers a list of topics with their lists of partitions.
+ */
+const LEVELS = 4;
+
+/** The chunk size of a long response. */
+export const CHUNK_BYTES = 65_536;
+/**
+ * A long string is converted to JSON in parts of this many bytes. The size is a multiple of 3, so that base64 parts
+ * need no padding.
+ */
+const PART_BYTES = 49_152;
+
+/**
+ * A long string that stays in memory as bytes. Its JSON form can be six times as large, so it is converted piece by
+ * piece while the client reads the response.
+ */
+export class LongString {
+  readonly bytes: Uint8Array;
+  /** Whether the bytes are written as base64. If false, they are UTF-8 text. */
+  readonly isBase64: boolean;
+
+  constructor(bytes: Uint8Array, { isBase64 }: { readonly isBase64: boolean }) {
+    this.bytes = bytes;
+    this.isBase64 = isBase64;
+  }
+
+  *texts(): Generator<string> {
+    const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+    yield '"';
+    for (let at = 0; at < this.bytes.length; at += PART_BYTES) {
+      const part = this.bytes.subarray(at, at + PART_BYTES);
+      yield this.isBase64
+        ? toBase64(part)
+        : JSON.stringify(decoder.decode(part, { stream: true })).slice(1, -1);
+    }
+    yield '"';
+  }
+}
+
+/** A part of a response: JSON text, JSON encoded as UTF-8, or a long string. */
+export type Piece = string | Uint8Array | LongString;
+
+/** Returns the approximate size in bytes of one part of a JSON response. */
+export function sizeOf(piece: Piece): number {
+  return piece instanceof LongString ? piece.bytes.length : Buffer.byteLength(piece);
+}
+
+/** Encodes the pieces of a response as byte chunks, lazily. */
+export function* chunksOf(pieces: Iterable<Piece>): Generator<Uint8Array<ArrayBuffer>, void> {
+  let text = "";
+  for (const piece of pieces) {
+    for (const part of piece instanceof LongString ? piece.texts() : [piece]) {
+      if (typeof part === "string") text += part;
+      if (typeof part === "string" && text.length < CHUNK_BYTES) continue;
+      for (const bytes of typeof part === "string" ? [encodeUtf8(text)] : [encodeUtf8(text), part]) {
+        for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+          yield bytes.slice(at, at + CHUNK_BYTES);
+        }
+      }
+      text = "";
+    }
+  }
+  if (text !== "") yield encodeUtf8(text);
+}
+
+/** A value as JSON text. */
+export function jsonText(value: unknown): string {
+  return `${printExact(value)}\n`;
+}
+
+/** Creates a JSON response for a small value. */
+export function jsonResponse(value: unknown, status = 200): HttpResponse {
+  return new TextResponse(jsonText(value), { status, contentType: "application/json" });
+}
+
+/** Like {@link jsonText}, but yields between list items, for plain data that may be large. */
+export function* jsonTextSteps(value: object): PlainSteps<string> {
+  return `${(yield* jsonPieceSteps(value)).join("")}\n`;
+}
+
+/**
+ * Serializes plain data to JSON pieces, yielding between list items. The data may also contain {@link LongString} and
+ * `WrittenJson` values.
+ */
+export function* jsonPieceSteps(value: object): PlainSteps<Piece[]> {
+  const pieces: Piece[] = [];
+  yield* write(value, LEVELS, pieces);
+  return pieces;
+}
+
+/** Appends the JSON of `value` to `pieces`, and yields after each list item. */
+function* write(value: unknown, levels: number, pieces: Piece[]): PlainSteps<void> {
+  if (Array.isArray(value) && levels > 0) {
+    pieces.push("[");
+    for (let at = 0; at < value.length; at++) {
+      if (at > 0) pieces.push(",");
+      yield* write(value[at], levels - 1, pieces);
+      yield;
+    }
+    pieces.push("]");
+  } else if (value instanceof LongString) {
+    pieces.push(value);
+  } else if (value instanceof WrittenJson) {
+    pieces.push(value.utf8.length > CHUNK_BYTES ? value.utf8 : value.text);
+  } else if (isPlain(value) && (levels > 0 || hasLongString(value))) {
+    let separator = "{";
+    for (const [name, field] of membersOf(value)) {
+      if (field === undefined) continue;
+      pieces.push(`${separator}${JSON.stringify(name)}:`);
+      yield* write(field, levels - 1, pieces);
+      separator = ",";
+    }
+    pieces.push(separator === "{" ? "{}" : "}");
+  } else {
+    pieces.push(printExact(value) ?? "null");
+  }
+}
+
+function hasLongString(fields: object): boolean {
+  for (const name in fields) if ((fields as Record<string, unknown>)[name] instanceof LongString) return true;
+  return false;
+}
+
+/** Returns whether `value` is a plain object. Class instances, such as exact numbers, have their own serialization. */
+function isPlain(value: unknown): value is object {
+  return typeof value === "object" && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+}

@@ -1,0 +1,38 @@
+/** The REST interface: topics, records, consumer groups and the cluster as resources, described at /openapi.json. */
+
+import { VERSION } from "../../../common/core/version.ts";
+import { lazily } from "../../../common/core/work/lazily.ts";
+import type { App } from "../app.ts";
+import type { ConsoleContext } from "../context.ts";
+import { jsonText } from "../json.ts";
+import { openApiOf } from "./openapi.ts";
+import { quickProduce } from "./records/write/quick_produce.ts";
+import { type Endpoint, get, withContext } from "../router.ts";
+import { routes } from "./routes.ts";
+import { RouteServer } from "./serve.ts";
+import { UserContexts } from "./user_contexts.ts";
+
+const openApiText = lazily(() => jsonText(openApiOf(routes, { version: VERSION })));
+
+export const restEndpoints: readonly Endpoint<UserContexts>[] = [
+  ...routes.map((route): Endpoint<UserContexts> => ({
+    method: route.method,
+    path: route.path,
+    needs: route.needs,
+    handle: (call, contexts) =>
+      contexts.use(call.sender, (rest) => new RouteServer(route, rest).handle(call)),
+  })),
+  get(
+    "/openapi.json",
+    [],
+    () => new Response(openApiText(), { headers: { "content-type": "application/json" } }),
+  ),
+];
+
+/** Creates the endpoints of the REST interface, and a fast path for produce requests, which are the most frequent. */
+export function openRest(
+  context: ConsoleContext,
+): { endpoints: Endpoint[]; quick: NonNullable<App["quick"]> } {
+  const contexts = new UserContexts(context);
+  return { endpoints: withContext(restEndpoints, contexts), quick: quickProduce(contexts) };
+}

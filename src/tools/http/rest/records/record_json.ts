@@ -1,0 +1,121 @@
+/** The JSON form of records in the REST interface. */
+
+import type { InputRecord } from "../../../admin/records/input_record.ts";
+import type { FetchedRecord } from "../../../../client/consumer/fetched.ts";
+import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
+import { type ExportedPartition, recordFields } from "../../../admin/records/record_fields.ts";
+import {
+  base64,
+  checksum,
+  header,
+  keyHash,
+  mustBeCommitted,
+  type NewRecord,
+  storedText,
+} from "../../../admin/records/new_record.ts";
+import { draftOf, type OptionNames } from "../../../admin/records/input/draft.ts";
+import { type Draft, NO_SCHEMAS } from "../../../admin/records/input/json_part.ts";
+import type { Long } from "../../../../common/core/bytes/long.ts";
+import { SCHEMA_TYPES } from "../../../../common/schemas/schema.ts";
+import { partitionIndex } from "../../../admin/fields.ts";
+import {
+  anyJson,
+  type Infer,
+  integer,
+  list,
+  long,
+  named,
+  oneOf,
+  optional,
+  string,
+  struct,
+} from "../../../admin/schema.ts";
+import { shownBytes, type ValueFormat } from "./write/json_values.ts";
+
+/** A record that an HTTP client has sent to be produced, with its timestamp. */
+export type SentRecord = InputRecord & { readonly timestamp: Long };
+
+export const OPTION_NAMES: OptionNames = {
+  key: "keySchema",
+  value: "valueSchema",
+  partitioner: "?partitioner=",
+};
+const READING = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, encodesJson: false };
+
+/**
+ * Reads a record of a request, and gives it the timestamp `nowMs` if it has none. Throws `InvalidValue` if its original
+ * is not committed, or if its fields conflict.
+ */
+export function recordOf(given: NewRecord, nowMs: number): Draft {
+  mustBeCommitted(given);
+  return { ...draftOf(given, READING), timestamp: given.timestamp ?? nowMs };
+}
+
+const usedSchema = named(
+  "UsedSchema",
+  struct({
+    type: oneOf(SCHEMA_TYPES),
+    id: integer({ description: "Its id in the schema registry." }),
+    subject: optional(string()),
+    version: optional(
+      integer({ description: "Missing where `sluice dashboard` does not know it.", minimum: 1 }),
+    ),
+    message: optional(string({ description: "The Protobuf message, unless it is the first of its schema." })),
+  }, { description: "The schema that a key or value was written with." }),
+);
+const decoded = (what: string) =>
+  optional(anyJson({ description: `The decoded ${what}; missing without a schema.` }));
+const problem = (what: string) =>
+  optional(
+    string({
+      description: `Why the ${what} is not decoded although it names a schema, or a warning about it.`,
+    }),
+  );
+
+/** The schema of a record in a response. */
+export const storedRecord = named(
+  "Record",
+  struct({
+    topic: string(),
+    partition: partitionIndex,
+    offset: integer({ minimum: 0 }),
+    timestamp: long({ description: "Unix milliseconds; -1 when it has none." }),
+    key: optional(anyJson({ description: "Null for none; a placeholder when the bytes are in base64." })),
+    keyBase64: optional(base64("key")),
+    keyText: storedText("key"),
+    keyChecksum: checksum("key"),
+    value: optional(
+      anyJson({ description: "Null for a tombstone; a placeholder when the bytes are in base64." }),
+    ),
+    valueBase64: optional(base64("value")),
+    valueText: storedText("value"),
+    valueChecksum: checksum("value"),
+    headers: list(header),
+    keyHash: optional(keyHash),
+    decodedKey: decoded("key"),
+    keySchema: optional(usedSchema),
+    decodedValue: decoded("value"),
+    valueSchema: optional(usedSchema),
+    keyProblem: problem("key"),
+    valueProblem: problem("value"),
+    transaction: optional(oneOf(TRANSACTION_STATES, {
+      description: "Marks a record of a transaction that readers of committed records do not see. " +
+        "`pending` means that the transaction is open, or follows an open one.",
+    })),
+  }),
+);
+
+/** A stored record as JSON. */
+export type RecordJson = Infer<typeof storedRecord>;
+
+/**
+ * Converts a record to a JSON value, without the fields that need decoding with a schema. Long keys and values are not
+ * copied, so the result must be serialized with `jsonPieceSteps`.
+ */
+export function recordJson(record: FetchedRecord, place: ExportedPartition, format: ValueFormat): RecordJson {
+  const { offset, timestamp, key, value, headers } = record;
+  return recordFields({ offset, timestamp, key, value, headers }, place, {
+    show: (name, bytes) => shownBytes(name, bytes, format),
+    showHeader: (name, bytes) => shownBytes(name, bytes, format === "json" ? "text" : format),
+  });
+}

@@ -1,0 +1,131 @@
+/**
+ * The router of all HTTP servers: nodes, the schema registry, `sluice dashboard` and `sluice demo`.
+ *
+ * The permission check finds a request's route with this same code, so it always checks the route that will run.
+ */
+
+import { Problem } from "../admin/problem.ts";
+import type { Permission } from "../../common/security/acl/permissions.ts";
+import { pathOf } from "./origin/url.ts";
+import { anybody, type Sender, type SentHandler } from "./sender.ts";
+import type { HttpRequestInfo } from "../../common/platform/http.ts";
+import type { HttpRequest, HttpResponse } from "../../common/platform/http_messages.ts";
+
+/** A request that matched an endpoint. */
+export interface Call {
+  readonly request: HttpRequest;
+  /** The decoded parameters of the endpoint's path. */
+  readonly params: Readonly<Record<string, string>>;
+  readonly sender: Sender;
+  readonly onDisconnect?: HttpRequestInfo["onDisconnect"];
+}
+
+/** One method and path, with its permissions and its handler. `Context` holds the handler's dependencies. */
+export interface Endpoint<Context = void> extends Routed {
+  /** The permissions that a sender needs. The node checks them before it calls any endpoint but a REST route. */
+  readonly needs: readonly Permission[];
+  /**
+   * If set, DESCRIBE on any one topic is accepted in place of the permissions in `needs`. The handler must then filter
+   * its response by the user's permissions.
+   */
+  readonly orAnyTopic?: true;
+  handle(call: Call, context: Context): HttpResponse | Promise<HttpResponse>;
+}
+
+/** Declares a GET endpoint. */
+export function get<Context>(
+  path: string,
+  needs: readonly Permission[],
+  handle: Endpoint<Context>["handle"],
+): Endpoint<Context> {
+  return { method: "GET", path, needs, handle };
+}
+
+/** Supplies endpoints with their context, so that a router can call them. */
+export function withContext<Context>(endpoints: readonly Endpoint<Context>[], context: Context): Endpoint[] {
+  return endpoints.map((endpoint) => ({ ...endpoint, handle: (call) => endpoint.handle(call, context) }));
+}
+
+/**
+ * Returns a handler that passes each request to its endpoint, or to `otherwise` if no endpoint has its path. The
+ * handler throws a {@link Problem} for an unsupported method.
+ */
+export function routerOf(
+  endpoints: readonly Endpoint[],
+  otherwise: (request: HttpRequest, sender: Sender) => HttpResponse | Promise<HttpResponse>,
+): SentHandler {
+  const match = matcherOf(endpoints);
+  return (request, { sender = anybody, onDisconnect }) => {
+    const found = match(request.method, pathOf(request.url));
+    if (found === null) return otherwise(request, sender);
+    const { entry, params, methods } = found;
+    if (entry !== null) return entry.handle({ request, params, sender, onDisconnect });
+    const detail = `the method ${request.method} is not supported here; expected ${methods.join(" or ")}`;
+    throw new Problem(405, detail, { headers: { allow: methods.join(", ") } });
+  };
+}
+
+/** The HTTP method and the path pattern of a route, such as `GET /topics/{topic}`. */
+interface Routed {
+  readonly method: string;
+  readonly path: string;
+}
+
+interface Match<Entry> {
+  /** The matching route; null if the path exists but does not support this method. */
+  readonly entry: Entry | null;
+  /** The decoded parameters of the entry's path. */
+  readonly params: Readonly<Record<string, string>>;
+  /** The methods that the path supports. */
+  readonly methods: readonly string[];
+}
+
+/**
+ * Returns a function that finds the route for a method and a path, or null for an unknown path. The percent-escapes in
+ * the path must be valid.
+ */
+export function matcherOf<Entry extends Routed>(
+  entries: readonly Entry[],
+): (method: string, path: string) => Match<Entry> | null {
+  const patterns = entries.map((entry) => {
+    const segments = entry.path.split("/").map((text, at) => ({ text, at }));
+    const isParam = ({ text }: Segment) => text.startsWith("{");
+    return {
+      entry,
+      length: segments.length,
+      // The last segments differ most often.
+      literals: segments.filter((one) => !isParam(one)).reverse(),
+      params: segments.filter(isParam).map(({ text, at }) => ({ text: text.slice(1, -1), at })),
+    };
+  });
+  const byLength = Map.groupBy(patterns, ({ length }) => length);
+  return (method, path) => {
+    const given = path.includes("%") ? path.split("/").map(decodeURIComponent) : path.split("/");
+    const wanted = method === "HEAD" ? "GET" : method;
+    const methods: string[] = [];
+    const params: Record<string, string> = {};
+    let entry: Entry | null = null;
+    for (const pattern of byLength.get(given.length) ?? []) {
+      if (!matches(pattern, given)) continue;
+      methods.push(pattern.entry.method);
+      if (entry !== null || pattern.entry.method !== wanted) continue;
+      entry = pattern.entry;
+      for (const { text, at } of pattern.params) params[text] = given[at]!;
+    }
+    return methods.length === 0 ? null : { entry, params, methods };
+  };
+}
+
+/** A literal or the name of a parameter, and its position in a path. */
+interface Segment {
+  readonly text: string;
+  readonly at: number;
+}
+
+function matches(
+  pattern: Record<"literals" | "params", readonly Segment[]>,
+  given: readonly string[],
+): boolean {
+  for (const { text, at } of pattern.literals) if (given[at] !== text) return false;
+  return pattern.params.every(({ at }) => given[at] !== "");
+}

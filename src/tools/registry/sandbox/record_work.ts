@@ -1,0 +1,80 @@
+/**
+ * Processes one key or value with a parsed schema. Both the sandboxed helper process (`JobRunner`) and the in-process
+ * fast path (`CheapWork`) use this code.
+ */
+
+import type { ByteReader } from "../../../common/core/bytes/byte_reader.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { editLossOf } from "../../../common/schemas/edit_loss.ts";
+import type { JsonOutput } from "../../../common/schemas/json_output.ts";
+import { MAX_JSON_BYTES, type Schema } from "../../../common/schemas/schema.ts";
+import { dataEncoderOf } from "../../../common/schemas/wire_format.ts";
+import type { Problem, RecordTask } from "./messages.ts";
+
+/** A job returns the results that it has when they have this size, so that their reader can keep up. */
+export const TURN_BYTES = 1024 * 1024;
+const MAX_MESSAGE_LENGTH = 2_000;
+
+/** Writes the result for one item. Throws if no result can be produced. */
+export type Work = (data: ByteReader, output: JsonOutput) => Problem | null;
+
+export function prepareOutput(output: JsonOutput, task: RecordTask): void {
+  output.maxBytes = task.kind === "decode" ? task.maxJsonBytes : MAX_JSON_BYTES;
+  output.purpose = task.kind === "inspect" ? "check" : "text";
+}
+
+/** Runs `work`. If it throws, discards its partial output and returns an "invalid" problem. */
+export function attempt(work: Work, data: ByteReader, output: JsonOutput): Problem | null {
+  const start = output.position;
+  try {
+    return work(data, output);
+  } catch (error) {
+    output.position = start;
+    return { kind: "invalid", text: reasonOf(error) };
+  }
+}
+
+/**
+ * Returns the function for a task. "decode" writes JSON, and "encode" reads JSON. "editLoss" writes nothing, and
+ * reports what a round trip through JSON would lose. "inspect" writes the name of the record type, and validates the
+ * data if `checksData` is set. `index` is the position of the schema in its job.
+ */
+export function workOf(task: RecordTask, schema: Schema, index = 0): Work {
+  const decode: Work = (data, output) => {
+    const remark = output.append(schema, data);
+    return remark &&
+      { kind: remark.isBreach ? "breach" : "remark", text: remark.text.slice(0, MAX_MESSAGE_LENGTH) };
+  };
+  if (task.kind === "decode") return decode;
+  if (task.kind === "editLoss") {
+    return (data) => {
+      const loss = editLossOf(schema, data.bytes.subarray(data.position, data.end));
+      return loss === null ? null : { kind: "remark", text: loss.slice(0, MAX_MESSAGE_LENGTH) };
+    };
+  }
+  if (task.kind === "encode") {
+    const encode = dataEncoderOf(schema, task.messages[index] ?? undefined);
+    return (json, output) => {
+      output.writeRaw(encode(decodeUtf8(json.bytes, json.position, json.end)));
+      return null;
+    };
+  }
+  return (data, output) => {
+    const start = output.position;
+    const bytes = data.bytes.subarray(data.position, data.end);
+    const problem = task.checksData ? decode(data, output) : null;
+    output.position = start;
+    output.writeRaw(encodeUtf8(`${schema.recordNameIn?.(bytes) ?? schema.recordName}`));
+    return problem;
+  };
+}
+
+/**
+ * Returns the message for a job's error. An error fails only its own job. That is true even for a stack overflow caused
+ * by a deeply nested schema.
+ */
+export function reasonOf(error: unknown): string {
+  if (error instanceof RangeError && /call stack/.test(error.message)) return "it is nested too deeply";
+  return messageOf(error).slice(0, MAX_MESSAGE_LENGTH);
+}
