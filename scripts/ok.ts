@@ -54,6 +54,7 @@ const programChecks: readonly Check[] = [
     "--check",
   ]),
   scriptCheck("lz77", "Run `deno run -A scripts/generate/lz77.ts`.", ["scripts/generate/lz77.ts", "--check"]),
+  scriptCheck("apis", "Run `deno run -A scripts/generate/apis.ts`.", ["scripts/generate/apis.ts", "--check"]),
   scriptCheck("documents", "Run `deno run -A scripts/generate/docs.ts`.", [
     "scripts/generate/docs.ts",
     "--check",

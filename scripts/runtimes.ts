@@ -3,14 +3,15 @@
  * PATH, so the one that runs this program is used.
  */
 
-import npm from "../package.json" with { type: "json" };
-
 /** The path of the Deno executable that runs this program. */
 export function denoPath(): string {
   return Deno.execPath();
 }
 
-/** The Bun version that everything is tested and compiled with. */
+/**
+ * The Bun version that everything is tested and compiled with. Bun 1.5.0 never finds the source files of a directory
+ * that it first read without a free file descriptor, and makes the executable 52 MB larger.
+ */
 export const BUN_VERSION = "1.4.5";
 
 /** Whether a command exists and succeeds. */
@@ -51,14 +52,4 @@ export function bunPath(): string {
   const path = Deno.env.get(variable) ?? findBun();
   Deno.env.set(variable, path);
   return path;
-}
-
-/** The words that start the newest Node that is tested. */
-export const NEWEST_NODE_COMMAND: readonly [string, ...string[]] = [...NPX, "-y", "node@26.15.1"];
-
-/** The words that start a Node as old as package.json allows: that of the PATH, or else npm's. */
-export function oldestNodeCommand(): readonly [string, ...string[]] {
-  const [oldest, major] = /(\d+)\.\d+/.exec(npm.engines.node)!;
-  const test = `process.exit(parseInt(process.versions.node) === ${major} ? 0 : 1)`;
-  return runs("node", ["-e", test]) ? ["node"] : [...NPX, "-y", `node@${oldest}`];
 }

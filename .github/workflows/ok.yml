@@ -14,12 +14,13 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
+      - uses: ./.github/actions/toolchains
       # For SeaweedFS, whose test fails without it.
       - uses: mamba-org/setup-micromamba@v3
       - uses: actions/cache@v5
         with:
-          key: installs-${{ matrix.job }}-${{ hashFiles('.ci/run', 'deno.lock', '**/pom.xml', 'tests/interop/secure/franz/*') }}
+          key: installs-${{ matrix.job }}-${{ hashFiles('.ci/run', 'deno.lock', '**/pom.xml', 'tests/interop/secure/franz/*', 'tests/interop/mirror/kfake/*', 'tests/interop/clients/.python-version') }}
           path: |
             node_modules
             ~/.cache/deno
@@ -48,8 +49,8 @@ jobs:
           path: my café
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
-      - run: npx -y deno@2.9.6 task verify
+          node-version: 26
+      - run: npx -y deno@2.9.10 task verify
         working-directory: my café
   # The gate runs Deno's bundle without compiling it. A compiled one is kept only when it passes the trial.
   deno-compile:
@@ -63,5 +64,5 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
-      - run: npx -y deno@2.9.6 task compile --with deno
+          node-version: 26
+      - run: npx -y deno@2.9.10 task compile --with deno

@@ -14,11 +14,14 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
       - run: >-
-          npx -y deno@2.9.6 task release "$GITHUB_REF_NAME"
+          npx -y deno@2.9.10 task release "$GITHUB_REF_NAME"
           "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v7
         with:
@@ -45,23 +48,23 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/download-artifact@v7
         with:
           name: release
           path: dist/release
       - name: The executable
-        run: chmod +x "$FILE" && npx -y deno@2.9.6 task trial "$FILE"
+        run: chmod +x "$FILE" && npx -y deno@2.9.10 task trial "$FILE"
       - name: The code signature
         if: matrix.file == 'sluice-darwin-arm64'
         run: codesign --verify --strict "$FILE"
       - name: The package for npm
         run: |
           npm install --global ./dist/release/sluice-[0-9]*.tgz
-          npx -y deno@2.9.6 task trial node "$(npm root --global)/sluice/src/package/sluice.js"
+          npx -y deno@2.9.10 task trial node "$(npm root --global)/sluice/src/package/sluice.js"
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.13"
+          python-version: "3.15"
       - name: The wheel
         run: |
           python -m pip install --no-index --find-links dist/release sluice-broker
@@ -73,7 +76,7 @@ jobs:
         if: runner.os == 'Linux'
         run: |
           sudo apt-get install -y ./dist/release/*_"$(dpkg --print-architecture)".deb
-          npx -y deno@2.9.6 task trial /usr/bin/sluice
+          npx -y deno@2.9.10 task trial /usr/bin/sluice
       - name: The executable for musl
         if: runner.os == 'Linux'
         run: |
@@ -107,10 +110,10 @@ jobs:
     steps:
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           check-latest: true
       # Trusted publishing needs npm 11.5.1 or later.
-      - run: npm install --global npm@12.0.2
+      - run: npm install --global npm@12.2.3
       - uses: actions/download-artifact@v7
         with:
           name: release

@@ -16,10 +16,10 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
       - id: pages
         uses: actions/configure-pages@v6
-      - run: npx -y deno@2.9.6 task site
+      - run: npx -y deno@2.9.10 task site
         env:
           SITE_BASE: ${{ steps.pages.outputs.base_path }}/
           SITE_SOURCES: ${{ github.server_url }}/${{ github.repository }}/blob/main

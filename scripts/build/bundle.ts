@@ -1,22 +1,12 @@
 /** Bundles Sluice's sources and libraries into a folder of JavaScript modules. */
 
-import { builtinModules, createRequire } from "node:module";
-import { dirname, join } from "node:path";
-import { brotliCompressSync } from "node:zlib";
+import { builtinModules } from "node:module";
+import { join } from "node:path";
 import { build, type Plugin } from "rolldown";
 import { esmExternalRequirePlugin } from "rolldown/plugins";
 import { root } from "../checks/check.ts";
 import { buildDashboard } from "./dashboard.ts";
 import { buildConstants } from "./sources.ts";
-
-/** What src/package/older_zstd.js imports. */
-const ZSTD = "sluice:zstd.wasm";
-
-function packedZstd(): string {
-  const folder = dirname(createRequire(import.meta.url).resolve("@bokuweb/zstd-wasm"));
-  const packed = brotliCompressSync(Deno.readFileSync(join(folder, "zstd.wasm")));
-  return `export default "${packed.toString("base64")}";`;
-}
 
 /** A plugin that supplies modules which are not files. `modules` has their texts by name. */
 function supplying(modules: Readonly<Record<string, string>>): Plugin {
@@ -30,6 +20,15 @@ function supplying(modules: Readonly<Record<string, string>>): Plugin {
   };
 }
 
+/**
+ * Nearly every command loads much of these two layers, which would otherwise be a hundred small files. The module that
+ * imports a JSON parser stays apart.
+ */
+const SHARED_FILES = [
+  { name: "core", test: /common[\\/]core[\\/](?!.*json_syntax)/ },
+  { name: "protocol", test: /common[\\/]protocol[\\/]/ },
+];
+
 interface BundleOptions {
   readonly folder: string;
   readonly plugins?: readonly Plugin[];
@@ -37,6 +36,8 @@ interface BundleOptions {
   readonly external?: readonly string[];
   /** More constants, as JavaScript by name. */
   readonly define?: Readonly<Record<string, string>>;
+  /** Whether it has the broker and the commands. Otherwise modules share a file only if they always load together. */
+  readonly isWholeProgram?: boolean;
 }
 
 /**
@@ -45,7 +46,7 @@ interface BundleOptions {
  */
 export async function bundle(
   entries: Readonly<Record<string, string>>,
-  { folder, plugins = [], define, external = [] }: BundleOptions,
+  { folder, plugins = [], define, external = [], isWholeProgram = false }: BundleOptions,
 ): Promise<void> {
   await buildDashboard();
   const names = Object.keys(entries);
@@ -64,10 +65,7 @@ export async function bundle(
     transform: { define: { ...await buildConstants(), ...define } },
     plugins: [
       esmExternalRequirePlugin({ external: [/^(node|bun):/, ...builtinModules] }),
-      supplying({
-        ...Object.fromEntries(names.map((name) => [`sluice:${name}`, entries[name]!])),
-        [ZSTD]: packedZstd(),
-      }),
+      supplying(Object.fromEntries(names.map((name) => [`sluice:${name}`, entries[name]!]))),
       ...plugins,
     ],
     onLog(_, { code, message }) {
@@ -79,6 +77,7 @@ export async function bundle(
       paths: (name) => builtinModules.includes(name) ? name.replace(/^(node:)?/, "node:") : name,
       entryFileNames: "[name].js",
       chunkFileNames: "[hash].js",
+      codeSplitting: isWholeProgram ? { groups: SHARED_FILES } : true,
       // Node prints the source line of an uncaught error, and stack traces need the real names.
       minify: "dce-only",
       comments: { legal: true, annotation: true, jsdoc: false },

@@ -57,6 +57,6 @@ async function copyAddon(folder: string, system: string | null): Promise<void> {
 
 /** Writes the bundle into `folder`, for `system` or else for this one. Throws when an import cannot be resolved. */
 export async function bundleForDeno(folder: string, system: string | null = null): Promise<void> {
-  await bundle({ main: ENTRY }, { folder });
+  await bundle({ main: ENTRY }, { folder, isWholeProgram: true });
   await copyAddon(folder, system);
 }

@@ -10,7 +10,7 @@ import type { Plugin } from "rolldown";
 const LOADER = `
 async function __loadPart(path) {
   const { process } = globalThis;
-  if (!process.features.require_module || "Bun" in globalThis) return await import(path);
+  if ("Bun" in globalThis) return await import(path);
   await null;
   return process.getBuiltinModule("node:module").createRequire(import.meta.url)(path);
 }

@@ -7,7 +7,7 @@ import { createRequire } from "node:module";
 import { taskArguments } from "../arguments.ts";
 import { exists, root } from "../checks/check.ts";
 import { formatted } from "../generate/generated_files.ts";
-import { withoutConfigDescriptions } from "./config_descriptions.ts";
+import { withoutDescriptions } from "./descriptions.ts";
 import { lateModules } from "./late_modules.ts";
 import { rareParts } from "./rare_parts.ts";
 import { DECLARATIONS, fingerprint } from "./sources.ts";
@@ -16,9 +16,9 @@ const FOLDER = "dist/package";
 /** Has the fingerprint of the sources of the last complete build. */
 const STAMP = "dist/package.stamp";
 
-/** The text of an entry point that also runs on the oldest Node. */
+/** The text of an entry point that exports what a source file does. */
 export function entryOf(source: string): string {
-  return `import "./src/package/older_node.js"; export * from "./${source}";`;
+  return `export * from "./${source}";`;
 }
 
 async function writeCode(): Promise<void> {
@@ -31,11 +31,16 @@ async function writeCode(): Promise<void> {
   // The client shares no file with the rest, so that it can be packed and bundled alone.
   await bundle({ client: client! }, {
     folder: `${root}${FOLDER}/client`,
-    plugins: [rareParts, withoutConfigDescriptions],
+    plugins: [rareParts, withoutDescriptions],
     // It only finds the command, which the client never starts. Users' bundlers would warn about it.
     define: { "import.meta.url": '""' },
   });
-  await bundle(others, { folder: `${root}${FOLDER}/sluice`, external: ["rolldown"], plugins: [lateModules] });
+  await bundle(others, {
+    folder: `${root}${FOLDER}/sluice`,
+    external: ["rolldown"],
+    plugins: [lateModules],
+    isWholeProgram: true,
+  });
 }
 
 async function writeDeclarations(): Promise<void> {

@@ -25,6 +25,8 @@ function hiddenImport(fileName: string, { name, instead }: typeof RARE_PARTS[num
 
 export const rareParts: Plugin = {
   name: "rare parts",
+  // This parser only adds a line and a column to an error, whose message on Node.js has the position anyway.
+  load: (id) => /[/\\]json_syntax\.ts$/.test(id) ? 'export const placeOfError = () => "";' : null,
   generateBundle(_, files) {
     const chunks = Object.values(files).filter((file) => file.type === "chunk");
     for (const { fileName, facadeModuleId, isDynamicEntry } of chunks) {

@@ -1,6 +1,6 @@
 /**
  * `deno task wheel`: compiles dist/sluice, and packs it with the pytest plugin of scripts/python into a wheel for this
- * system, in dist. Needs Python 3.
+ * system, in dist. Needs Python 3.15.
  */
 
 import type { Buffer } from "node:buffer";
@@ -40,9 +40,9 @@ export function wheelName(target: Target, tag = PLATFORM_TAGS[target]): string {
 
 function findPython(): string {
   const names = ["python3", "python", "py"];
-  const found = names.find((name) => runs(name, ["-c", "import sys; sys.exit(sys.version_info < (3,))"]));
+  const found = names.find((name) => runs(name, ["-c", "import sys; sys.exit(sys.version_info < (3, 15))"]));
   if (found === undefined) {
-    throw new Error(`cannot find Python 3; expected one of ${names.join(", ")} on the PATH`);
+    throw new Error(`cannot find Python 3.15 or later; expected one of ${names.join(", ")} on the PATH`);
   }
   return found;
 }

@@ -37,8 +37,9 @@ const modules =
 
 /** Where runtime APIs are allowed: at the seam, in the page, to load zlib, and outside of `src` and the simulator. */
 export function isSeam(path: string): boolean {
-  return path.startsWith("src/common/platform/adapters/") || path.startsWith("src/tools/http/dashboard/client/") ||
-    path === "src/common/records/compression/lazy_zlib.ts" || !/^(src|tests\/simulator)\//.test(path);
+  return path.startsWith("src/common/platform/adapters/") ||
+    path.startsWith("src/tools/http/dashboard/client/") ||
+    path === "src/common/records/compression/node_zlib.ts" || !/^(src|tests\/simulator)\//.test(path);
 }
 
 function isMemberName(node: ts.Identifier): boolean {

@@ -19,7 +19,7 @@ function textsIn(isWanted: (path: string) => boolean): Set<string> {
 }
 
 /** Code that acts on configs: src/common/config reads them, and acts only on variables. */
-const mayAct = (path: string) => /^src\/(?!config\/(?!sources\/file_variables))/.test(path);
+const mayAct = (path: string) => /^src\/(?!common\/config\/(?!sources\/file_variables))/.test(path);
 
 /** Tests that see what a config does. Those of the table and of reading configs name them for other reasons. */
 const maySeeEffects = (path: string) =>

@@ -1,9 +1,62 @@
 /** Which layer may import which. Change it together with the code that needs it, and say why in that commit. */
 
+interface Directory {
+  /** The layers in it, each in the folder of its name. A layer with the directory's own name is the rest of it. */
+  readonly holds: readonly string[];
+  readonly mayImport: readonly string[];
+}
+
+const libraries = ["common", "client", "manual"];
+const allButEntryPoints = [...libraries, "engine", "tools", "stream", "node"];
+
+/** The directories of src. No layer may import more than its directory may. */
+export const directories: Readonly<Record<string, Directory>> = {
+  common: {
+    holds: [
+      "core",
+      "platform",
+      "config",
+      "metrics",
+      "protocol",
+      "security",
+      "records",
+      "metadata",
+      "placement",
+      "schemas",
+    ],
+    mayImport: [],
+  },
+  manual: { holds: ["manual"], mayImport: [] },
+  client: { holds: ["client"], mayImport: ["common"] },
+  engine: {
+    holds: [
+      "log",
+      "tier",
+      "raft",
+      "gossip",
+      "quorum",
+      "controller",
+      "coordinator",
+      "server",
+      "broker",
+      "data_dir",
+    ],
+    mayImport: ["common", "client"],
+  },
+  tools: { holds: ["admin", "registry", "http", "access"], mayImport: libraries },
+  stream: { holds: ["stream"], mayImport: [...libraries, "tools"] },
+  node: {
+    holds: ["node", "mirror", "backup", "tier_recovery", "local_cluster"],
+    mayImport: [...libraries, "engine", "tools"],
+  },
+  cli: { holds: ["cli"], mayImport: allButEntryPoints },
+  package: { holds: ["package"], mayImport: allButEntryPoints },
+};
+
 const foundation = ["core", "platform", "config", "protocol", "security", "metrics"] as const;
 const storage = ["records", "log", "metadata", "client", "server"] as const;
 
-/** The folders of src, each with the folders it may import besides itself. */
+/** The layers, each with the others that it may import. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
   core: [],
   platform: ["core"],
@@ -17,9 +70,9 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   gossip: ["core"],
   metadata: ["core", "protocol"],
   log: ["core", "platform", "records"],
-  tier: ["core", "platform", "records", "log"],
+  tier: ["core", "platform", "security", "records", "log"],
   client: ["core", "platform", "protocol", "security", "records", "placement"],
-  "client/msk": [...foundation, "tier", "tier/cluster"],
+  "client/msk": foundation,
   server: foundation,
   placement: ["core"],
   schemas: ["core"],
@@ -28,16 +81,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   stream: ["core", "platform", "config", "schemas"],
   "stream/runtime": ["core", "platform", "protocol", "records", "client", "stream"],
   "stream/deploy": ["core", "platform", "protocol", "records", "client"],
-  admin: [
-    ...foundation,
-    "records",
-    "metadata",
-    "client",
-    "placement",
-    "schemas",
-    "registry",
-    "stream/deploy",
-  ],
+  admin: [...foundation, "records", "metadata", "client", "placement", "schemas", "registry"],
   quorum: [...foundation, ...storage, "raft", "gossip"],
   controller: [...foundation, ...storage, "raft", "gossip", "placement", "quorum"],
   broker: [...foundation, ...storage, "tier", "coordinator", "schemas"],
@@ -54,7 +98,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
   ],
   mirror: [...foundation, ...storage, "platform/adapters", "client/msk", "broker", "admin", "registry"],
   data_dir: [...foundation, ...storage, "raft", "quorum", "broker"],
-  "tier/cluster": [
+  "tier_recovery": [
     ...foundation,
     ...storage,
     "tier",
@@ -65,12 +109,25 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "registry",
     "data_dir",
   ],
+  backup: [
+    ...foundation,
+    ...storage,
+    "tier",
+    "tier_recovery",
+    "coordinator",
+    "controller",
+    "broker",
+    "data_dir",
+    "admin",
+    "mirror",
+    "registry",
+  ],
   node: [
     ...foundation,
     ...storage,
     "data_dir",
     "tier",
-    "tier/cluster",
+    "tier_recovery",
     "raft",
     "gossip",
     "coordinator",
@@ -105,7 +162,8 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "metadata",
     "data_dir",
     "tier",
-    "tier/cluster",
+    "tier_recovery",
+    "backup",
     "client",
     "client/msk",
     "placement",
@@ -155,7 +213,7 @@ export const frontEnds: readonly string[] = [
  * The administrative requests: `client/admin`, those of groups, and all messages but those of producers and consumers.
  */
 export const adminRequests =
-  /^src\/(client\/admin\/|client\/group\/group_admin\.ts|protocol\/messages\/(?!(0\d|1[0-4]|18)_)\d+_)/;
+  /^src\/(client\/admin\/|client\/group\/group_admin\.ts|common\/protocol\/messages\/(?!(0\d|1[0-4]|18)_)\d+_)/;
 
 /** The client's ways to read a partition and to store records, which HTTP reaches through `admin/records`. */
 export const recordRequests =
@@ -168,12 +226,18 @@ export const singleFetch = {
 };
 
 /** The code behind the operations on records, which HTTP reaches through `admin/records/operations.ts`. */
-export const recordWork = /^src\/admin\/records\/(send|search|search_topic|read_partition)\.ts$/;
+export const recordWork = /^src\/tools\/admin\/records\/(send|search|search_topic|read_partition)\.ts$/;
 
-/** The layer of a path inside src, such as `broker/handlers/00_produce.ts`; null when there is none. */
+/** The directory of src that holds a layer. */
+export function directoryOf(layer: string): string {
+  const [name] = layer.split("/");
+  return Object.keys(directories).find((one) => directories[one]!.holds.includes(name!))!;
+}
+
+/** The layer of a path inside src, such as `engine/broker/handlers/00_produce.ts`; null when there is none. */
 export function layerOf(path: string): string | null {
-  const folders = path.split("/").slice(0, -1);
-  // A layer may be within another one.
-  const found = [folders.slice(0, 2).join("/"), folders[0] ?? ""].find((one) => Object.hasOwn(layers, one));
-  return found ?? null;
+  const [directory = "", ...rest] = path.split("/").slice(0, -1);
+  // A layer is a directory of src, a folder of one, or a folder within another layer.
+  const candidates = [rest.slice(0, 2).join("/"), `${directory}/${rest[0]}`, rest[0] ?? "", directory];
+  return candidates.find((one) => Object.hasOwn(layers, one) && directoryOf(one) === directory) ?? null;
 }

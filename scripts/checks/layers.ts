@@ -5,6 +5,8 @@ import ts from "typescript";
 import type { Check, Outcome, Problem } from "./check.ts";
 import {
   adminRequests,
+  directories,
+  directoryOf,
   frontEnds,
   layerOf,
   layers,
@@ -79,7 +81,7 @@ export function importProblem({ from, to, typeOnly }: Import): string | null {
   if (!inSrc(from)) return null;
   if (!inSrc(to)) return `src imports ${to}, which does not ship`;
   if (isHandler(from) && isHandler(to)) return `a handler imports another one (${to})`;
-  if (to === "src/engine/broker/context.ts" && !/^src\/broker\/(handlers\/|broker\.ts)/.test(from)) {
+  if (to === "src/engine/broker/context.ts" && !/^src\/engine\/broker\/(handlers\/|broker\.ts)/.test(from)) {
     return "only handlers get the whole BrokerContext; declare the parts that this file uses";
   }
   const command = commandOf(to);
@@ -98,6 +100,10 @@ export function importProblem({ from, to, typeOnly }: Import): string | null {
     return `handles fetch responses itself (${to}); use RangeReader`;
   }
   if (fromLayer === null || toLayer === null || fromLayer === toLayer) return null;
+  const [fromDirectory, toDirectory] = [directoryOf(fromLayer), directoryOf(toLayer)];
+  if (fromDirectory !== toDirectory && !directories[fromDirectory]!.mayImport.includes(toDirectory)) {
+    return `${fromDirectory} imports ${toDirectory} (${to})`;
+  }
   if (layers[fromLayer]?.includes(toLayer)) return null;
   return `${fromLayer} imports ${toLayer} (${to})`;
 }
@@ -175,7 +181,10 @@ function run(): Outcome {
     if (inSrc(path) && layer(path) === null) problems.push({ at: path, message: "is in no known layer" });
     imports.push(...importsOf(path, file));
     for (const at of registryChangesIn(path, file)) {
-      problems.push({ at, message: "changes a schema registry itself; use a plan of src/tools/admin/schemas" });
+      problems.push({
+        at,
+        message: "changes a schema registry itself; use a plan of src/tools/admin/schemas",
+      });
     }
   }
   for (const one of imports) {

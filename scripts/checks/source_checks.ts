@@ -11,7 +11,6 @@ import { configUseCheck } from "./config_use.ts";
 import { exportCheck } from "./exports.ts";
 import { floatingPromiseCheck } from "./floating_promises.ts";
 import { layerCheck } from "./layers.ts";
-import { oldestRuntimeCheck } from "./oldest_runtime.ts";
 import { terminologyCheck } from "./terminology.ts";
 
 const CHECKS: readonly Check[] = [
@@ -20,7 +19,6 @@ const CHECKS: readonly Check[] = [
   bannedApiCheck,
   configUseCheck,
   floatingPromiseCheck,
-  oldestRuntimeCheck,
   terminologyCheck,
 ];
 

@@ -3,11 +3,11 @@
 ARG BASE=debian:bookworm-slim
 
 # Bun's executable is the one that the tests run. Its compiler builds for the other processor without emulation.
-FROM --platform=$BUILDPLATFORM node:22-bookworm-slim AS build
+FROM --platform=$BUILDPLATFORM node:26-bookworm-slim AS build
 ARG TARGETARCH
 WORKDIR /build
 COPY . .
-RUN npx -y deno@2.9.6 task compile --with bun --output /sluice \
+RUN npx -y deno@2.9.10 task compile --with bun --output /sluice \
   --target "linux-$(echo "${TARGETARCH:-$(dpkg --print-architecture)}" | sed s/amd64/x64/)"
 
 # The health checks of compose files often use nc.

@@ -2,7 +2,7 @@
 
 import { catalog } from "../../src/cli/catalog.ts";
 import type { Group, Leaf } from "../../src/cli/command_tree.ts";
-import { optionDescription, usageWords } from "../../src/cli/help/command_help.ts";
+import { optionDescription, usageWords } from "../../src/cli/help/print_help.ts";
 import { docsOf, type OptionDocs, plainText } from "../../src/cli/shared/parser_docs.ts";
 
 const HEAD = `<!-- deno-fmt-ignore-file -->

@@ -12,7 +12,7 @@ const SECTION = /(?<=<!-- generated: tagged fields -->\n).*(?=<!-- end of genera
 function extensionsIn(source: string): string[] {
   const all = (pattern: RegExp, text = source) => Array.from(text.matchAll(pattern), (match) => match[1]!);
   const apis = all(/\bapi\(\s*\d{4,},\s*"(\w+)"/g);
-  const files = all(/["`/](\.sluice_[a-z_]+)/g);
+  const files = all(/["`/](\.sluice_[a-z_]+-?)/g);
   const markers = source.includes("markedEmptyBatch(") ? all(/MARK\w* = (0x\w+)/g) : [];
   const brokers = source.includes("brokerConfigs(") ? all(/RESOURCE = (-\d+)/g) : [];
   const configs = brokers.length === 0 ? [] : [
@@ -24,7 +24,7 @@ function extensionsIn(source: string): string[] {
 
 /** Returns the extensions of some source files that no table cell of the page begins with. */
 export function omittedExtensions(sources: readonly string[], page: string): string[] {
-  const described = new Set(page.match(/(?<=\| `)[^`/]+/g));
+  const described = new Set(page.match(/(?<=\| `)[^`/]+/g)?.map((name) => name.replace(/-ID$/, "-")));
   return [...new Set(sources.flatMap(extensionsIn))].filter((name) => !described.has(name));
 }
 

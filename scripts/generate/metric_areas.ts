@@ -2,6 +2,7 @@
 
 import {
   applicationMetrics,
+  backupMetrics,
   groupTotalMetrics,
   replicationMetrics,
   transactionMetrics,
@@ -32,6 +33,7 @@ export const metricAreas: readonly (readonly [string, readonly Metric[]])[] = [
   ["Share groups", shareMetrics],
   ["Transactions", transactionMetrics],
   ["Mirrors", mirrorMetrics],
+  ["Backups", backupMetrics],
   ["Stream applications", applicationMetrics],
   ["Metadata quorum", catalog.quorumMetrics],
   ["Certificates", catalog.certificateMetrics],

@@ -1,4 +1,4 @@
-/** Writes the tables of log recovery into ARCHITECTURE.md. */
+/** Writes the tables of log recovery into the README beside its code. */
 
 import {
   ACTIONS,
@@ -11,7 +11,7 @@ import {
 import { root } from "../checks/check.ts";
 import { formatted } from "./generated_files.ts";
 
-const PATH = ".github/ARCHITECTURE.md";
+const PATH = "src/engine/log/recovery/README.md";
 const SECTION = /(?<=<!-- generated: recovery tables -->\n).*(?=<!-- end of generated text -->)/s;
 
 const TABLES = {
@@ -23,7 +23,7 @@ const TABLES = {
 
 export function withRecoveryTables(): Promise<Map<string, string>> {
   const lines = Object.entries(TABLES).flatMap(([title, rows]) => [
-    `\n### ${title}\n`,
+    `\n## ${title}\n`,
     "| case | found | action | fault |",
     "| - | - | - | - |",
     ...rows.map(({ name, found, action, fault }) =>

@@ -1,4 +1,4 @@
-// Records golden files from a real Apache Kafka into tests/golden. Needs a JDK (17 or newer) and Maven.
+// Records golden files from a real Apache Kafka into tests/golden. Needs JDK 25 and Maven 3.10.
 //
 //   deno run -A scripts/golden/capture.ts [configs] [data] [messages] [wire] [cluster] [rights] [odd] [records] [streams] [groups] [segments] [security]     (no argument: all of them)
 

@@ -58,7 +58,7 @@ const checkpoint = [
   '}, { nullable: "0+", default: null, tag: OWN_TAGS }),',
 ];
 const epochs = [
-  "/** Sluice extension: the latest leader epochs of the state's log (coordinator/share/shorter_log.ts). */",
+  "/** Sluice extension: the latest leader epochs of the state's log (coordinator/share/state_shard.ts). */",
   'epochs: array("0+", { epoch: int32("0+"), startOffset: int64("0+") }, { tag: OWN_TAGS + 1 }),',
 ];
 const retryAt = [

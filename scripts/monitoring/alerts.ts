@@ -274,6 +274,17 @@ const groups: Readonly<Record<string, readonly Alert[]>> = {
       description: 'The copy is falling behind. "sluice mirror status" shows the cause.',
     },
   ],
+  "sluice-backups": [
+    {
+      name: "SluiceBackupsStopped",
+      expr: "max by (job) (sluice_backup_overdue) > 0",
+      lasts: "5m",
+      severity: "warning",
+      summary: "The backups of the cluster have stopped",
+      description:
+        '"sluice doctor" shows the time of the last one. Look at the output of "sluice backup create".',
+    },
+  ],
   "sluice-process": [
     {
       name: "SluiceEventLoopLate",

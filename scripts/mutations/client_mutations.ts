@@ -23,6 +23,13 @@ const sending: readonly Mutation[] = [
     replace: "",
   },
   {
+    name: "client: send an aborted record whose batch was split before it left",
+    in: "ProducerBatch.split",
+    find: "batch.wasSent = this.wasSent;",
+    replace: "batch.wasSent = true;",
+    exactly: ["partition", "pause"],
+  },
+  {
     name: "client: keep the caller's bytes while a record waits",
     in: "RecordSender.#store",
     find: "snapshotOf(records ?? given)",

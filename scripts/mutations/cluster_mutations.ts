@@ -260,7 +260,7 @@ const replication: readonly Mutation[] = [
     seconds: 15,
     seeds: 100,
     in: "LogRepairs.cut",
-    find: "log.integrity.stale === null",
+    find: "data.divergingEpoch.epoch < 0",
     replace: "false",
   },
   {
@@ -299,7 +299,7 @@ const replication: readonly Mutation[] = [
     in: "registrationRecords",
     find: "restartedWithoutLoss(before, request.previousBrokerEpoch)",
     replace: "request.previousBrokerEpoch >= 0",
-    and: [{ in: "LogRepair.onOpened", find: "integrity.isEndProven = false;", replace: "" }],
+    and: [{ in: "openedHealth", find: "isEndProven: false", replace: "isEndProven: health.isEndProven" }],
   },
   {
     name: "replication: follow no log start",

@@ -64,6 +64,7 @@ const disks: readonly Mutation[] = [
   },
   {
     name: "forget to sync the directory of a new segment",
+    exactly: ["power-cut", "crash-after-answer"],
     in: "LogFlusher.#syncSegments",
     find: "await this.syncDirectories();",
     replace: "",
@@ -102,11 +103,11 @@ const disks: readonly Mutation[] = [
   },
   {
     name: "acknowledge before the append",
-    in: "tryAppend",
+    in: "ProducedBatch.#tryAppend",
     find:
-      "const result = staged ?? partition.append(offer.records, { guard: offer.guard, checked: offer.checked });",
+      "const result = staged ?? partition.append(this.records, { guard: this.guard, checked: this.checked });",
     replace: "const { logEndOffset, logStartOffset } = partition.log; " +
-      "if (!staged) void broker.platform.timers.sleep(1).then(() => partition.append(offer.records.slice())); " +
+      "if (!staged) void this.broker.platform.timers.sleep(1).then(() => partition.append(this.records.slice())); " +
       "const result = staged ?? { error: null, baseOffset: logEndOffset, lastOffset: logEndOffset - 1, logAppendTimeMs: -1, " +
       "logStartOffset, duplicate: false } as AppendResult;",
   },
@@ -215,7 +216,7 @@ const disks: readonly Mutation[] = [
     name: "give a producer id twice",
     // A single node requests a second block only after an election, which skips blocks.
     nodes: "3",
-    in: "allocateProducerIdsHandler",
+    in: "allocateProducerIdsApi",
     find: "producerIdStart + BLOCK_SIZE",
     replace: "producerIdStart",
   },
@@ -243,7 +244,7 @@ const disks: readonly Mutation[] = [
   },
   {
     name: "serve from memory beyond the high watermark",
-    in: "LogTail.slice",
+    in: "LogTail.#findSlice",
     find: "batchesEnd(first, from, maxBytes, upTo)",
     replace: "batchesEnd(first, from, maxBytes, Infinity)",
   },
@@ -292,9 +293,8 @@ const upkeep: readonly Mutation[] = [
   },
   {
     name: "producers: save only the last batch",
-    exactly: ["kill", "slow-disk"],
-    seconds: 60,
-    seeds: 100,
+    exactly: ["partition", "restart"],
+    seconds: 30,
     in: "ProducerEntry.writeTo",
     find: "ONLY_MARKERS : this.batches",
     replace: "ONLY_MARKERS : this.batches.slice(-1)",
@@ -313,15 +313,23 @@ const upkeep: readonly Mutation[] = [
   },
   {
     name: "delete records: save no log start offset",
-    in: "deleteRecordsHandler",
+    in: "deleteRecordsApi",
     find: "if (yield* waitFor(broker.replicas.saveLogStartOffsets(deleted))) return { topics };",
     replace: "return { topics };",
+    // The log's inventory records a trim too.
+    and: [{
+      in: "decideStart",
+      find: "Math.max(saved.logStartOffset, trimmedTo)",
+      replace: "saved.logStartOffset",
+    }],
   },
 ];
 
 const groups: readonly Mutation[] = [
   {
     name: "groups: hand out assignments before they are in the log",
+    exactly: ["slow-disk", "power-cut"],
+    seconds: 20,
     in: "persistAssignments",
     find: "group.assignmentAppendId = appendId",
     replace: "onAssignmentsSettled(shard, group, assignments, ErrorCode.NONE)",
@@ -434,20 +442,23 @@ const replicas: readonly Mutation[] = [
   },
   {
     name: "replication: leave out of a session what has grown (KIP-227)",
-    in: "SessionLink.onReadable",
-    find: "this.#links.change(this.#wanted);",
+    in: "FetchedPartition.onReadable",
+    find: "session.change(this);",
     replace: "",
   },
   {
     name: "replication: remember where a session began to fetch (KIP-227)",
-    in: "name",
-    find: "known.fetchOffset = one.fetchOffset;",
-    replace: "",
+    in: "FetchedPartition.update",
+    find: "this.fetchOffset = requested.fetchOffset;",
+    replace: "if (this.fetchOffset < 0) this.fetchOffset = requested.fetchOffset;",
   },
   {
     name: "replication: leave out of a session what found no room (KIP-227)",
+    exactly: ["kill"],
+    seconds: 5,
+    nodes: "3",
     in: "RoundBuilder.#keepInMind",
-    find: "links.change(wanted);",
+    find: "session.change(wanted);",
     replace: "return;",
   },
   {

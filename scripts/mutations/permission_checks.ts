@@ -35,7 +35,7 @@ const CHECK = new RegExp(
   ].map(({ source }) => source).join("|"),
   "g",
 );
-const RULES_FILE = "src/node/http/local_authorization/rules.ts";
+const RULES_FILE = "src/engine/server/access/local_rules.ts";
 
 /** Returns each check as `FILE:LINE:COLUMN`. */
 function findChecks(): string[] {
@@ -154,9 +154,10 @@ await import("../../tests/unit/node/http/every_rule_test.ts");
 await import("../../tests/integration/security/every_api_test.ts");
 await import("../../tests/integration/security/every_route_test.ts");
 await import("../../tests/integration/security/conditional_checks_test.ts");
+await import("../../tests/integration/security/waiting_requests_test.ts");
 
 Deno.test("the tests notice each disabled check", () => {
-  const groups = Map.groupBy(checks, (check) => check.split("/", 2).join("/"));
+  const groups = Map.groupBy(checks, (check) => check.split("/", 3).join("/"));
   for (const [name, all] of groups.set("checks of rules, by API", [...checksOfRules])) {
     console.log(`${name}: ${all.filter((one) => noticed.has(one)).length} of ${all.length}`);
   }

@@ -23,7 +23,7 @@ License-Expression: MIT
 License-File: LICENSE
 Classifier: Framework :: Pytest
 Classifier: Typing :: Typed
-Requires-Python: >=3.10
+Requires-Python: >=3.15
 Description-Content-Type: text/markdown
 
 """

@@ -56,5 +56,5 @@ export function currentCommit(): string {
 
 /** Resolves after a whole iteration of the real event loop, in which an import or a hash can make progress. */
 export function nextIteration(): Promise<void> {
-  return new Promise(setImmediate);
+  return new Promise((resolve) => setImmediate(resolve));
 }

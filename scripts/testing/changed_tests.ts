@@ -11,7 +11,7 @@ const WHOLE_NODE = ["tests/harness/sluice_command.ts", "src/node/node.ts"];
 /** What stands for all tests that run whole nodes, which take a quarter of an hour. */
 const SAMPLE = ["integration/protocol/protocol", "integration/protocol/produce", "integration/cli/tail"];
 
-/** The tests of whole nodes that judge an area, by the beginning of its paths below `src`. The first row counts. */
+/** The tests of whole nodes that judge an area, by the beginning of its paths from the layer on. The first row counts. */
 const JUDGES: readonly (readonly [area: RegExp, tests: readonly string[]])[] = [
   [/^cli\/work\//, ["integration/client/work"]],
   [/^(broker\/shares|coordinator\/share|client\/share)\//, [
@@ -59,7 +59,8 @@ const testPath = (name: string) => `tests/${name}_test.ts`;
 /** The paths of the tests that judge the area of a file. */
 function judgesOf(path: string): readonly string[] {
   if (!path.startsWith("src/")) return [];
-  return JUDGES.find(([area]) => area.test(path.slice("src/".length)))?.[1].map(testPath) ?? [];
+  const inLayer = path.replace(/^src\/(common\/|engine\/|tools\/|node\/(?=local_cluster))?/, "");
+  return JUDGES.find(([area]) => area.test(inLayer))?.[1].map(testPath) ?? [];
 }
 
 /** The paths of all tests that the tables here name. */

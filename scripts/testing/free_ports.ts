@@ -1,10 +1,13 @@
 /**
  * Ports for programs that must be told where to listen, or that keep their port while they are down. Linux gives any
- * port from 32768 on to whoever asks for a free one, also one that a program has just left. These are below.
+ * port from 32768 on to whoever asks for a free one, also one that a program has just left. These are below those, and
+ * below the ports of a demo cluster.
  */
 
+import { NODE_PORTS } from "../../src/node/local_cluster/node_settings.ts";
+
 const FIRST_PORT = 10_000;
-const END_PORT = 32_768;
+const END_PORT = NODE_PORTS.first;
 /** Tests run in several processes at the same time: each begins at a place of its own. */
 const PORTS_PER_PROCESS = 32;
 

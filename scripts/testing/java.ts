@@ -52,7 +52,9 @@ export function smallJvm(classPath: string, heapMb = 256): string[] {
   const flags = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"];
   // Verifying Kafka's classes takes a fifth of a tool's time.
   const unverified = ["-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"];
-  return [`-Xmx${heapMb}m`, ...flags, ...unverified, "-cp", classPath];
+  // Kafka's codecs load native libraries, and some of its dependencies use Unsafe. The JVM would warn about both.
+  const allowed = ["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"];
+  return [`-Xmx${heapMb}m`, ...flags, ...unverified, ...allowed, "-cp", classPath];
 }
 
 /** Compiles a source file, and returns the class path with its classes. */

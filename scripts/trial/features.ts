@@ -106,14 +106,14 @@ async function registry({ session, bootstrap }: Bench): Promise<void> {
   await run("schema check order.proto-value next.proto");
   if (IS_EMULATED) return;
   // Only the limit of memory ends this record's job; the next record needs a new helper.
-  session.write("nulls.avsc", '{"type":"array","items":"null"}');
-  await run("produce nulls --format json", '{"valueBase64":"gKDZ5h0="}\n{"valueBase64":"AgA="}\n');
+  session.write("empty.avsc", '{"type":"array","items":{"type":"record","name":"Empty","fields":[]}}');
+  await run("produce empty --format json", '{"valueBase64":"gKDZ5h0="}\n{"valueBase64":"AgA="}\n');
   const env = { SLUICE_SCHEMA_JOB_MAX_MEMORY_BYTES: "48MiB", SLUICE_SCHEMA_JOB_MAX_MS: "60s" };
   const shown = await session.run(
-    `consume nulls --exit --value-as nulls.avsc --format json -b ${bootstrap} --timeout ${TIMEOUT}`,
+    `consume empty --exit --value-as empty.avsc --format json -b ${bootstrap} --timeout ${TIMEOUT}`,
     { env },
   );
-  assert.match(shown, /schema.job.max.memory.bytes.*\n.*"decodedValue":\[null\]/);
+  assert.match(shown, /schema.job.max.memory.bytes.*\n.*"decodedValue":\[\{\}\]/);
 }
 
 async function folderAsStore({ session, run }: Bench): Promise<void> {

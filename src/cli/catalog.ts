@@ -7,30 +7,35 @@ import type { Command } from "./command.ts";
 import type { Group, Leaf } from "./command_tree.ts";
 import type { Layout } from "./operation_command.ts";
 
-/** Declares a command whose module exports it as `<name>Command`, for example `listCommand`. */
+type ExportOf<Name> = Name extends `${infer First}-${infer Rest}` ? `${First}${Capitalize<Rest>}Command`
+  : `${Name & string}Command`;
+
+/** Declares a command whose module exports it as `<name>Command`, for example `listCommand` or `canStopCommand`. */
 function command<Name extends string>(
   name: Name,
   brief: string,
-  load: () => Promise<Readonly<Record<`${Name}Command`, Command>>>,
+  load: () => Promise<Readonly<Record<ExportOf<Name>, Command>>>,
 ): Leaf {
-  return { name, brief, load: async () => (await load())[`${name}Command`] };
+  const exported = `${name.replace(/-(.)/, (_, letter) => letter.toUpperCase())}Command` as ExportOf<Name>;
+  return { name, brief, load: async () => (await load())[exported] };
 }
 
 /**
  * Declares a command that is generated from an admin operation. The operation defines its arguments and flags. Without
- * a `layout`, it also defines the output columns.
+ * a `table`, it also defines the output columns.
  */
 function operation<Output, Item>(
   name: string,
   brief: string,
   load: () => Promise<AnyOperation & { readonly output?: Schema<Output> | undefined }>,
   examples: Command["examples"],
-  layout?: Layout<Output, Item>,
+  table?: Layout<Output, Item>,
 ): Leaf {
   return {
     name,
     brief,
-    load: async () => (await import("./operation_command.ts")).commandOf(await load(), examples, layout),
+    load: async () =>
+      (await import("./operation_command.ts")).commandOf(await load(), { examples, ...table && { table } }),
   };
 }
 
@@ -68,6 +73,7 @@ export const catalog: Group = {
       command("analyze", "Show write rates and batch sizes", () => import("./topic/analyze.ts")),
       command("alter", "Change configs or add partitions", () => import("./topic/alter.ts")),
       command("delete", "Delete topics with all their records", () => import("./topic/delete.ts")),
+      command("undelete", "Bring back a deleted topic", () => import("./topic/undelete.ts")),
       command("trim", "Remove old records", () => import("./topic/trim.ts")),
       operation(
         "clean",
@@ -75,11 +81,7 @@ export const catalog: Group = {
         async () => (await import("../tools/admin/test_controls/clean_topic.ts")).cleanTopic,
         [["sluice topic clean prices", "Keep only the newest value of each key"]],
       ),
-      {
-        name: "accept-loss",
-        brief: "Accept the loss of corrupt records",
-        load: async () => (await import("./topic/accept_loss.ts")).acceptLossCommand,
-      },
+      command("accept-loss", "Accept the loss of corrupt records", () => import("./topic/accept_loss.ts")),
     ]),
     command("produce", "Send lines or JSON as records", () => import("./produce/command.ts")),
     command("consume", "Print the records of topics", () => import("./consume/command.ts")),
@@ -94,11 +96,11 @@ export const catalog: Group = {
         () => import("./group/reset.ts"),
       ),
       command("delete", "Delete groups without members", () => import("./group/delete.ts")),
-      {
-        name: "remove-member",
-        brief: "Remove members from a group, such as killed consumers",
-        load: async () => (await import("./group/remove_member.ts")).removeMemberCommand,
-      },
+      command(
+        "remove-member",
+        "Remove members from a group, such as killed consumers",
+        () => import("./group/remove_member.ts"),
+      ),
       operation(
         "redrive",
         "Requeue the dead-letter records of a share group",
@@ -106,6 +108,7 @@ export const catalog: Group = {
         [
           ["sluice group redrive workers --dry-run", "Count the dead letters that were not redriven yet"],
           ["sluice group redrive workers --limit 10", "Send ten of them back"],
+          ["sluice group redrive workers --job jobs-0@7", "Send only this dead job back"],
         ],
       ),
       operation(
@@ -141,6 +144,12 @@ export const catalog: Group = {
       command("clone", "Create a group with the offsets of another", () => import("./group/transfer.ts")),
       command("export", "Print the committed offsets of groups", () => import("./group/transfer.ts")),
       command("import", "Import exported offsets", () => import("./group/transfer.ts")),
+    ]),
+    group("backup", "Back up a running cluster, and restore it or one topic", [
+      command("create", "Add a restore point to a directory or a bucket", () => import("./backup/create.ts")),
+      command("list", "List the restore points", () => import("./backup/list.ts")),
+      command("verify", "Read the whole backup, and check every batch", () => import("./backup/list.ts")),
+      command("restore", "Restore the cluster or one topic", () => import("./backup/restore.ts")),
     ]),
     group("mirror", "Copy topics from another cluster, with the same offsets", [
       command("create", "Start mirroring a Kafka or Sluice cluster", () => import("./mirror/create.ts")),
@@ -186,9 +195,9 @@ export const catalog: Group = {
       command("import", "Register exported schemas with their ids", () => import("./schema/transfer.ts")),
     ]),
     group("config", "Show and set the configs of topics, brokers and groups", [
-      command("list", "List configs, and where their values come from", () => import("./config/list.ts")),
-      command("get", "Print the value of one config", () => import("./config/list.ts")),
-      command("set", "Set configs, or reset them to their defaults", () => import("./config/set.ts")),
+      command("list", "List configs, and where their values come from", () => import("./admin/config.ts")),
+      command("get", "Print the value of one config", () => import("./admin/config.ts")),
+      command("set", "Set configs, or reset them to their defaults", () => import("./admin/config.ts")),
     ]),
     command(
       "apply",
@@ -197,7 +206,7 @@ export const catalog: Group = {
     ),
     command("export", "Print a cluster's settings as a file for apply", () => import("./apply/command.ts")),
     group("user", "Create, list and delete users, and set their passwords", [
-      command("create", "Create a user who authenticates with a password", () => import("./user/create.ts")),
+      command("create", "Create a user who authenticates with a password", () => import("./admin/user.ts")),
       operation(
         "list",
         "List the users of a cluster",
@@ -206,12 +215,12 @@ export const catalog: Group = {
         {
           rows: ({ users }) => users,
           columns: {
-            USER: (one) => one.name,
+            USER: "name",
             MECHANISMS: (one) => one.mechanisms.map(({ name }) => name).join(","),
           },
         },
       ),
-      command("password", "Change the password of a user", () => import("./user/password.ts")),
+      command("password", "Change the password of a user", () => import("./admin/user.ts")),
       operation(
         "delete",
         "Delete a user",
@@ -233,9 +242,9 @@ export const catalog: Group = {
       command("abort", "Abort open or hanging transactions", () => import("./transaction/abort.ts")),
     ]),
     group("acl", "Manage permissions (ACLs)", [
-      command("list", "List ACLs", () => import("./acl/list.ts")),
-      command("add", "Allow or deny operations to a user", () => import("./acl/add.ts")),
-      command("remove", "Remove ACLs", () => import("./acl/remove.ts")),
+      command("list", "List ACLs", () => import("./admin/acl.ts")),
+      command("add", "Allow or deny operations to a user", () => import("./admin/acl.ts")),
+      command("remove", "Remove ACLs", () => import("./admin/acl.ts")),
       operation(
         "explain",
         "Show what a user may do, or who may use a resource",
@@ -250,10 +259,10 @@ export const catalog: Group = {
       command(
         "list",
         "List the quotas of users, client ids and addresses",
-        () => import("./quota/list.ts"),
+        () => import("./admin/quota.ts"),
       ),
-      command("add", "Set quotas", () => import("./quota/add.ts")),
-      command("remove", "Remove quotas", () => import("./quota/remove.ts")),
+      command("add", "Set quotas", () => import("./admin/quota.ts")),
+      command("remove", "Remove quotas", () => import("./admin/quota.ts")),
     ]),
     group("cluster", "Show and manage a cluster: state, quorum, replicas, leaders, brokers", [
       command(
@@ -274,11 +283,11 @@ export const catalog: Group = {
         () => import("./cluster/disks.ts"),
       ),
       command("elect", "Elect leaders of partitions", () => import("./cluster/elect.ts")),
-      {
-        name: "can-stop",
-        brief: "Check whether a node can be stopped safely",
-        load: async () => (await import("./cluster/can_stop.ts")).canStopCommand,
-      },
+      command(
+        "can-stop",
+        "Check whether a node can be stopped safely",
+        () => import("./cluster/can_stop.ts"),
+      ),
       command("drain", "Move all replicas off a broker", () => import("./cluster/drain.ts")),
       command("remove", "Decommission a node: remove it permanently", () => import("./cluster/remove.ts")),
       command(
@@ -309,9 +318,9 @@ export const catalog: Group = {
         {
           rows: (features) => features,
           columns: {
-            FEATURE: (one) => one.name,
-            LEVEL: (one) => one.level,
-            SUPPORTED: (one) => one.supportedLevel,
+            FEATURE: "name",
+            LEVEL: "level",
+            SUPPORTED: "supportedLevel",
           },
         },
       ),
@@ -325,11 +334,11 @@ export const catalog: Group = {
         "Delete all topics, groups and schemas of a test cluster",
         () => import("./cluster/reset.ts"),
       ),
-      {
-        name: "log-level",
-        brief: "Show or set the log level of running brokers",
-        load: async () => (await import("./cluster/log_level.ts")).logLevelCommand,
-      },
+      command(
+        "log-level",
+        "Show or set the log level of running brokers",
+        () => import("./cluster/log_level.ts"),
+      ),
     ]),
     command(
       "certificate",
@@ -369,15 +378,15 @@ export const catalog: Group = {
       command(
         "list",
         "List the deployed applications and their status",
-        () => import("./stream/deployed/list.ts"),
+        () => import("./stream/deployed/manage.ts"),
       ),
       command("logs", "Print the logs of a deployed application", () => import("./stream/deployed/logs.ts")),
-      command("pause", "Pause a deployed application", () => import("./stream/deployed/change.ts")),
-      command("resume", "Resume a paused application", () => import("./stream/deployed/change.ts")),
+      command("pause", "Pause a deployed application", () => import("./stream/deployed/manage.ts")),
+      command("resume", "Resume a paused application", () => import("./stream/deployed/manage.ts")),
       command(
         "remove",
         "Stop and remove a deployed application",
-        () => import("./stream/deployed/change.ts"),
+        () => import("./stream/deployed/manage.ts"),
       ),
     ]),
     command(
@@ -424,8 +433,8 @@ export const catalog: Group = {
       command("remove", "Remove a context", () => import("./contexts/context_command.ts")),
     ]),
     group("fault", "Make the requests of clients fail on a test broker", [
-      command("add", "Add a rule that fails or delays requests", () => import("./fault/add.ts")),
-      command("list", "List the rules and their hits", () => import("./fault/list.ts")),
+      command("add", "Add a rule that fails or delays requests", () => import("./admin/fault.ts")),
+      command("list", "List the rules and their hits", () => import("./admin/fault.ts")),
       operation(
         "remove",
         "Remove a rule",

@@ -3,9 +3,11 @@
 import { merge, object } from "@optique/core/constructs";
 import type { Message } from "@optique/core/message";
 import type { InferValue, Parser } from "@optique/core/parser";
+import { lazily } from "../common/core/work/lazily.ts";
 import type { CliContext } from "./context.ts";
 
-type Fields = Readonly<Record<string, Parser>>;
+/** Options and arguments, by the name of their value. */
+export type Fields = Readonly<Record<string, Parser>>;
 type NoFields = Record<never, Parser>;
 
 /** Maps a set of option and argument parsers to the type of their parsed values. */
@@ -23,7 +25,6 @@ interface Explained {
   readonly examples: readonly (readonly [commandLine: string, effect: string])[];
 }
 
-/** The definition of a command in its own module. */
 interface CommandDefinition<Own extends Fields, More extends Fields, Shared extends Fields>
   extends Explained {
   /** The options and arguments that only this command has. */
@@ -55,10 +56,21 @@ export function defineCommand<
   Shared extends Fields = NoFields,
 >(definition: CommandDefinition<Own, More, Shared>): Command {
   const { options = {}, section, sharedOptions = {}, ...command } = definition;
-  const parser = merge(
-    object("Options", options),
-    object(section?.title ?? "More", section?.options ?? {}),
-    object("Common options", sharedOptions),
-  );
-  return { ...command, parser };
+  // A file may declare several commands, of which only one runs.
+  const parser = lazily((): Parser => {
+    const groups: readonly (readonly [title: string, fields: Fields])[] = [
+      ["Options", options],
+      [section?.title ?? "More", section?.options ?? {}],
+      ["Common options", sharedOptions],
+    ];
+    const [first = object({}), ...others] = groups.filter(([, fields]) => Object.keys(fields).length > 0)
+      .map(([title, fields]) => object(title, fields));
+    return others.length === 0 ? first : merge(first, ...others);
+  });
+  return {
+    ...command,
+    get parser() {
+      return parser();
+    },
+  };
 }

@@ -4,16 +4,16 @@
  * failure, unless the command has printed its own JSON.
  */
 
-import { nearest } from "../common/core/input/suggest.ts";
 import { UsageError } from "../common/core/errors.ts";
+import { nearest } from "../common/core/input/suggest.ts";
 import { BUILD, VERSION } from "../common/core/version.ts";
+import { lazily } from "../common/core/work/lazily.ts";
 import type { Platform } from "../common/platform/platform.ts";
 import type { Process } from "../common/platform/process.ts";
 import { catalog } from "./catalog.ts";
 import { type Group, type Leaf, type Route, route } from "./command_tree.ts";
 import { type CliContext, ExitCode, type JsonReport, print, say } from "./context.ts";
 import { exitCodeOf } from "./exit.ts";
-import { loadOptique } from "./load_optique.ts";
 import { withAbandonableOutput } from "./stalled_output.ts";
 
 /** Runs the command and resolves with its exit code. Rejects only if `loadPlatform` or the schema helper fails. */
@@ -100,3 +100,25 @@ async function runGroup(group: Group, { path, rest }: Route, context: CliContext
     `unknown command "${word}"` + (near === null ? "" : `; did you mean "${name} ${near}"?`),
   );
 }
+
+// Loads the command-line library without `Intl.Segmenter`, which it creates at import but needs only to wrap text.
+// Loading the Unicode data takes Bun 2 ms and 2.6 MiB, and Node and Deno 15 ms. A Node.js that is installed without
+// that
+// data, as on RHEL, crashes when it segments text.
+
+/** Splits a text into characters with their combining marks, which is exact enough to wrap help and error messages. */
+class CharacterSegmenter {
+  segment(text: string): { readonly segment: string }[] {
+    return Array.from(text.matchAll(/.\p{M}*/gsu), ([segment]) => ({ segment }));
+  }
+}
+
+export const loadOptique = lazily(async () => {
+  const { Segmenter } = Intl;
+  Object.assign(Intl, { Segmenter: CharacterSegmenter });
+  try {
+    await import("@optique/core/message");
+  } finally {
+    Object.assign(Intl, { Segmenter });
+  }
+});

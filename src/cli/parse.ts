@@ -39,8 +39,10 @@ function withSeparateValues(words: readonly string[], { options }: Syntax): stri
   const takesValue = (name: string) =>
     options.has(name) ? options.get(name) !== undefined : OTHER_SHORT_OPTIONS.has(name);
   const split = (word: string): string[] => {
-    // A long option that lacks a dash, such as -dry-run, is a mistake.
-    if (!/^-[a-z]./is.test(word) || options.has(splitOption(`-${word}`)[0])) return [word];
+    if (!/^-[a-z]./is.test(word)) return [word];
+    // A long option that lacks a dash is a mistake. The library would read -group as -g with the value "roup".
+    const [long] = splitOption(`-${word}`);
+    if (options.has(long)) throw new UsageError(`unknown option ${long.slice(1)}; did you mean ${long}?`);
     let at = 1;
     while (options.has(`-${word[at]}`) && !takesValue(`-${word[at]}`)) at++;
     if (!takesValue(`-${word[at]}`)) return [word];

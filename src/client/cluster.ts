@@ -120,7 +120,7 @@ const LOOKUPS: ReadonlySet<Api> = new Set<Api>([metadata, findCoordinator, apiVe
 const LOOKUP_PATIENCE_MS = 1_000;
 /** Older versions of ApiVersions do not name the client software, so a Sluice broker would not offer its own APIs. */
 const FALLBACK_VERSIONS = [3];
-/** The options of a client that controls tests. Earlier releases recognize it by its client id. */
+/** The options of a client that controls tests. */
 export const TEST_CONTROL_OPTIONS = { clientId: "sluice-control", skipsFaults: true };
 
 export class Cluster {

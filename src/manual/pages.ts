@@ -305,6 +305,9 @@ export function pageLinked(target: string): ManualPage | undefined {
 
 /** The contents of a page. */
 export async function readPage(page: ManualPage): Promise<Block[]> {
-  const [{ parseMarkdown }, { default: text }] = await Promise.all([import("./markdown.ts"), page.load()]);
+  const [{ parseMarkdown }, { default: text }] = await Promise.all([
+    import("./parse_markdown.ts"),
+    page.load(),
+  ]);
   return parseMarkdown(text);
 }

@@ -2,26 +2,27 @@
  * Opens, starts and stops the broker of a node, with its partition logs, client listeners and optional remote storage.
  */
 
-import { openFilesFinding } from "./open_files.ts";
 import { Broker } from "../engine/broker/broker.ts";
+import type { MirrorBroker, Mirroring } from "../engine/broker/mirror_host.ts";
 import type { BrokerConfig } from "../common/config/broker_config.ts";
 import { UsageError } from "../common/core/errors.ts";
 import { VERSION } from "../common/core/version.ts";
-import { LogManager } from "../engine/log/log_manager.ts";
-import { handlerTable } from "../engine/server/shared_apis/api_versions.ts";
-import type { HandlerTable } from "../engine/server/handlers.ts";
-import type { Server } from "../engine/server/server.ts";
-import { StoreNote } from "../engine/tier/store/store_note.ts";
-import type { ClientListeners } from "./listeners/client_listeners.ts";
 import type { NodeDirectories, NodeMetas } from "../engine/data_dir/directories.ts";
 import { logManagerOptions, startCleaning } from "../engine/data_dir/log_options.ts";
 import { LogReports } from "../engine/data_dir/log_reports.ts";
-import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
+import { LogManager } from "../engine/log/log_manager.ts";
+import type { HandlerTable } from "../engine/server/handlers.ts";
+import type { Server } from "../engine/server/server.ts";
+import { handlerTable } from "../engine/server/shared_apis/api_versions.ts";
+import { storeSettings } from "./tier_recovery/store_settings.ts";
+import { StoreNote } from "../engine/tier/store/store_note.ts";
+import { APIS } from "./apis.ts";
+import type { ClientListeners } from "./listeners/client_listeners.ts";
 import { ownUsers } from "./login/own_users.ts";
+import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
+import { openFilesFinding } from "./open_files.ts";
 import type { QuorumPart } from "./quorum_part.ts";
 import type { RemoteStorage } from "./remote_storage.ts";
-import { storeSettings } from "../engine/tier/cluster/store_settings.ts";
-import type { MirrorBroker, Mirroring } from "../engine/broker/mirror_host.ts";
 
 /** What a broker needs in order to start: its configuration, directories and listeners. */
 export interface BrokerPlace {
@@ -127,6 +128,7 @@ export class BrokerPart {
       config,
       logger,
       logs,
+      apis: APIS,
       networks: towards,
       controllerAddress: () => quorum.member.activeAddress,
       onControllerChange: (listener) => quorum.member.quorum.onLeadership(listener),

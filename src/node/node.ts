@@ -11,12 +11,11 @@ import { VERSION } from "../common/core/version.ts";
 import type { DirectoryLock } from "../common/platform/disk.ts";
 import type { Address } from "../common/platform/network/network.ts";
 import type { Registry } from "../tools/registry/registry.ts";
-import type { Accounts } from "./login/accounts.ts";
-import { closeRevokedConnections } from "./login/revocation.ts";
+import { type Accounts, closeRevokedConnections } from "./login/accounts.ts";
 import type { MetadataImage } from "../common/metadata/image.ts";
 import { METADATA_TOPIC } from "../engine/quorum/files/metadata_log.ts";
 import { BrokerPart } from "./broker_part.ts";
-import { ClientListeners } from "./listeners/client_listeners.ts";
+import { ClientListeners, warnOfOpenListeners } from "./listeners/client_listeners.ts";
 import { checkFormation, derivedClusterId } from "./membership/formation.ts";
 import { findMembership, nodeIdOf, settledConfig } from "./membership/membership.ts";
 import { listsOnlyLoopback, withoutItself } from "./membership/bootstrap_self.ts";
@@ -42,10 +41,9 @@ import { keepsControllerLocal } from "./listeners/local_controller.ts";
 import { chooseHosts, warnOfLoopback } from "./listeners/node_hosts.ts";
 import { NodeTls } from "./listeners/node_tls.ts";
 import { warnOfFewFiles } from "./open_files.ts";
-import { warnOfOpenListeners } from "./listeners/open_listeners.ts";
 import type { TokenChecks } from "./login/token_checks.ts";
 import { CurrentPlans } from "./plans/current_plans.ts";
-import { reportPorts } from "./plans/port_report.ts";
+import { reportPorts } from "./plans/plan_table.ts";
 import type { OwnClients } from "./own_clients.ts";
 import type { NodeSchemaRegistry } from "./schema_registry.ts";
 import type { PausedMs } from "../common/platform/time/pauses.ts";
@@ -142,7 +140,7 @@ export class Node {
     const configuredId = options.config.statics.has("node.id") ? options.config.get("node.id") : undefined;
     await restoreMetas(directories, platform, { logger, nodeId: configuredId });
     if (options.config.get("remote.storage.read.only")) {
-      const { beginFollowing } = await import("../engine/tier/cluster/rebuild/first_following.ts");
+      const { beginFollowing } = await import("./tier_recovery/rebuild/first_following.ts");
       await beginFollowing(options.config, directories, platform);
     }
     const http = await NodeHttp.bind(context);

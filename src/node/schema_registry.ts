@@ -5,6 +5,7 @@
 
 import { lazily } from "../common/core/work/lazily.ts";
 import type { Cluster } from "../client/cluster.ts";
+import { isCordoned } from "../common/metadata/directories.ts";
 import { replicaPlaces } from "../common/metadata/machines.ts";
 import type { SchemaHelperSample } from "../common/metrics/samples.ts";
 import type { Registry } from "../tools/registry/registry.ts";
@@ -35,7 +36,11 @@ export class NodeSchemaRegistry {
       if (this.#isClosed) client.close();
       return client;
     };
-    const places = () => replicaPlaces([...this.#context.image().brokers.values()], config.values);
+    const places = () =>
+      replicaPlaces(
+        [...this.#context.image().brokers.values()].filter((one) => !isCordoned(one)),
+        config.values,
+      );
     const mirror = () => schemaMirrorOf(this.#context.image());
     this.#registry = openRegistry({ newClient, platform, logger, config, replicaPlaces: places, mirror });
     if (this.#isClosed) this.#registry.close();

@@ -26,6 +26,7 @@ function withPlainColours(sheet: string): string {
 /** The dashboard's files by name, each before those that refer to it. */
 export const files: Readonly<Record<string, string>> = {
   "plot.js": await bundleScript(source("plot.ts")),
+  "text_tools.js": await bundleScript(source("text_tools.ts")),
   "app.js": await bundleScript(source("app.tsx")),
   "app.css": withPlainColours(bundleStyle(source("app.css"))),
   "icon.svg": readText(source("icon.svg")).trim(),

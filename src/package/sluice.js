@@ -5,6 +5,6 @@ import module from "node:module";
 import { pathToFileURL } from "node:url";
 import { pathOf } from "./entry.cjs";
 
-// Node 22 and later can keep the compiled code for the next start.
+// Keeps the compiled code for the next start. Deno lacks this function.
 module.enableCompileCache?.();
 await import(pathToFileURL(pathOf("command")));

@@ -12,7 +12,7 @@ refuseUnusedArguments();
 
 export { globalTable, stream, table } from "./dsl/sources.ts";
 export { type ProcessorContext, store, windowStore } from "./dsl/processor.ts";
-export { untilTimeLimit, untilWindowCloses } from "./dsl/suppressed.ts";
+export { untilTimeLimit, untilWindowCloses } from "./dsl/ktable.ts";
 export { sessionWindowed, timeWindowed } from "./dsl/groups/windowed_serde.ts";
 export { hopping, session, sliding, tumbling, unlimited, type Windowed } from "./dsl/groups/windows.ts";
 export { Decimal } from "../common/schemas/decimal.ts";

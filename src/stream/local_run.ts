@@ -1,13 +1,13 @@
 /** Runs a topology without a broker. Each topic has one partition, and the caller sets the clock. */
 
 import { Deque } from "../common/core/collections/deque.ts";
-import { GlobalTables } from "./task/global_tables.ts";
+import { readersOf, type Subtopology, type Topology } from "./graph/topology.ts";
+import { delayBefore, hasDelayedStreamTime, heldSubtopologies, upstreamOf } from "./graph/upstream.ts";
 import { copyOfRecord, type SinkRecord, type SourceRecord } from "./records.ts";
 import type { Failure } from "./task/attempts.ts";
-import type { LateRecord, RecordProblem } from "./task/task_host.ts";
+import { GlobalTables } from "./task/global_tables.ts";
 import { Task } from "./task/task.ts";
-import { LocalTime } from "./local_time.ts";
-import { readersOf, type Topology } from "./graph/topology.ts";
+import type { LateRecord, RecordProblem } from "./task/task_host.ts";
 
 export interface LocalRunOptions {
   readonly wallMs: number;
@@ -124,5 +124,53 @@ export class LocalRun {
     const record = copyOfRecord(written);
     this.#options.written(topic, record);
     if (this.reads(topic)) this.#waiting.pushLast({ topic, record: { ...record, offset: this.#offset++ } });
+  }
+}
+
+// Limits stream time in a run without a broker. An upstream operator such as `suppress` emits results with old
+// timestamps. So that these are not late, the stream time of a downstream task stays behind by the longest such delay,
+// as runtime/stream_time.ts does on a cluster. Other tasks need no limit, because a local run delivers their records in
+// order.
+
+interface Held {
+  readonly upstream: readonly Subtopology[];
+  readonly delayMs: number;
+}
+
+class LocalTime {
+  readonly #held = new Map<Subtopology, Held>();
+
+  constructor(topology: Topology) {
+    for (const one of heldSubtopologies(topology)) {
+      if (!hasDelayedStreamTime(topology, one)) continue;
+      this.#held.set(one, { upstream: upstreamOf(topology, one), delayMs: delayBefore(topology, one) });
+    }
+  }
+
+  holds(subtopology: Subtopology): boolean {
+    return this.#held.has(subtopology);
+  }
+
+  limitOf(task: Task): number {
+    return this.holds(task.subtopology) ? task.context.mark("limit").ms : Infinity;
+  }
+
+  /**
+   * Raises the limit of one of `tasks`, which are in the order of their subtopologies. Returns false if none can rise.
+   * Call it when no record is on its way.
+   */
+  raise(tasks: readonly Task[]): boolean {
+    const limitOf = ({ id }: Subtopology) => this.limitOf(tasks[id]!);
+    for (const [subtopology, { upstream, delayMs }] of this.#held) {
+      const latest = upstream.flatMap((
+        { id },
+      ) => [tasks[id]!.streamTimeMs, tasks[id]!.context.mark("sent").ms]);
+      const times = upstream.map((one) => this.holds(one) ? limitOf(one) : Math.max(...latest));
+      const limitMs = Math.min(...times) - delayMs;
+      if (limitMs <= limitOf(subtopology)) continue;
+      tasks[subtopology.id]!.raiseTimeLimit(limitMs);
+      return true;
+    }
+    return false;
   }
 }

@@ -56,16 +56,13 @@ const modes: Readonly<Record<string, (process: Process) => Promise<number>>> = {
   },
 
   /** Uses up its descriptors while a client waits to be accepted, frees them, and sends itself an HTTP request. */
-  async exhaust({ stdout }) {
+  async exhaust(process) {
     const { network, http, timers } = await currentPlatform();
     const server = await http!.serve(
       { host: "127.0.0.1", port: 0 },
       () => new Response(null, { status: 204 }),
     );
-    const files: number[] = [];
-    assert.throws(() => {
-      while (true) files.push(openSync("/dev/null", "r"));
-    });
+    const files = useUpDescriptors(process);
     const refusal = await network.connect(server.address).then(() => "connected", (error) => error.name);
     closeSync(files.pop()!);
     const waiting = await network.connect(server.address).catch(() => null);
@@ -73,7 +70,31 @@ const modes: Readonly<Record<string, (process: Process) => Promise<number>>> = {
     waiting?.close();
     for (const file of files) closeSync(file);
     const { status } = await http!.fetch(new Request(`http://127.0.0.1:${server.address.port}/`));
-    await stdout.write(encodeUtf8(`${refusal}, then ${status}`));
+    await process.stdout.write(encodeUtf8(`${refusal}, then ${status}`));
+    return 0;
+  },
+
+  /** Starts itself again without descriptors, and prints the exit code. */
+  async "again-exhausted"(process) {
+    const { timers } = await currentPlatform();
+    const warm = process.startAgain(["copy-once"], {});
+    await warm.write(encodeUtf8("x"));
+    await warm.ended;
+    const files = useUpDescriptors(process);
+    const start = async () => await process.startAgain(["copy-once"], {}).ended;
+    const code = await start().catch(() => 127);
+    await timers.sleep(100);
+    for (const file of files) closeSync(file);
+    await process.stdout.write(encodeUtf8(String(code)));
+    return 0;
+  },
+
+  /** Writes without end, reads the named pipe in the second argument if there is one, and exits at SIGTERM. */
+  async stuck({ args: [, pipe], stdout, onSignal, exit }) {
+    onSignal("SIGTERM", () => exit(130));
+    const { disk } = await currentPlatform();
+    const reading = pipe && disk.open(pipe, { readOnly: true }).read(new Uint8Array(1), 0);
+    await keepAlive(Promise.all([reading, stdout.write(new Uint8Array(pipe ? 1 : 10_000_000).fill(120))]));
     return 0;
   },
 
@@ -173,6 +194,19 @@ const modes: Readonly<Record<string, (process: Process) => Promise<number>>> = {
 
 function fail(): never {
   throw new Error("escaped");
+}
+
+/**
+ * Opens files until no descriptor is left. Like a node, the program handles a signal first: otherwise Deno sets up
+ * its signal handling some time after the start, and panics if it has no descriptor for that.
+ */
+function useUpDescriptors(process: Process): number[] {
+  process.onSignal("SIGTERM", () => process.exit(130));
+  const files: number[] = [];
+  assert.throws(() => {
+    while (true) files.push(openSync("/dev/null", "r"));
+  });
+  return files;
 }
 
 /** A promise alone does not keep a process running. */

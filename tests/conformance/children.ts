@@ -1,10 +1,10 @@
 /** Starts `child.ts` on every runtime. */
 
-import { ALL_RUNTIMES, commandFor } from "../harness/on_runtimes.ts";
+import { commandFor, RUNTIMES } from "../harness/on_runtimes.ts";
 import type { Runtime } from "./surroundings.ts";
 
 /** The command of each runtime ends with the program. */
-export const runtimes: readonly Runtime[] = await Promise.all(ALL_RUNTIMES.map(async (name) => ({
+export const runtimes: readonly Runtime[] = await Promise.all(RUNTIMES.map(async (name) => ({
   name,
   command: await commandFor(name, new URL("child.ts", import.meta.url)),
 })));

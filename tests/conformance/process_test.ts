@@ -99,6 +99,28 @@ eachRuntime(
   { ignore: Deno.build.os !== "linux" },
 );
 
+eachRuntime(
+  "files as standard streams are read from their position, and written completely or with an error",
+  async ({ name, command }) => {
+    const folder = await Deno.makeTempDir();
+    const inShell = async (script: string, mode: string) => {
+      const child = startChild({ name, command: ["sh", "-c", `cd ${folder}; ${script}`, "sh", ...command] }, [
+        mode,
+      ]);
+      await child.stdin.close();
+      return await decodeOutput(child);
+    };
+    await Deno.writeTextFile(`${folder}/in`, "header\nrest\n");
+    assert.equal((await inShell('{ read -r first; "$@"; cat; } <in', "echo")).stdout, "rest\n");
+    assert.match((await inShell('"$@" 0>/dev/null', "failures")).stderr, /^DiskError: read standard input/);
+    // The limit makes one write partial, as a full disk does.
+    const { code, stderr } = await inShell(`trap "" XFSZ; ulimit -f 2000; "$@" >out`, "count");
+    assert.notEqual(code, 0, stderr);
+    await Deno.remove(folder, { recursive: true });
+  },
+  { ignore: Deno.build.os !== "linux" },
+);
+
 eachRuntime("a signal handler is called once for each signal", async (runtime) => {
   const child = startChild(runtime, ["signal"]);
   const reader = child.stdout.getReader();
@@ -170,7 +192,50 @@ while part := os.read(mine, 65536): sys.stdout.buffer.write(part)
 sys.exit(child.wait())
 `;
 
+/** Sends SIGTERM to a command that waits for a terminal or a named pipe, and prints its exit code as a shell does. */
+const STUCK = `
+import os, pty, subprocess, sys, tempfile, time
+kind, *command = sys.argv[1:]
+mine, its = pty.openpty()
+with tempfile.TemporaryDirectory() as folder:
+    if kind == "named pipe":
+        os.mkfifo(folder + "/pipe")
+        os.open(folder + "/pipe", os.O_RDWR)
+        command.append(folder + "/pipe")
+    child = subprocess.Popen(command, stdout=its)
+    os.read(mine, 1)
+    time.sleep(0.3)
+    child.terminate()
+    try: code = child.wait(20)
+    finally: child.kill()
+print(code if code >= 0 else 128 - code)
+`;
+
 for (const { name, command } of runtimes) {
+  for (const kind of ["terminal", "named pipe"]) {
+    requires(debianPackage("python3")).test(
+      `process on ${name}: a stalled ${kind} delays neither a signal nor the exit`,
+      async () => {
+        const child = startChild({ name, command: ["python3", "-c", STUCK, kind, ...command] }, ["stuck"]);
+        await child.stdin.close();
+        const { stdout, stderr } = await decodeOutput(child);
+        assert.equal(stdout, "130\n", stderr);
+      },
+    );
+  }
+
+  requires(debianPackage("util-linux", ["prlimit"])).test(
+    `process on ${name}: a child that cannot start without descriptors does not end its parent`,
+    async () => {
+      const child = startChild({ name, command: ["prlimit", "--nofile=200", ...command] }, [
+        "again-exhausted",
+      ]);
+      await child.stdin.close();
+      const { code, stdout, stderr } = await decodeOutput(child);
+      assert.deepEqual([code, stdout], [0, "127"], stderr);
+    },
+  );
+
   for (const kind of ["pipe", "socket"]) {
     for (const mode of ["blocking", "non-blocking"]) {
       requires(debianPackage("python3")).test(

@@ -5,7 +5,6 @@ import { fileURLToPath } from "node:url";
 import { bundle } from "../../scripts/build/bundle.ts";
 import { entryOf } from "../../scripts/build/package.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
-import { nodePath } from "../harness/on_runtimes.ts";
 import type { Verdict } from "./runner.ts";
 import { suite } from "./cases.ts";
 import { bun, mountSmallDirectory, silentListener } from "./surroundings.ts";
@@ -33,11 +32,9 @@ async function checkAdapter(
 Deno.test("the Bun adapter passes the platform conformance suite", (test) =>
   checkAdapter(test, [...bun.command, fileURLToPath(new URL("runner.ts", import.meta.url))]));
 
-for (const runtime of ["node", "newest node"] as const) {
-  Deno.test(`the Node adapter passes the platform conformance suite on ${runtime}`, async (test) => {
-    const folder = temporaryDirectory();
-    Deno.writeTextFileSync(`${folder}/package.json`, '{ "type": "module" }');
-    await bundle({ runner: entryOf("tests/conformance/runner.ts") }, { folder });
-    await checkAdapter(test, [await nodePath(runtime), `${folder}/runner.js`]);
-  });
-}
+Deno.test("the Node adapter passes the platform conformance suite", async (test) => {
+  const folder = temporaryDirectory();
+  Deno.writeTextFileSync(`${folder}/package.json`, '{ "type": "module" }');
+  await bundle({ runner: entryOf("tests/conformance/runner.ts") }, { folder });
+  await checkAdapter(test, ["node", `${folder}/runner.js`]);
+});

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { ALL_RUNTIMES, commandFor } from "../harness/on_runtimes.ts";
+import { commandFor, RUNTIMES } from "../harness/on_runtimes.ts";
 import { textOf } from "./case.ts";
 
-for (const name of ALL_RUNTIMES) {
+for (const name of RUNTIMES) {
   Deno.test(`on ${name}, a second thread sends datagrams in order during a stall, and lets the process exit`, async () => {
     const [command, ...args] = await commandFor(name, new URL("stalled_sender.ts", import.meta.url));
     const signal = AbortSignal.timeout(90_000);

@@ -82,11 +82,13 @@ function memoryTest(name: string, limitBytes: number, attack: () => Promise<void
 // First, for what other tests have left in the heap would be used again.
 memoryTest("fuzz broker: keeps serving with a thousand idle connections", 50 * MB, async () => {
   const clients: WireClient[] = [];
-  for (let count = 0; count < 1000; count++) {
+  const open = async () => {
     const client = await WireClient.connect(broker.address);
     await client.send(apiVersions, 3, { clientSoftwareName: "idle", clientSoftwareVersion: "1" });
     clients.push(client);
-  }
+  };
+  // They connect in groups, because the garbage of the other clients' work grows with the time that this takes.
+  while (clients.length < 1000) await Promise.all(Array.from({ length: 25 }, open));
   await new Promise((resolve) => setTimeout(resolve, 300));
   for (const client of clients) client.close();
 });

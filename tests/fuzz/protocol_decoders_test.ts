@@ -13,7 +13,12 @@ import { requestHeader, responseHeader } from "../../src/common/protocol/header.
 import { apiByKey, apis } from "../harness/all_apis.ts";
 import type { Message } from "../../src/common/protocol/schema.ts";
 import { dispatch } from "../../src/engine/server/dispatcher.ts";
-import { type ConnectionInfo, type Handler, HandlerTable, NO_RESPONSE } from "../../src/engine/server/handlers.ts";
+import {
+  type ConnectionInfo,
+  type Handler,
+  HandlerTable,
+  NO_RESPONSE,
+} from "../../src/engine/server/handlers.ts";
 import { goldenExchanges } from "../harness/golden_frames.ts";
 import { corruptBytes } from "../harness/mutate.ts";
 import { sized, TEST_SEED } from "../harness/sample.ts";

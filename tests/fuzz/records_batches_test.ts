@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../src/common/core/errors.ts";
 import { toLong } from "../../src/common/core/bytes/long.ts";
 import {
@@ -63,8 +63,8 @@ function readRecords(batch: BatchView): string | null {
   return JSON.stringify(found);
 }
 
-Deno.test("a record batch cursor over corrupt bytes never throws, always advances and stays within the buffer", () => {
-  fc.assert(
+Deno.test("a record batch cursor over corrupt bytes never throws, always advances and stays within the buffer", async () => {
+  await fc.assert(
     fc.property(input, (bytes) => {
       const cursor = new BatchCursor(bytes);
       let valid = 0;
@@ -86,8 +86,8 @@ Deno.test("a record batch cursor over corrupt bytes never throws, always advance
   );
 });
 
-Deno.test("verifyBatch on corrupt bytes at a random position returns an error name or null instead of throwing", () => {
-  fc.assert(
+Deno.test("verifyBatch on corrupt bytes at a random position returns an error name or null instead of throwing", async () => {
+  await fc.assert(
     fc.property(input, fc.nat(400), (bytes, place) => {
       const at = Math.min(place, bytes.length);
       const fault = verifyBatch(bytes, at);
@@ -104,9 +104,9 @@ Deno.test("verifyBatch on corrupt bytes at a random position returns an error na
   );
 });
 
-Deno.test("records with a valid checksum and random content are read or refused with DecodeError", () => {
+Deno.test("records with a valid checksum and random content are read or refused with DecodeError", async () => {
   let readable = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(corrupt, fc.option(fc.nat(4), { nil: undefined }), (bytes, codecId) => {
       if (checkFrame(bytes, 0) !== null) return;
       if (codecId !== undefined) bytes[ATTRIBUTES_AT + 1] = codecId;

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { openApiOf } from "../../src/tools/http/rest/openapi.ts";
 import { routes } from "../../src/tools/http/rest/routes.ts";
 import { type AnySchema, arbitraryOf } from "../harness/json_schema_arbitrary.ts";
@@ -172,7 +172,7 @@ Deno.test("fuzzed REST requests generated from the OpenAPI document never get a 
   const { host, port } = node.node.httpAddress!;
   const requests = fc.oneof(...operations.map(requestsOf));
   await fc.assert(
-    fc.asyncProperty(fc.array(requests, { minLength: 1, maxLength: 4 }), async (together) => {
+    fc.property(fc.array(requests, { minLength: 1, maxLength: 4 }), async (together) => {
       await Promise.all(together.map((one) => check(`http://${host}:${port}`, one)));
     }),
     { numRuns: runs / 2 },

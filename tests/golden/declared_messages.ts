@@ -13,7 +13,7 @@ function isMessage(value: unknown): value is Message {
 export async function declaredMessages(): Promise<Map<string, Message>> {
   const found = new Map<string, Message>();
   for (const folder of folders) {
-    const url = new URL(`../../src/${folder}/`, import.meta.url);
+    const url = new URL(`../../src/common/${folder}/`, import.meta.url);
     for await (const entry of Deno.readDir(url)) {
       if (!entry.isFile || !entry.name.endsWith(".ts")) continue;
       const text = await Deno.readTextFile(new URL(entry.name, url));

@@ -3,14 +3,15 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { ByteReader, ByteWriter } from "../../src/common/core/bytes/bytes.ts";
+import { APIS } from "../../src/node/apis.ts";
 import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
 import { codecOf } from "../../src/common/protocol/codec.ts";
 import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
-import { apis } from "../harness/all_apis.ts";
 import { errorVisitorOf } from "../../src/common/protocol/response_errors.ts";
 import type { Api } from "../../src/common/protocol/schema.ts";
 import { dispatch } from "../../src/engine/server/dispatcher.ts";
 import { type ConnectionInfo, handler, HandlerTable } from "../../src/engine/server/handlers.ts";
+import { apis } from "../harness/all_apis.ts";
 import { encodeRequest } from "../harness/wire.ts";
 
 interface Refusal {
@@ -39,7 +40,7 @@ function codesIn(api: Api, version: number, response: Uint8Array): number[] {
 function answerOf(api: Api, version: number, request: Uint8Array): Uint8Array {
   const broken = handler(api, () => {
     throw new Error("broken on purpose");
-  });
+  }, { refusal: APIS.get(api).refusal });
   const frame = encodeRequest(api, version, codecOf(api.request, version).decode(new ByteReader(request)));
   const connection = { survives: () => true } as Partial<ConnectionInfo> as ConnectionInfo;
   const origin = { connection, receivedMs: 0, loop: denoPlatform() };

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { concatenate } from "../../src/common/core/bytes/bytes.ts";
 import { crc32c } from "../../src/common/records/checksums/crc32c.ts";
-import { elementsIn } from "../../src/engine/tier/s3/xml.ts";
+import { elementsIn, rootOf } from "../../src/engine/tier/s3/xml.ts";
 
 export interface BucketRequest {
   readonly method: string;
@@ -80,7 +80,7 @@ class MemoryBucket {
   }
 
   #deleteObjects(body: Uint8Array): Response {
-    const keys = elementsIn(new TextDecoder().decode(body), "Key");
+    const keys = elementsIn(rootOf(new TextDecoder().decode(body)), "Key").map(({ text }) => text);
     if (keys.length > 1_000) return refusal(400, "MalformedXML");
     for (const key of keys) this.objects.delete(key);
     return new Response(

@@ -1,6 +1,5 @@
 /** Certificates that tests make for themselves. */
 
-import { webcrypto } from "node:crypto";
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
 import { type Identity, issue, makeAuthority } from "../../src/common/security/certificates/issue.ts";
@@ -76,7 +75,7 @@ async function certified(own: Identity, issuer: Identity, extensions?: x509.Exte
     notBefore: subject!.notBefore,
     notAfter: subject!.notAfter,
     signingAlgorithm: ECDSA,
-    signingKey: await webcrypto.subtle.importKey("pkcs8", key, ECDSA, false, ["sign"]),
+    signingKey: await crypto.subtle.importKey("pkcs8", key, ECDSA, false, ["sign"]),
     extensions: extensions ?? [
       new x509.BasicConstraintsExtension(true, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),

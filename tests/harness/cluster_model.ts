@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ANY_ACL } from "../../src/tools/admin/access/resource.ts";
 import type { Change } from "../../src/tools/admin/change.ts";
 import { addAcls, listAcls, removeAcls } from "../../src/client/admin/access/acls.ts";

@@ -1,6 +1,6 @@
 /** Loaded before every test file. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { debugging } from "../../src/common/core/debugging.ts";
 import { TEST_SEED } from "./sample.ts";
 

@@ -1,6 +1,6 @@
 /** Values that a JSON Schema allows, for fast-check; and, now and then, values that it does not. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** A JSON Schema, as far as our documents use it. */
 // deno-lint-ignore no-explicit-any -- a document of a standard, looked at from outside

@@ -11,7 +11,12 @@ import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
 import { openLog, type OpenLogOptions } from "../../src/engine/log/recovery/log_loader.ts";
 import type { Disk } from "../../src/common/platform/disk.ts";
 import type { Platform, Timer, Timers } from "../../src/common/platform/platform.ts";
-import { batches, type BatchView, setBaseOffset, setPartitionLeaderEpoch } from "../../src/common/records/batch.ts";
+import {
+  batches,
+  type BatchView,
+  setBaseOffset,
+  setPartitionLeaderEpoch,
+} from "../../src/common/records/batch.ts";
 import { BatchBuilder, type BatchOptions } from "../../src/common/records/batch_builder.ts";
 
 /** Time that stands still until it is advanced. */

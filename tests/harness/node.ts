@@ -16,7 +16,7 @@ import type { Partition } from "../../src/engine/broker/replica/partition.ts";
 type Settings = Parameters<typeof BrokerConfig.of>[0];
 
 /** What a node said, one line each: level, message, fields. */
-class RecordingLogger implements Logger {
+export class RecordingLogger implements Logger {
   readonly lines: string[];
 
   constructor(lines: string[] = []) {
@@ -50,10 +50,13 @@ export interface TestNode extends AsyncDisposable {
   /** The newest metadata that it has. */
   readonly image: () => MetadataImage;
   readonly replicas: () => Partition[];
+  readonly broker: () => WatchedParts["broker"];
   /** The voters of the metadata quorum, as far as it knows. */
   readonly voters: () => readonly Voter[];
   /** What it has said to other nodes and heard of them over UDP; null where that is off. */
   readonly gossip: () => GossipSample | null;
+  /** Puts its monotonic clock forward. */
+  readonly skipTime: (ms: number) => void;
 }
 
 /** Starts a node on a free port of 127.0.0.1 with a temporary data directory, unless the settings say otherwise. */
@@ -89,11 +92,13 @@ export async function startNodeOf(
   const logger = new RecordingLogger();
   let image = () => emptyImage("");
   let replicas: TestNode["replicas"] = () => [];
+  let broker: TestNode["broker"] = () => null;
   let voters: TestNode["voters"] = () => [];
   let gossip: TestNode["gossip"] = () => null;
   const onParts = (parts: WatchedParts) => {
     image = () => parts.quorum.image;
     replicas = () => [...parts.broker?.partitions() ?? []];
+    broker = () => parts.broker;
     voters = () => parts.quorum.voters;
     gossip = () => parts.gossip?.sample ?? null;
   };
@@ -102,7 +107,9 @@ export async function startNodeOf(
     listen: (address, options) => platform.network.listen(address, options),
     connect: (address, options) => platform.network.connect(route(address), options),
   };
-  const node = await Node.start({ platform: { ...platform, network }, config, logger, onParts });
+  let skippedMs = 0;
+  const clock = { ...platform.clock, monotonicMs: () => platform.clock.monotonicMs() + skippedMs };
+  const node = await Node.start({ platform: { ...platform, network, clock }, config, logger, onParts });
   const [address] = node.addresses.values();
   return {
     node,
@@ -110,8 +117,10 @@ export async function startNodeOf(
     log: logger.lines,
     image: () => image(),
     replicas: () => replicas(),
+    broker: () => broker(),
     voters: () => voters(),
     gossip: () => gossip(),
+    skipTime: (ms) => void (skippedMs += ms),
     [Symbol.asyncDispose]: () => node.stop(),
   };
 }

@@ -102,6 +102,9 @@ async function cluster(ask: Operator): Promise<void> {
   }
   await ask.refused(422, "POST", "/admin/rebalance", { moves: [stay, stay] });
   await ask.refused(422, "POST", "/admin/rebalance", { moves, maxMoves: 1 });
+  await ask.done("POST", "/admin/reassignments/cancel", {});
+  await ask.done("DELETE", "/admin/leftover-throttles");
+  assert.deepEqual(await ask.done("GET", "/admin/leftover-throttles"), { brokers: [], topics: [] });
 }
 
 async function groups(ask: Operator): Promise<void> {
@@ -308,7 +311,11 @@ async function testControls(ask: Operator): Promise<void> {
 }
 
 /** Fails for an operation that no step uses, too. */
-export async function checkOperations(t: Deno.TestContext, rest: Rest): Promise<void> {
+export async function checkOperations(
+  t: Deno.TestContext,
+  rest: Rest,
+  { keepsTopics = true } = {},
+): Promise<void> {
   const ask = new Operator(rest);
   for (
     const step of [
@@ -332,6 +339,11 @@ export async function checkOperations(t: Deno.TestContext, rest: Rest): Promise<
     await t.step(step.name, () => step(ask));
   }
   await ask.done("DELETE", "/topics/ops");
+  await ask.shows(
+    "/deleted-topics",
+    ({ topics }) => topics.some((one: Body) => one.name === "ops"),
+    keepsTopics,
+  );
   assert.deepEqual(
     operations.filter(({ name, route }) => route && !ask.used.has(name)).map(({ name }) => name),
     [],

@@ -1,7 +1,7 @@
 /** The seeded properties of plans, for any Kafka with an authorizer whose anonymous user is a super user. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ChangeResult } from "../../src/tools/admin/change.ts";
 import { readClusterFile } from "../../src/tools/admin/cluster_file/cluster_file.ts";
 import { carryOut, type Result } from "../../src/tools/admin/plan.ts";
@@ -21,12 +21,12 @@ export function holds<Case>(
   check: (one: Case) => Promise<void>,
 ): Promise<void> {
   const [seed, numRuns] = [Number(Deno.env.get("SEED") ?? 1), Number(Deno.env.get("RUNS") ?? runs)];
-  return fc.assert(fc.asyncProperty(cases, check), {
+  return fc.assert(fc.property(cases, check), {
     seed,
     numRuns: numRuns + examples.length,
     examples: examples.map((one): [Case] => [one]),
     endOnFailure: true,
-    unbiased: true,
+    plugins: [fc.unbiased()],
   });
 }
 

@@ -1,7 +1,7 @@
 /** The seeded properties of searches and exports, for any Kafka behind a REST interface that has a registry. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeUtf8 } from "../../src/common/core/bytes/utf8.ts";
 import { parseExact, printExact } from "../../src/common/core/text/exact_json.ts";
 import { exportFormats } from "../../src/tools/http/dashboard/client/records/export_text.ts";

@@ -4,13 +4,22 @@ import { existsSync } from "node:fs";
 import { runs } from "../../scripts/runtimes.ts";
 import type { Requirement } from "./requires.ts";
 
-/** A program that a Debian package installs. It is present if the `probe` command succeeds. */
-export function debianPackage(
-  name: string,
-  probe: readonly [string, ...string[]] = [name, "--version"],
-): Requirement {
+type Probe = readonly [string, ...string[]];
+
+/** A program that is present if the `probe` command succeeds. */
+function program(name: string, remedy: string, probe: Probe): Requirement {
   let isMet: boolean | undefined;
-  return { name, remedy: `apt-get install ${name}`, isMet: () => isMet ??= runs(probe[0], probe.slice(1)) };
+  return { name, remedy, isMet: () => isMet ??= runs(probe[0], probe.slice(1)) };
+}
+
+/** A program that a Debian package installs. */
+export function debianPackage(name: string, probe: Probe = [name, "--version"]): Requirement {
+  return program(name, `apt-get install ${name}`, probe);
+}
+
+/** A compiler or build tool, of which Debian's release is too old. */
+function toolchain(name: string, probe: Probe): Requirement {
+  return program(name, "install it, and put it on the PATH", probe);
 }
 
 /** A module of Debian's Python, which may not be the first Python on the PATH. */
@@ -26,7 +35,7 @@ export function pythonModule(module: string): Requirement {
 export function javaLibraries(name: string, classPath: string | null): Requirement {
   return {
     name,
-    remedy: "apt-get install default-jdk-headless maven, and let Maven reach its repository",
+    remedy: "install JDK 25 and Maven 3.10, and let Maven reach its repository",
     isMet: () => classPath !== null,
   };
 }
@@ -41,7 +50,9 @@ function installedAt(variable: string, name: string): Requirement {
 }
 
 export const KCAT = debianPackage("kcat", ["kcat", "-V"]);
-export const GO = debianPackage("golang-go", ["go", "version"]);
+export const GO = toolchain("Go 1.27", ["go", "version"]);
+export const JDK = toolchain("JDK 25", ["javac", "--version"]);
+export const MAVEN = toolchain("Maven 3.10", ["mvn", "--version"]);
 export const DEBIAN_LIBRDKAFKA = pythonModule("confluent_kafka");
 export const NEWEST_LIBRDKAFKA = installedAt("SLUICE_PYTHON", "a Python with the newest confluent-kafka");
 export const PYTHON_TOOLS = installedAt(

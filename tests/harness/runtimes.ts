@@ -3,7 +3,6 @@
 import { fileURLToPath } from "node:url";
 import { denoPath } from "../../scripts/runtimes.ts";
 import { bun } from "../conformance/surroundings.ts";
-import { nodePath } from "./on_runtimes.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
@@ -13,9 +12,3 @@ export const programs: Readonly<Record<string, readonly string[]>> = {
   bun: [...bun.command, `${root}main.ts`],
   node: ["node", `${root}src/package/sluice.js`],
 };
-
-/** Like {@link programs}, with the oldest and the newest Node.js instead of that of the PATH. */
-export async function allPrograms(): Promise<Readonly<Record<string, readonly string[]>>> {
-  const onNode = async (runtime: "node" | "newest node") => [await nodePath(runtime), programs["node"]![1]!];
-  return { ...programs, node: await onNode("node"), "newest node": await onNode("newest node") };
-}

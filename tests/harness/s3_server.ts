@@ -3,8 +3,8 @@
 import { freePort } from "../../scripts/testing/free_ports.ts";
 import { openStore } from "../../src/engine/tier/store/open_store.ts";
 import type { ObjectStore } from "../../src/engine/tier/store/object_store.ts";
-import type { CredentialSources } from "../../src/engine/tier/s3/credentials.ts";
-import { signedHeaders } from "../../src/engine/tier/s3/signature.ts";
+import type { CredentialSources } from "../../src/common/security/aws/credential_sources.ts";
+import { signedHeaders } from "../../src/common/security/aws/signature.ts";
 import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { until } from "./eventually.ts";

@@ -3,7 +3,10 @@
 import protobuf from "protobufjs";
 import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
 import { getTelemetrySubscriptions } from "../../src/common/protocol/messages/71_get_telemetry_subscriptions.ts";
-import { pushTelemetry, type PushTelemetryRequest } from "../../src/common/protocol/messages/72_push_telemetry.ts";
+import {
+  pushTelemetry,
+  type PushTelemetryRequest,
+} from "../../src/common/protocol/messages/72_push_telemetry.ts";
 import type { WireClient } from "./wire.ts";
 
 const MetricsData = protobuf.parse(`

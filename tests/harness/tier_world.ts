@@ -10,7 +10,11 @@ import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
 import type { Disk } from "../../src/common/platform/disk.ts";
 import { EncodedStore } from "../../src/engine/tier/encoding/encoded_store.ts";
 import { FolderStore } from "../../src/engine/tier/store/folder_store.ts";
-import { partitionPrefix, SUMMARY, type TieredPartition } from "../../src/engine/tier/catalogue/object_keys.ts";
+import {
+  partitionPrefix,
+  SUMMARY,
+  type TieredPartition,
+} from "../../src/engine/tier/catalogue/object_keys.ts";
 import type { ObjectStore } from "../../src/engine/tier/store/object_store.ts";
 import { PartitionTier, type TierContext } from "../../src/engine/tier/partition_tier.ts";
 import { ReadMemory } from "../../src/engine/tier/read/read_memory.ts";

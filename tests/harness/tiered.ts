@@ -21,6 +21,9 @@ export function tieredNode(folder: string): Readonly<Record<string, string | num
   };
 }
 
+/** Configs of a node that keeps no deleted topic for `topic undelete`. */
+export const DELETES_AT_ONCE = { "delete.topic.keep.ms": 0 };
+
 /** A node with a folder for its closed segments. */
 export interface TieredNode {
   readonly node: TestNode & { readonly again: () => Promise<TestNode> };

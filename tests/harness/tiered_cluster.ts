@@ -12,7 +12,7 @@ import { temporaryDirectory } from "./broker.ts";
 import { eventually, until } from "./eventually.ts";
 import { type NodeCluster, startNodes } from "./node_cluster.ts";
 import { check, freshTopic, offsetOf } from "./requests.ts";
-import { fill, readTiered, storedFiles, tieredNode } from "./tiered.ts";
+import { DELETES_AT_ONCE, fill, readTiered, storedFiles, tieredNode } from "./tiered.ts";
 import { WireClient } from "./wire.ts";
 
 /** Where a partition's records are. */
@@ -37,7 +37,8 @@ export class TieredCluster implements AsyncDisposable {
   /** Starts as many nodes, with ids from 1 on and a folder that they share. */
   static async start(nodes: number): Promise<TieredCluster> {
     const folder = temporaryDirectory();
-    return new TieredCluster(folder, await startNodes(nodes, tieredNode(folder)));
+    const settings = { ...tieredNode(folder), ...DELETES_AT_ONCE };
+    return new TieredCluster(folder, await startNodes(nodes, settings));
   }
 
   async client(id: number): Promise<WireClient> {

@@ -42,7 +42,8 @@ for (const release of [null, "2.5.0", "2.6.1", "2.8.0"]) {
       const topic = `reported-${release}`;
       await createTopic(client, topic);
       const script = fileURLToPath(new URL("./clients/reporting_client.py", import.meta.url));
-      const child = new Deno.Command(python!, {
+      // The old releases are built for Debian's Python.
+      const child = new Deno.Command(release === null ? python! : "/usr/bin/python3", {
         args: ["-B", script, bootstrapOf(shared.address), topic],
         env: release === null ? {} : { PYTHONPATH: `${oldReleases}/${release}` },
         stdin: "piped",

@@ -2,8 +2,12 @@
 
 import assert from "node:assert/strict";
 import { stream } from "../../src/stream/index.ts";
-import { deployment, report } from "../../src/stream/deploy/applications.ts";
-import { createApplicationTopics, storeApplications } from "../../src/stream/deploy/topic.ts";
+import {
+  createApplicationTopics,
+  deployment,
+  report,
+  storeApplications,
+} from "../../src/client/stream_applications.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { clientOf } from "../harness/client.ts";
 import { requires } from "../harness/requires.ts";
@@ -29,7 +33,7 @@ requires(BROWSER).test({
     const { page, complaints } = await browser.show();
     await page.goto(`http://127.0.0.1:${node.node.httpAddress!.port}/#/groups/shop`);
     const stores = page.getByRole("region", { name: "Stores" });
-    await stores.getByText(/[1-9]\d* B/).waitFor();
+    await stores.locator("tr", { hasText: /\/s[1-9]\d* B/ }).waitFor();
     const rows = await stores.locator("tbody tr").allInnerTexts();
     assert.equal(rows.length, 1);
     assert.match(rows[0]!, /^orders-of-customers\t\S+\/s\t\d+ B\t2$/);

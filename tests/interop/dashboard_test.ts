@@ -74,8 +74,8 @@ async function overviewMoves({ page, bytes }: WatchedPage, url: string): Promise
   assert(sent > 10_000 && sent < 150_000, `the page took ${sent} bytes`);
 }
 
-/** 18 of the sample traffic, 1 of dead letters, 3 of revenue, 14 of the stream application, and 1 of _schemas. */
-const PARTITIONS = 37;
+/** 18 of the sample traffic, 1 of dead letters, 3 of revenue, and 14 of the stream application. */
+const PARTITIONS = 36;
 
 async function brokersShowWhoLeads({ page }: WatchedPage): Promise<void> {
   await go(page, "#/brokers");
@@ -91,17 +91,16 @@ async function brokersShowWhoLeads({ page }: WatchedPage): Promise<void> {
   await shows(page, ".page-head", new RegExp(`${PARTITIONS} partitions and \\d+ internal`));
 }
 
-async function topicsCanBeMadeFilledAndChanged({ page, complaints }: WatchedPage): Promise<void> {
+async function topicsCanBeMadeFilledAndChanged({ page }: WatchedPage): Promise<void> {
   await go(page, "#/topics");
   await page.getByRole("button", { name: "Create a topic" }).click();
   const create = dialog(page).getByRole("button", { name: "Create" });
   assert.equal(await create.isDisabled(), true);
-  await dialog(page).getByLabel("Name").fill("orders");
-  await create.click();
+  await dialog(page).getByLabel("Topic", { exact: true }).fill("orders");
   // What the broker says stands where it was asked.
   await dialog(page).getByRole("alert").filter({ hasText: /exists/i }).waitFor();
-  complaints.splice(0, complaints.length, ...complaints.filter((one) => !one.includes("409")));
-  await dialog(page).getByLabel("Name").fill("made-here");
+  assert.equal(await create.isDisabled(), true);
+  await dialog(page).getByLabel("Topic", { exact: true }).fill("made-here");
   await dialog(page).getByLabel("Partitions").fill("2");
   await dialog(page).getByLabel("Configs").fill("retention.ms=3600000");
   await create.click();
@@ -141,7 +140,7 @@ async function recordsAreFoundAndShown({ page }: WatchedPage): Promise<void> {
     '{\n  "id": 12345678901234567890,\n  "state": "paid"\n}',
   );
   await page.getByLabel("Start at").selectOption("time");
-  await page.getByLabel("Time").fill("2001-01-01T00:00:00");
+  await page.getByLabel("Time").fill("-10m");
   await page.getByLabel("Value contains").fill("");
   await page.getByLabel("Key contains").fill("k-1");
   await page.getByRole("button", { name: "Search", exact: true }).click();
@@ -173,8 +172,6 @@ async function recordsAreFollowed({ page }: WatchedPage, url: string): Promise<v
   await (await fetch(`${url}topics/made-here/produce`, { method: "POST", headers, body })).text();
   await page.getByRole("button", { name: "Resume" }).click();
   await shows(page, ".records tbody", "during the pause");
-  await page.getByRole("button", { name: "Stop" }).click();
-  await page.getByRole("button", { name: "Stop" }).waitFor({ state: "detached" });
 }
 
 async function configsChange({ page }: WatchedPage): Promise<void> {
@@ -189,9 +186,10 @@ async function configsChange({ page }: WatchedPage): Promise<void> {
   await dialog(page).getByLabel("Reset to default").check();
   await dialog(page).getByRole("button", { name: "Set" }).click();
   await page.locator("tr").filter({ hasText: /^retention\.ms.*this topic/ }).waitFor({ state: "detached" });
-  await page.getByRole("button", { name: "More partitions" }).click();
-  await dialog(page).getByLabel("New number of partitions").fill("4");
-  await dialog(page).getByRole("button", { name: "Add partitions" }).click();
+  await page.getByRole("button", { name: "Partitions and replicas" }).click();
+  await dialog(page).getByLabel("Partitions", { exact: true }).fill("4");
+  await dialog(page).getByRole("button", { name: "Change", exact: true }).click();
+  await dialog(page).waitFor({ state: "detached" });
   await page.getByRole("link", { name: "Partitions", exact: true }).click();
   await page.waitForFunction(() => document.querySelectorAll("tbody tr").length === 4);
 }
@@ -213,13 +211,13 @@ async function groupsShowLagAndMove({ page, complaints }: WatchedPage, url: stri
   await page.getByRole("button", { name: "Reset offsets" }).click();
   const move = dialog(page).getByRole("button", { name: "Reset", exact: true });
   assert.equal(await move.isDisabled(), true);
-  await dialog(page).getByRole("button", { name: "Preview" }).click();
+  await dialog(page).getByLabel("To", { exact: true }).fill("earliest");
   await shows(page, "dialog td", /\d read again/);
   // The preview follows the form.
-  await dialog(page).getByLabel("To", { exact: true }).selectOption("latest");
+  await dialog(page).getByLabel("To", { exact: true }).fill("latest");
   await dialog(page).getByText("read again").first().waitFor({ state: "detached" });
   await shows(page, "dialog td", "no change");
-  await dialog(page).getByLabel("To", { exact: true }).selectOption("earliest");
+  await dialog(page).getByLabel("To", { exact: true }).fill("earliest");
   await shows(page, "dialog td", /\d read again/);
   await dialog(page).getByLabel("Type nobody to confirm").fill("nobody");
   await move.click();
@@ -228,7 +226,7 @@ async function groupsShowLagAndMove({ page, complaints }: WatchedPage, url: stri
   complaints.splice(0, complaints.length, ...complaints.filter((one) => !one.includes("409")));
   await page.getByRole("button", { name: "Delete" }).click();
   await dialog(page).getByLabel("Type nobody to confirm").fill("nobody");
-  await dialog(page).getByRole("button", { name: "Delete permanently" }).click();
+  await dialog(page).getByRole("button", { name: "Confirm deletion" }).click();
   await page.getByRole("heading", { name: "Groups", level: 1 }).waitFor();
   // The group's page may refresh itself between the deletion and its response.
   complaints.splice(0, complaints.length, ...complaints.filter((one) => !one.includes("404")));
@@ -243,14 +241,13 @@ async function staleShiftFollowsTheForm(page: Page, url: string): Promise<void> 
   };
   await post("topics/made-here/produce", { records: Array(30).fill({ value: "v", partition: 0 }) });
   await page.getByRole("button", { name: "Reset offsets" }).click();
-  await dialog(page).getByLabel("To", { exact: true }).selectOption("shift");
-  await dialog(page).getByLabel("Shift by").fill("7");
-  await shows(page, "dialog td", /from 0 to 7\b/);
-  await shows(page, "dialog p", /This changes \d offsets?, so \d+ records are skipped/);
+  await dialog(page).getByLabel("Shift").fill("7");
+  await shows(page, "dialog td", /0 -> 7\b/);
+  await shows(page, "dialog p", /This changes \d offsets?, so up to \d+ records are skipped/);
   await post("consumer-groups/nobody/reset", { offsets: [{ topic: "made-here", partition: 0, offset: 20 }] });
   await dialog(page).getByLabel("Type nobody to confirm").fill("nobody");
   await dialog(page).getByRole("button", { name: "Reset", exact: true }).click();
-  await shows(page, "dialog td", /from 20 to 27/);
+  await shows(page, "dialog td", /20 -> 27/);
   await dialog(page).getByRole("button", { name: "Reset", exact: true }).click();
   await dialog(page).waitFor({ state: "detached" });
 }
@@ -258,7 +255,7 @@ async function staleShiftFollowsTheForm(page: Page, url: string): Promise<void> 
 async function topicsAreDeletedByName({ page, complaints }: WatchedPage): Promise<void> {
   await go(page, "#/topics/made-here");
   await page.getByRole("button", { name: "Delete" }).click();
-  const remove = dialog(page).getByRole("button", { name: "Delete permanently" });
+  const remove = dialog(page).getByRole("button", { name: "Confirm deletion" });
   await dialog(page).getByLabel("Type made-here to confirm").fill("made-her");
   assert.equal(await remove.isDisabled(), true);
   await dialog(page).getByLabel("Type made-here to confirm").fill("made-here");

@@ -45,12 +45,12 @@ requires(BROWSER).test(
       await press(page, "Cancel");
     });
 
-    await test.step("a trim forgets the time when the user chooses an offset", async () => {
+    await test.step("a field with an entry cannot be folded away", async () => {
       await press(page, "Trim");
-      await dialog(page).getByLabel("Delete", { exact: true }).selectOption("time");
-      await dialog(page).getByLabel("Time", { exact: true }).fill("2020-01-01T00:00");
-      await dialog(page).getByLabel("Delete", { exact: true }).selectOption("offset");
-      await dialog(page).getByLabel("First offset to keep").waitFor();
+      await dialog(page).getByText("More options").click();
+      await dialog(page).getByLabel("Force").check();
+      await dialog(page).getByText("More options").click();
+      assert.ok(await dialog(page).getByLabel("Force").isVisible());
       assert.ok(await dialog(page).getByRole("button", { name: "Preview" }).isDisabled());
     });
   },
@@ -98,7 +98,7 @@ requires(BROWSER).test(
     await page.goto(`http://127.0.0.1:${nodes.nodes[0]!.node.httpAddress!.port}/#/brokers`);
     await shows(page, "table", /t-0.*\d%/);
     await go(page, "#/quorum");
-    await shows(page, "main", "Every replica is in sync");
+    await shows(page, "main", "No partition lacks an in-sync replica");
     await go(page, "#/brokers");
     await press(page, "Cancel the reassignment of t-0");
     await submit(page, "Cancel reassignment");

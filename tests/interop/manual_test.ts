@@ -75,11 +75,8 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   "client-guides": clientGuidesScene,
   "managing-topics": {
     setup: BROKER,
-    before: [
-      [/delete orders --dry-run/, "echo tea | sluice produce orders --partition 0"],
-      [/^mkdir saved /, "eventually sh -c 'ls sluice-data/orders-0.*-delete'"],
-    ],
-    replace: [[/--partition 0$/g, '$&; test "$(sluice consume orders --exit)" = tea']],
+    before: [[/delete orders --dry-run/, "echo tea | sluice produce orders --partition 0"]],
+    replace: [[/topic undelete orders$/g, '$&; test "$(sluice consume orders --exit)" = tea']],
   },
   "other-tools": {
     setup: `${BROKER}; echo security.protocol=PLAINTEXT >client.properties`,
@@ -172,8 +169,10 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   backup: {
     setup: `${BROKER}; ${ORDERS}; sluice consume orders --group billing --exit
       ${AVRO}; sluice schema register bills-value order.avsc`,
-    replace: [[/^systemctl stop sluice/g, "stop"], [/^systemctl start sluice/g, BROKER]],
+    replace: [[/\/mnt\/backup/g, "backup"]],
     before: [
+      [/--data-dir restored$/, "stop"],
+      [/consume orders --from start/, `stop; ${BROKER}`],
       [/schema import/, `stop; rm -r sluice-data; ${BROKER}`],
       [/cluster recover/, `stop; rm -r sluice-data; ${STORED}; rm -r sluice-data`],
     ],
@@ -252,7 +251,7 @@ const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
 /** Installs OpenTelemetry beforehand, because the commands of a page have no network. */
 async function clientGuidesScene(): Promise<Scene> {
   const directory = temporaryDirectory();
-  const packages = ["@opentelemetry/api@1.9.0", "@opentelemetry/sdk-trace-node@2.12.2"];
+  const packages = ["@opentelemetry/api@1.9.1", "@opentelemetry/sdk-trace-node@2.12.2"];
   const { success, output } = await runProgram("npm", [
     "install",
     "--no-audit",
@@ -269,19 +268,15 @@ async function clientsScene(): Promise<Scene> {
   const jars = requires(JAVA_CLIENT).areAvailable() ? (await javaClassPath())! : "";
   const franz = `${root}tests/interop/secure/franz`;
   const hasGo = requires(GO).areAvailable();
-  const downloads = (name: string) =>
-    new Deno.Command("go", {
-      args: ["mod", "download", `-modfile=${name}.mod`],
-      cwd: franz,
-      env: { GOTOOLCHAIN: "local" },
-    })
-      .outputSync().success;
-  const module = hasGo ? ["newest", "go"].find(downloads) : undefined;
+  if (hasGo) {
+    const { success, output } = await runProgram("go", ["mod", "download"], { cwd: franz });
+    if (!success) throw new Error(output);
+  }
   const python = Deno.env.get("SLUICE_PYTHON") ?? "/usr/bin/python3";
   return {
     setup: `${BROKER}; mkdir libs node_modules; ln -s ${root}node_modules/kafkajs node_modules
       for jar in ${jars.replaceAll(":", " ")}; do ln -s "$jar" libs; done
-      ${hasGo ? `cp ${franz}/${module}.mod go.mod; cp ${franz}/${module}.sum go.sum` : ""}`,
+      ${hasGo ? `cp ${franz}/go.mod ${franz}/go.sum .` : ""}`,
     env: { GOTOOLCHAIN: "local", GOPROXY: "off" },
     // Java's logging library says that it has no backend.
     replace: [[/^python3/g, python], [/Hello\.java$/g, "$& 2>/dev/null"]],

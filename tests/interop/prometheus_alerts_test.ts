@@ -101,6 +101,7 @@ const EVENTS: Readonly<Record<string, readonly [event: Event, atMinute: number]>
   SluiceRequestsFail: [change("sluice_request_errors_total", "0+60"), 15],
   SluiceConnectionsRefused: [change("sluice_connections_refused_total", "0+1"), 15],
   SluiceMirrorStalled: [change("sluice_mirror_stalled_partitions", "1"), 11],
+  SluiceBackupsStopped: [change("sluice_backup_overdue", "1"), 11],
   SluiceEventLoopLate: [slow("sluice_event_loop_delay_seconds"), 20],
   SluiceMetricsLeftOut: [change("sluice_metrics_left_out", "1"), 70],
 };

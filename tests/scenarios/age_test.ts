@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { deleteTopic } from "../../src/tools/admin/topics/delete.ts";
+import { deleteTopics } from "../../src/tools/admin/topics/delete.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { GroupAdmin } from "../../src/client/group/group_admin.ts";
 import { RENEWAL_INTERVAL_MS } from "../../src/client/group/member/commits.ts";
@@ -84,7 +84,7 @@ test("a data directory forgets the names of removed logs", async ({ lab, side })
   await side.createTopic("kept");
   await lab.sleep(10_000);
   const [directory] = side.cluster.nodes[0]!.parts!.logs!.directories;
-  await deleteTopic.run(side.client, { topic: "gone" });
+  await deleteTopics.run(side.client, { topics: ["gone"], purge: true });
   assert.ok(directory!.checkpointedNames.size > 300);
   await lab.eventually(() => assert.ok(directory!.checkpointedNames.size < 260));
   assert.ok(directory!.checkpointedNames.has("kept-0"));

@@ -13,6 +13,10 @@ Deno.test("a simulated three-node cluster without injected faults violates no in
   for (const seed of seeds({ gate: 1, long: 3 })) await passes({ seed, seconds: 7, nodes: 3, calm: true });
 });
 
+Deno.test("an attempt to connect that a planned restart interrupts is not reported as a broken link", async () => {
+  await passes({ seed: 8, seconds: 10, nodes: 4, calm: true });
+});
+
 function delay({ world }: StagedCluster, [one, other]: readonly [number, number], roundTripMs: number): void {
   for (const [from, to] of [[one, other], [other, one]]) {
     const link = world.fabric.link(`10.0.0.${from}`, `10.0.0.${to}`);

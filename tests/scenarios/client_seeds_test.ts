@@ -9,6 +9,9 @@ Deno.test("simulated applications that produce, consume and copy records with sl
   }
 });
 
+Deno.test("an aborted record is dropped although its batch was split before it left", () =>
+  passes({ seed: 35, seconds: 10, clients: "library", exactly: ["partition", "pause"] }));
+
 Deno.test("after the faults of a seed, producers, consumers and a follower move their backlogs over slow links in time", async () => {
   for (const seed of seeds({ gate: 1, long: 6 })) {
     await passes({ seed, seconds: 2, nodes: 3, backlogs: true });

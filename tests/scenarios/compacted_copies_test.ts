@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { reportedMissing } from "../../src/engine/broker/repair/corrupt_replicas.ts";
-import { batchAt } from "../../src/engine/broker/repair/fork.ts";
+import { batchAt } from "../../src/engine/broker/repair/other_replicas.ts";
 import { ConfigResourceType } from "../../src/common/metadata/image.ts";
 import { incrementalAlterConfigs } from "../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";

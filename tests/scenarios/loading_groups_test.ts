@@ -19,7 +19,7 @@ for (const layout of [SINGLE_NODE, undefined]) {
     await small.until(
       new GroupAdmin(cluster, "g").commit([{ topic: "orders", partition: 0, offset: 1, metadata: null }]),
     );
-    const before = await small.until(groupsOf(cluster, []));
+    const { groups: before } = await small.until(groupsOf(cluster, []));
     const missed = new Set<string>();
     const watch = async (name: string, finds: (cluster: Cluster) => Promise<boolean>) => {
       for (const own = new Cluster(options);; await sleep(5)) {
@@ -27,7 +27,7 @@ for (const layout of [SINGLE_NODE, undefined]) {
       }
     };
     void watch("describe", async (own) => await findGroup(own, "g") !== null);
-    void watch("dashboard", async (own) => (await groupsOf(own, before)).length === 1);
+    void watch("dashboard", async (own) => (await groupsOf(own, before)).groups.length === 1);
     for (const isClean of [true, false]) {
       for (const node of small.cluster.nodes.slice(-2)) {
         if (isClean) node.stop();

@@ -37,6 +37,8 @@ const EXEMPT: Readonly<Record<string, readonly string[]>> = {
     "createDelegationToken",
     "setLogLevel",
   ],
+  "it reads or writes a backup, or copies the records of each partition": ["backup", "topic undelete"],
+  "it sends one request to each broker, however many topics there are": ["listDeletedTopics"],
   "it uses HTTP, which the simulator lacks": ["schema"],
   "it runs other processes or loads the user's modules, which the simulator cannot do": [
     "stream deploy",

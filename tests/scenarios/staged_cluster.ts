@@ -118,7 +118,7 @@ export class StagedCluster {
       requestTimeoutMs: 30_000,
       connectTimeoutMs: 3000,
     });
-    return this.#until(task(cluster).finally(() => cluster.close()));
+    return this.until(task(cluster).finally(() => cluster.close()));
   }
 
   /** The replica of a topic's only partition on a running node. */
@@ -138,7 +138,8 @@ export class StagedCluster {
     assert.equal(this.world.findings.first, null);
   }
 
-  async #until<T>(task: Promise<T>): Promise<T> {
+  /** Lets time pass until a task has ended. */
+  async until<T>(task: Promise<T>): Promise<T> {
     let isDone = false;
     task.then(() => isDone = true, () => isDone = true);
     await this.reach(() => isDone);
@@ -175,7 +176,7 @@ export class StagedCluster {
 
   async send<A extends Api>(id: number, api: A, request: Encodable<A["request"]>) {
     const connection = await this.#connectionTo(id);
-    return await this.#until<Decoded<A["response"]>>(connection.send(api, request));
+    return await this.until<Decoded<A["response"]>>(connection.send(api, request));
   }
 
   /** Runs `task`, and holds up the requests that it sends at once, so that they reach the node together. */
@@ -186,7 +187,7 @@ export class StagedCluster {
     const result = task(connection);
     await this.wait(10);
     link.cut = false;
-    return await this.#until(result);
+    return await this.until(result);
   }
 
   async #connectionTo(id: number): Promise<ClientConnection> {
@@ -194,7 +195,7 @@ export class StagedCluster {
     if (this.#link?.node !== node || this.#link.starts !== node.starts) {
       const options = { ...this.#client, clientId: "test", softwareVersion: "1", requestTimeoutMs: 30_000 };
       this.#link?.open.close();
-      const open = await this.#until(ClientConnection.open(node.address, options));
+      const open = await this.until(ClientConnection.open(node.address, options));
       this.#link = { node, starts: node.starts, open };
     }
     return this.#link.open;

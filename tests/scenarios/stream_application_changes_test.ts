@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
 import { crcPartitionOfKey, partitionOfKey } from "../../src/client/partitioner.ts";
+import { APPLICATION_ENTRY } from "../../src/client/stream_application.ts";
 import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/application.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
@@ -84,7 +85,7 @@ Deno.test("renaming a fully processed repartition topic keeps the application's 
 });
 
 Deno.test("a topology change is refused if it would send keys to other partitions than their rows in a state store", async () => {
-  const refusal = /keys would be separated from their rows in store "n".*sluice stream reset app/;
+  const refusal = /keys may be separated from their rows in store "n".*sluice stream reset app/;
   const librdkafka = { hash: crcPartitionOfKey };
   await assert.rejects(run([direct, through()], librdkafka), refusal);
   await assert.rejects(run([through(), direct], librdkafka), refusal);
@@ -98,15 +99,52 @@ Deno.test("a topology change is refused if it would send keys to other partition
   assert.equal(warnings.length, 1);
 });
 
-Deno.test("a topology change keeps a state store if keys stay in their partitions, and warns if a new partitioner may move keys", async () => {
-  assert.deepEqual(await run([direct, through()], { partitions: 1 }), { values: ["2"], warnings: [] });
-  assert.deepEqual(await run([direct, through(), direct]), { values: ["3"], warnings: [] });
-  const { values, warnings } = await run([
-    through({ partitioner: () => 0 }),
-    through({ partitioner: () => 1 - 1 }),
-  ]);
-  assert.deepEqual(values, ["2"]);
-  assert.match(warnings.join(), /keys may be separated from their rows in store "n"/);
+Deno.test("a topology change keeps a state store if it has one partition, or its keys are placed as before", async () => {
+  const kept = { values: ["2"], warnings: [] };
+  assert.deepEqual(await run([direct, through()], { partitions: 1 }), kept);
+  assert.deepEqual(
+    await run([through({ partitioner: () => 0 }), through({ partitioner: () => 1 - 1 })]),
+    kept,
+  );
+  await assert.rejects(run([direct, through()]), /keys may be separated from their rows/);
+  assert.deepEqual((await run([direct, { ...through(), accepts: true }])).values, ["2"]);
+});
+
+Deno.test("a store in which an earlier release has kept a rounded key is refused, and other stores are taken over", async () => {
+  const upgrade = async (key: string) => {
+    const declare = () => stream("in", { key: "json" }).groupByKey().count({ store: "n" }).to("out");
+    const topology = topologyOf(await declared(declare), "app");
+    const lab = new StreamLab(realHost, 1);
+    const record = (key: string) => ({
+      key: encodeUtf8(key),
+      value: encodeUtf8("1"),
+      timestamp: 1,
+      headers: [],
+    });
+    await lab.run(async () => {
+      await lab.createTopics(["in", "out"], 1);
+      const runOnce = async () => {
+        await lab.produce("in", [record("7")]);
+        const { instance } = lab.start({ topology });
+        await lab.untilDone(topology, 300);
+        await instance.stop();
+      };
+      await runOnce();
+      const saved = (await lab.read("app-sluice-application")).findLast(({ key }) =>
+        textOf(key!) === APPLICATION_ENTRY
+      )!;
+      const earlier = encodeUtf8(textOf(saved.value!)!.replace('"route"', '"origin"'));
+      await lab.produce("app-sluice-application", [{ ...record(APPLICATION_ENTRY), value: earlier }]);
+      await lab.produce("app-n-changelog", [record(key)]);
+      await runOnce();
+    });
+  };
+  for (const key of ["1234567890123456800", '{"id":-9007199254740992}']) {
+    await assert.rejects(upgrade(key), /store "n" has a key with the rounded number .*stream reset app/);
+  }
+  for (const key of ["9007199254740991", '"1234567890123456800"', '~["bigint","1234567890123456789"]']) {
+    await upgrade(key);
+  }
 });
 
 Deno.test("--accept applies only to a deployment's first run: a later incompatible change needs a new deployment", async () => {

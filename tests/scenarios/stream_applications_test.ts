@@ -35,6 +35,10 @@ Deno.test("a join over topics that are empty at startup uses their configured pa
   assert.equal(await judgeInCluster(realHost)(generateTrial(294)), null);
 });
 
+Deno.test("a join of a table with a regrouped table matches the reference model", async () => {
+  for (const seed of [9, 42]) assert.equal(await judgeInCluster(realHost)(generateTrial(seed)), null);
+});
+
 Deno.test("a join with a global table that changes during the input matches the reference model or gives a warning", async () => {
   assert.equal(await judgeDisorder(realHost)(generateDisorder(147)), null);
 });

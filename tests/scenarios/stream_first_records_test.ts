@@ -2,11 +2,12 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { type PartitionerName, PARTITIONERS } from "../../src/client/partitioner.ts";
+import { PARTITIONERS } from "../../src/client/partitioner.ts";
 import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/application.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import { stream, table } from "../../src/stream/index.ts";
+import type { StatedPartitioner } from "../../src/stream/runtime/topics/key_routing.ts";
 import { StreamLab } from "../simulator/streams/stream_lab.ts";
 
 const { java, librdkafka } = PARTITIONERS;
@@ -41,7 +42,7 @@ function write(lab: StreamLab, [topic, text, hash]: Write, timestamp: number): P
 interface Setup {
   readonly instances?: number;
   /** The config `key.partitioner` of the application, and that of its sources. */
-  readonly partitioner?: PartitionerName | null;
+  readonly partitioner?: StatedPartitioner;
   readonly ofTopics?: string;
 }
 
@@ -91,21 +92,22 @@ const right = (keys: readonly string[]) => ({
   warnings: [],
 });
 
-const MISMATCH = /a key is not in the partition that the partitioner selects.*repartition\(\)/;
+const MISMATCH = /are not co-partitioned: key .* selects another.*repartition\(\)/;
 
 for (const [kind, application] of Object.entries({ "a table": lookUp, "two streams": pairs })) {
-  Deno.test(`${kind}: a join of differently partitioned topics warns, and gives each result once after the advised repartitioning`, async () => {
+  Deno.test(`${kind}: a join of differently partitioned topics stops, and gives each result once after the advised repartitioning`, async () => {
     for (const keys of [apart, byChance]) {
       const writes = inTurn(keys, librdkafka, java);
-      assert.match((await run(application, writes)).warnings.join(), MISMATCH);
+      await assert.rejects(run(application, writes), MISMATCH);
       assert.deepEqual(await run(() => application(["rows", "orders"]), writes), right(keys));
     }
   });
 }
 
-Deno.test("the partitioner mismatch warning disappears when the topics are configured with key.partitioner=custom", async () => {
+Deno.test("keys that producers place themselves are refused, until the topics or the application have key.partitioner=custom", async () => {
   const writes = inTurn(apart, () => 1, () => 1);
-  assert.match((await run(lookUp, writes)).warnings.join(), /key.partitioner=custom/);
+  await assert.rejects(run(lookUp, writes), /key.partitioner=custom/);
+  assert.deepEqual(await run(lookUp, writes, { partitioner: "custom" }), right(apart));
   assert.deepEqual(await run(lookUp, writes, { ofTopics: "custom" }), right(apart));
 });
 
@@ -115,9 +117,9 @@ Deno.test("rekeyed records use the partitioner detected from the joined table's 
   assert.deepEqual(await run(withNewKeys, inTurn(apart, librdkafka, java), { instances: 3 }), right(apart));
 });
 
-Deno.test("a join warns if a table's first keys do not reveal its partitioner, and is correct once the partitioner is configured", async () => {
+Deno.test("a join stops if a table's first keys do not reveal its partitioner, and is correct once the partitioner is configured", async () => {
   const writes = inTurn(byChance, librdkafka, java);
-  assert.match((await run(withNewKeys, writes)).warnings.join(), MISMATCH);
+  await assert.rejects(run(withNewKeys, writes), MISMATCH);
   for (const setup of [{ partitioner: "librdkafka" }, { ofTopics: "librdkafka" }] as const) {
     assert.deepEqual(await run(withNewKeys, writes, setup), right(byChance));
   }
@@ -146,7 +148,7 @@ Deno.test("the partitioner mismatch error advises sluice stream reset if unproce
     await write(lab, ["rows", apart[1]!, java], 2);
     return await lab.start({ topology: next }, { mayFail: true }).ended;
   });
-  assert.match(String(refusal), /read "rows" with .*; then run "sluice stream reset app"/);
+  assert.match(String(refusal), /read "rows" with .* also run "sluice stream reset app"/);
 });
 
 Deno.test("adding a repartition topic before an already loaded table is refused, because the table would start empty", async () => {

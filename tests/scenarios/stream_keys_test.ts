@@ -80,12 +80,9 @@ Deno.test("rekeyed records are serialized with the joined table's newest key sch
   );
 });
 
-Deno.test("an aggregate warns when the schema id of its keys changes", async () => {
+Deno.test("an aggregate is refused when the schema id of its keys changes", async () => {
   const counts = () => stream<number, object>("a", options).groupByKey().count().to("out", out);
-  assert.match(
-    (await run(counts, [["a", "a-key"], ["a", "b-key"]])).warnings,
-    /are not co-partitioned: key .* is in partition/,
-  );
+  await assert.rejects(run(counts, [["a", "a-key"], ["a", "b-key"]]), /the schema ids of their keys differ/);
 });
 
 Deno.test("a foreign-key join on schema-encoded keys finds all rows, and is refused if the keys' bytes cannot match", async () => {
@@ -135,6 +132,7 @@ interface Start {
   /** The keys that "b" and then "a" get before the start, and the hashes that place each of them. */
   readonly keys?: readonly Uint8Array[];
   readonly hashesOf?: (index: number) => readonly typeof partitionOfKey[];
+  readonly options?: Omit<Parameters<StreamLab["start"]>[0], "topology">;
 }
 
 /** Starts and stops each application in turn. Resolves with the different last values of the keys in "out". */
@@ -157,7 +155,7 @@ async function restart(...starts: readonly Start[]) {
           keys.flatMap((key, at) => hashesOf(at).map((hash) => ({ ...rest, key, partition: hash(key, 4) }))),
         );
       }
-      const { instance } = lab.start({ topology });
+      const { instance } = lab.start({ topology, ...start.options });
       await lab.untilDone(topology, 300);
       await instance.stop();
     }
@@ -186,7 +184,8 @@ Deno.test("a new version of the key schema does not change the partitions of key
 
 Deno.test("a new repartition topic partitions keys by their newest schema", async () => {
   const direct = () => read("a").groupByKey().count({ store: "n" }).to("out", out);
-  assert.deepEqual((await restart({ declare: direct }, { declare: countThrough("x") })).values, ["2"]);
+  const repartitioned = { declare: countThrough("x"), options: { acceptsStateChanges: true } };
+  assert.deepEqual((await restart({ declare: direct }, repartitioned)).values, ["2"]);
 });
 
 Deno.test("keys that do not match a repartition topic's key schema stay in the same partition across restarts", async () => {
@@ -197,18 +196,18 @@ Deno.test("keys that do not match a repartition topic's key schema stay in the s
   assert.deepEqual(await restart(proto, proto), only(2));
 });
 
-Deno.test("a restart with a new key schema version warns that keys may no longer match the rows of a store joined with a table", async () => {
+Deno.test("a restart is refused if a new key schema version would separate keys from the rows of a store that is joined with a table", async () => {
   const declare = () =>
     read("a").repartition().groupByKey().count({ store: "n" }).join(table("b", options), (count) => count);
-  const { warnings } = await restart({ declare }, {
-    declare,
-    newest: "second",
-    keys: await keysOf("second"),
-  });
-  assert.match(warnings, /keys may be separated from their rows in store "n"/);
+  const second = { declare, newest: "second" };
+  await assert.rejects(
+    restart({ declare }, { ...second, keys: await keysOf("second") }),
+    /schema ids .* differ/,
+  );
+  await assert.rejects(restart({ declare }, second), /has other bytes/);
 });
 
-Deno.test("a keyed aggregation warns once if equal keys are in different partitions of its source topic", async () => {
+Deno.test("a keyed aggregation is refused if equal keys are in different partitions of its source topic", async () => {
   const texts = (length: number, textOf: (at: number) => string) =>
     Array.from({ length }, (_, at) => encodeUtf8(textOf(at)));
   const narrow = schema({ typed: true, reader: withFields("id") });
@@ -220,13 +219,15 @@ Deno.test("a keyed aggregation warns once if equal keys are in different partiti
   ] as const;
   for (const [key, input] of cases) {
     const source = () => stream<number, unknown>("a", { key } as never);
-    const direct = await restart({ ...input, declare: () => source().groupByKey().count().to("out", out) });
-    assert.equal(direct.warnings.match(/equal keys of "a" are not co-partitioned/g)?.length, 1);
+    const direct = restart({ ...input, declare: () => source().groupByKey().count().to("out", out) });
+    await assert.rejects(direct, /equal keys of "a" are not co-partitioned/);
     const declare = () => source().repartition().groupByKey().count().to("out", out);
     assert.deepEqual(await restart({ ...input, declare }), only(2));
   }
   const many = { declare: () => stream("a").groupByKey().count().to("out"), keys: texts(400, String) };
-  assert.deepEqual(await restart({ ...many, hashesOf: (at) => [() => at % 4] }), only(1));
+  const byHand: Start = { ...many, hashesOf: (at) => [() => at % 4] };
+  await assert.rejects(restart(byHand), /set key.partitioner=custom/);
+  assert.deepEqual(await restart({ ...byHand, options: { partitioner: "custom" } }), only(1));
   assert.deepEqual(await restart({ ...many, hashesOf: () => [crcPartitionOfKey] }), only(1));
 });
 
@@ -235,7 +236,13 @@ async function over(
   declare: () => unknown,
   a: Uint8Array[],
   b: Uint8Array[],
-  { partitions = 4, newest = "proto", hashOfA = partitionOfKey, hashOfB = partitionOfKey } = {},
+  {
+    partitions = 4,
+    newest = "proto",
+    hashOfA = partitionOfKey,
+    hashOfB = partitionOfKey,
+    partitioner = null as "custom" | null,
+  } = {},
 ) {
   const topology = topologyOf(await declared(declare), "app");
   topology.schemas.registry = { find: versions.find, newest: () => versions.newest(newest) };
@@ -254,7 +261,7 @@ async function over(
         })),
       );
     }
-    lab.start({ topology });
+    lab.start({ topology, partitioner });
     await lab.untilDone(topology, 300);
     const keys = new Set((await lab.read("out")).map(({ key }) => textOf(key!)));
     return { count: keys.size, warnings: lab.warnings.join() };
@@ -306,7 +313,10 @@ Deno.test("a join is refused if its two topics contain the same JSON keys with t
   const keys = (textOf: (at: number) => string) =>
     Array.from({ length: KEYS }, (_, at) => withId(id, encodeUtf8(textOf(at))));
   const [one, other] = [keys((at) => `{"x":${at},"y":0}`), keys((at) => `{"y":0,"x":${at}}`)];
-  await assert.rejects(over(direct, one, other), /are not co-partitioned: key .* has it in partition/);
+  await assert.rejects(
+    over(direct, one, other),
+    /are not co-partitioned: key .* with other bytes in partition/,
+  );
   assert.deepEqual(await over(direct, one, one), ALL);
 });
 
@@ -354,7 +364,7 @@ Deno.test("rekeyed records use the joined table's partitioner, and the join is r
   const byHand = { hashOfB: (key: Uint8Array) => key.length };
   await assert.rejects(
     over(counted, texts(String), texts(String), byHand),
-    /"b" has an unknown one.*repartition\(\)/,
+    /of "b", but the partitioner in use .*repartition\(\)/,
   );
 });
 
@@ -364,9 +374,9 @@ Deno.test("sources with different partitioners are refused, unless they are repa
   const merged = () => stream<number>("a").merge(stream("b"));
   const joined = () => stream("a").join(table("b"), () => 1).to("out");
   for (const declare of [joined, () => merged().groupByKey().count().to("out")]) {
-    await assert.rejects(run(declare), /partitioners differ \(.*"a" has librdkafka.*repartition\(\)/);
+    await assert.rejects(run(declare), /partitioner in use \(librdkafka\).*repartition\(\)/);
     const byHand = (key: Uint8Array) => key.length;
-    assert.deepEqual(await run(declare, { hashOfA: byHand, hashOfB: byHand }), ALL);
+    assert.deepEqual(await run(declare, { hashOfA: byHand, hashOfB: byHand, partitioner: "custom" }), ALL);
   }
   assert.deepEqual(await run(() => merged().to("out")), ALL);
   assert.deepEqual(await run(() => merged().repartition().groupByKey().count().to("out")), ALL);
@@ -428,19 +438,15 @@ Deno.test("the partitioner of a joined table that is filled after startup is det
   assert.deepEqual(found, { keys: KEYS, values: ["3"], warnings: "" });
 });
 
-Deno.test("a store partitioned with Java's hash keeps its rows, and each start warns that the joined table's partitioner differs", async () => {
+Deno.test("a store partitioned with Java's hash is not joined with a table that has got rows from another partitioner", async () => {
   const leftJoined = () =>
     newKeys().groupByKey().count({ store: "n" }).leftJoin(table("b"), (count) => count).to("out");
-  const { keys, values, warnings } = await inSteps(async ({ write, during, lab }) => {
-    // The application has read enough of the table to count as long running, as one of an earlier release has.
-    const row = { value: encodeUtf8("1"), timestamp: 0, headers: [] };
-    await lab.produce("b", [..."uvwxyz"].map((key) => ({ ...row, key: encodeUtf8(key) })));
+  const ran = inSteps(async ({ write, during }) => {
     await during(leftJoined, () => write("a"));
     await write("b", crcPartitionOfKey);
-    for (let start = 0; start < 2; start++) await during(leftJoined, () => write("a"));
+    await during(leftJoined, () => write("a"));
   });
-  assert.deepEqual([keys, values], [KEYS, ["3"]]);
-  assert.equal(warnings.match(/partitioners differ.*stream reset app/g)?.length, 2);
+  await assert.rejects(ran, /partitioner in use \(java\).*stream reset app/);
 });
 
 const joinsWith: Record<
@@ -462,7 +468,7 @@ for (const [kind, join] of Object.entries(joinsWith)) {
         lab.start({ topology: topologyOf(await declared(direct), "app") }, { mayFail: true });
       await during(direct, () => write("a"));
       await write("b", crcPartitionOfKey);
-      const advice = /partitioners differ.*read "b" with stream\(topic\).repartition/;
+      const advice = /partitioner in use.*read "b" with stream\(topic\).repartition/;
       assert.match(String(await (await start()).ended), advice);
       assert.deepEqual(await lab.read("out"), []);
       await during(() => join(placed, () => placed().toTable()));
@@ -484,10 +490,10 @@ for (
 ) {
   for (const isEmpty of [false, true]) {
     const topics = isEmpty ? "empty" : "filled";
-    Deno.test(`${kind} that started with ${topics} topics warns when keys from a second partitioner appear`, async () => {
+    Deno.test(`${kind} that started with ${topics} topics stops when keys from a second partitioner appear`, async () => {
       for (const [first, before] of Object.entries(PARTITIONERS)) {
         for (const second of new Set([first, "librdkafka", "by hand"])) {
-          const { warnings } = await inSteps(async ({ write, during }) => {
+          const ran = inSteps(async ({ write, during }) => {
             const fill = () => write("b", before).then(() => write("a", before));
             if (!isEmpty) await fill();
             await during(declare, async () => {
@@ -495,35 +501,21 @@ for (
               await write("a", PLACEMENTS[second]);
             });
           });
-          assert.match(warnings, first === second ? /^$/ : /repartition\(/, `${first}, then ${second}`);
+          if (first === second) assert.equal((await ran).warnings, "");
+          else await assert.rejects(ran, /are not co-partitioned.*repartition\(/, `${first}, then ${second}`);
         }
       }
     });
   }
 }
 
-Deno.test("an aggregate keeps its counts when a repartition topic that uses the joined table's partitioner is added before it", async () => {
-  const summed = (source: KStream<string, unknown>) =>
-    source.groupByKey().count({ store: "n" }).join(table("b"), (count) => count).to("out");
-  const found = await inSteps(async ({ write, during }) => {
-    for (const topic of ["b", "a"]) await write(topic, crcPartitionOfKey);
-    await during(() => summed(stream("a")));
-    await write("a");
-    await during(() => summed(stream("a").repartition()));
-  });
-  assert.deepEqual(found, { keys: KEYS, values: ["2"], warnings: "" });
-});
-
-Deno.test("rekeyed records keep using the saved partitioner when the joined table gets rows from a second partitioner", async () => {
-  const declare = () => newKeys().leftJoin(table("b"), (_, row) => row === null ? 0 : 1).to("out");
-  const { values } = await inSteps(async ({ write, during, lab }) => {
-    await write("b", crcPartitionOfKey);
-    await during(declare);
-    await lab.produce(
-      "b",
-      texts((at) => `${KEYS + at}`).slice(20).map((key) => ({ key, value: key, timestamp: 0, headers: [] })),
-    );
-    await during(declare, () => write("a"));
-  });
-  assert.deepEqual(values, ["1"]);
+Deno.test("one misplaced key stops an application before it is counted, wherever it stands in a long topic", async () => {
+  const declare = () => stream("a").groupByKey().count().to("out");
+  const keys = Array.from({ length: 4_000 }, (_, at) => encodeUtf8(String(at % 50)));
+  for (const stray of [0, 60, 2_000, 3_999]) {
+    const hashesOf = (
+      at: number,
+    ) => [(key: Uint8Array) => (partitionOfKey(key, 4) + Number(at === stray)) % 4];
+    await assert.rejects(restart({ declare, keys, hashesOf }), /are not co-partitioned/, `record ${stray}`);
+  }
 });

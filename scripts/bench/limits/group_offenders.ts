@@ -103,7 +103,7 @@ export async function manyConsumers(target: Target, count: number): Promise<stri
   const codes = Array.from({ length: count }, async () => {
     const memberId = crypto.randomUUID();
     let memberEpoch = 0;
-    let owned: { readonly topicId: string; readonly partitions: readonly number[] }[] = [];
+    let owned: readonly { readonly topicId: string; readonly partitions: readonly number[] }[] = [];
     for (let beat = 0; beat < 5; beat++) {
       const first = memberEpoch === 0;
       const answer = await connection.send(consumerGroupHeartbeat, {

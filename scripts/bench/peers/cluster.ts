@@ -31,7 +31,7 @@ export interface Cluster extends AsyncDisposable {
   diskBytes(): number;
 }
 
-async function writeCertificates(directory: string) {
+export async function writeCertificates(directory: string) {
   const validity = { fromMs: Date.now(), days: 2 };
   const authority = await makeAuthority("Benchmark", validity);
   const node = await issue(authority, { commonName: "node", hosts: ["localhost", "127.0.0.1"] }, validity);

@@ -54,7 +54,11 @@ interface Node {
   readonly bootstrap: string;
   readonly tls?: TlsListener;
   readonly configs?: StartOptions["configs"];
+  readonly configsOf?: ConfigsOfNode | undefined;
 }
+
+/** Further configs for one of three nodes, given its value of `listeners`. */
+type ConfigsOfNode = (listeners: string) => Record<string, string>;
 
 async function writeProperties(node: Node): Promise<string> {
   const listeners = `PLAINTEXT://127.0.0.1:${node.port},CONTROLLER://127.0.0.1:${node.controllerPort}`;
@@ -75,6 +79,7 @@ async function writeProperties(node: Node): Promise<string> {
     "share.coordinator.state.topic.min.isr": `${Math.min(2, node.nodes)}`,
     ...(node.tls === undefined ? {} : tlsConfigs(node.tls, listeners)),
     ...node.configs,
+    ...node.configsOf?.(listeners),
   };
   const file = `${node.directory}.properties`;
   await Deno.writeTextFile(
@@ -108,7 +113,11 @@ async function format(tools: JavaTools, file: string, how: readonly string[]): P
 }
 
 /** Kafka of the version that scripts/golden/pom.xml names. `jvmOptions` override those of its start script. */
-export function kafkaPeer(tools: JavaTools, jvmOptions: readonly string[] = []): Peer {
+export function kafkaPeer(
+  tools: JavaTools,
+  jvmOptions: readonly string[] = [],
+  configsOf: ConfigsOfNode = () => ({}),
+): Peer {
   const version = /kafka-clients-([\d.]+)\.jar/.exec(tools.classPath)?.[1] ?? "?";
   const nodes = new Map<string, Node>();
   const nodeAt = (directory: string, { port = freePort(), tls, configs }: StartOptions): Node => {
@@ -139,7 +148,14 @@ export function kafkaPeer(tools: JavaTools, jvmOptions: readonly string[] = []):
       ).join(",");
       const processes: PeerProcess[] = [];
       for (const each of ids) {
-        const node = { ...each, directory: `${directory}/${each.id}`, nodes: 3, bootstrap, configs };
+        const node = {
+          ...each,
+          directory: `${directory}/${each.id}`,
+          nodes: 3,
+          bootstrap,
+          configs,
+          configsOf,
+        };
         await Deno.mkdir(directory, { recursive: true });
         await format(tools, await writeProperties(node), ["--initial-controllers", voters]);
         processes.push(start(tools, node, jvmOptions));

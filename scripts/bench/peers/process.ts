@@ -21,13 +21,15 @@ export function cpuSeconds(pids: readonly (number | string)[]): number {
 /** A JVM is warm when its JIT compiler threads use less than this share of its CPU time. */
 export const WARM_COMPILER_SHARE = 0.05;
 
-export const JVM_COMPILERS = /^C\d Compiler/;
+const JVM_COMPILERS = /^C\d Compiler/;
+/** The compiler threads of HotSpot and of JavaScriptCore. */
+export const COMPILERS = new RegExp(`${JVM_COMPILERS.source}|^JITWorker`);
 
-/** Returns a function that tells what share of the processes' CPU time a JVM's compilers have used since this call. */
-export function watchCompilerShare(pids: readonly number[]): () => number {
+/** Returns a function that tells what share of the processes' CPU time the compiler threads have used since this call. */
+export function watchCompilerShare(pids: readonly number[], threads = JVM_COMPILERS): () => number {
   const [before, threadsSince] = [cpuSeconds(pids), watchThreads(pids)];
   return () => {
-    const compilers = threadsSince().filter(({ name }) => JVM_COMPILERS.test(name));
+    const compilers = threadsSince().filter(({ name }) => threads.test(name));
     return compilers.reduce((sum, { seconds }) => sum + seconds, 0) / (cpuSeconds(pids) - before);
   };
 }

@@ -27,9 +27,10 @@ export interface Headlines
 }
 
 /** The CPU time per record of ../services/main.ts. `rate` is in records per second, and `ratio` is Sluice to Kafka. */
-export type ServicesResult = Readonly<
-  Record<"services" | "rate" | "oursUs" | "theirsUs" | "ratio" | "least" | "most", number>
->;
+export interface ServicesResult
+  extends Readonly<Record<"services" | "rate" | "oursUs" | "theirsUs" | "ratio" | "least" | "most", number>> {
+  readonly machine: string;
+}
 
 /** Empty if the results may be published. All workloads are required, so that an unfavourable one cannot be left out. */
 export function publicationProblems(results: Results): string[] {
@@ -110,8 +111,9 @@ export function withPerformanceSection(
   const section = [
     "## Performance",
     `The table compares the Sluice executable on Bun with ${kafka}. Brokers and clients share one machine: ` +
-    `${machine}. Each ratio is the median of the ratios of paired runs, with their range, so it can differ from the ` +
-    "quotient of the two medians. A result is level if the pairs disagree on which side is better.",
+    `${machine}. For the CPU time per record, it is ${services.machine}. Each ratio is the median of the ratios of ` +
+    "paired runs, with their range, so it can differ from the quotient of the two medians. A result is level if the " +
+    "pairs disagree on which side is better.",
     table(
       ["workload", "Sluice", "Kafka", "Sluice / Kafka"],
       rows.map(({ label, ours, theirs, ratio }) => [label, ours, theirs, ratio]),

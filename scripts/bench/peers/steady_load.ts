@@ -4,8 +4,8 @@ import type { Cluster } from "./cluster.ts";
 import type { LoadClient, LoadClients } from "./load_client.ts";
 import { type CpuUse, DELETE_DELAY_MS, type Measurement, warmUpProblems } from "./measurement.ts";
 import {
+  COMPILERS,
   cpuSeconds,
-  JVM_COMPILERS,
   machineSeconds,
   peakBytes,
   resetPeak,
@@ -16,7 +16,6 @@ import { topicState, withTopic } from "./topics.ts";
 import { type LoadWorkload, RECORD_BYTES } from "./workloads/under_load.ts";
 
 /** The threads of HotSpot and of JavaScriptCore. */
-const COMPILERS = new RegExp(`${JVM_COMPILERS.source}|^JITWorker`);
 const COLLECTORS = /^(GC Thread|G1 |HeapHelper|Heap Helper)/;
 const CLEANUP_TIMEOUT_MS = 90_000;
 /** What a cluster's metadata and log output may grow by during a run. */

@@ -6,7 +6,7 @@
  * perf takes samples of an executable that serves ready-made requests. Each is counted for the function of ours that
  * was running, or had called what was running. JavaScriptCore's JITDump says which function a piece of compiled code
  * is. `--replicas` samples three nodes under replicated loads. `--partitions N` samples them while Kafka's Java tools
- * produce to N partitions and consume them, and `--services N` under the load of many small services.
+ * produce to N partitions and consume them, and `--services N` under the load of many small services, with a `--rate` and a `--variant`.
  * `--samples` keeps the stacks. Needs Linux and perf.
  */
 
@@ -14,7 +14,7 @@ import { kafkaTools } from "../../../tests/harness/kafka_tools.ts";
 import { consumerPerformance, prepareClients, producerPerformance } from "../peers/clients.ts";
 import { startBroker } from "../../testing/start_broker.ts";
 import { produceFrame, run } from "../shared/load.ts";
-import { buildLoad, startLoad } from "../services/load.ts";
+import { buildLoad, startLoad, type Variant } from "../services/load.ts";
 import { startSluice } from "../services/servers.ts";
 import { compileNamed } from "./named_executable.ts";
 import { numberOption, option } from "../shared/options.ts";
@@ -148,8 +148,9 @@ async function profileManyPartitions(executable: string): Promise<void> {
 }
 
 async function profileServices(executable: string, services: number): Promise<void> {
-  await using servers = await startSluice([executable], services);
-  await using load = startLoad(await buildLoad(directory), { port: servers.port, services, rate: 1_000 });
+  const [rate, variant] = [numberOption("rate", 1_000), (option("variant") ?? "plain") as Variant];
+  await using servers = await startSluice([executable], { services, isSecure: variant === "secure" });
+  await using load = startLoad(await buildLoad(directory), { servers, services, rate, variant });
   await sleep(numberOption("warm-up", 90) * 1000);
   await sample(`${services} services, one record`, servers.pids, async () => {
     const before = await load.totals();

@@ -6,7 +6,7 @@ import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
 import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { TopicPermission } from "../../../src/common/security/acl/permissions.ts";
-import { createApplicationTopics } from "../../../src/stream/deploy/topic.ts";
+import { createApplicationTopics } from "../../../src/client/stream_applications.ts";
 import { bootstrapOf, startBroker } from "../../../tests/harness/broker.ts";
 import { asUser, clientOf } from "../../../tests/harness/client.ts";
 import { startCluster } from "../../../tests/harness/cluster.ts";

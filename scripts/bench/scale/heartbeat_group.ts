@@ -22,7 +22,7 @@ interface Member {
   readonly memberId: string;
   readonly topics: readonly string[];
   epoch: number;
-  owned: { topicId: string; partitions: number[] }[];
+  owned: readonly { topicId: string; partitions: readonly number[] }[];
 }
 
 let groupCount = 0;

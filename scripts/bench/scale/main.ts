@@ -7,6 +7,7 @@ import { parseArgs } from "node:util";
 import { addTo } from "../../../src/common/core/collections/lists.ts";
 import { messageOf } from "../../../src/common/core/errors.ts";
 import { root } from "../../checks/check.ts";
+import { measureBackups } from "./backups.ts";
 import { type CompanyCluster, startCompanyCluster } from "./company_cluster.ts";
 import { declaredWorkloads } from "./declared_workloads.ts";
 import { measure, type Measured, type Workload } from "./meter.ts";
@@ -20,6 +21,7 @@ const USAGE =
   "[--only REGEX] [--no-stalls]\n" +
   "       deno task scale --teams [--program PATH] [--only REGEX] [--seconds N]\n" +
   "       deno task scale --tiered-storage [--program PATH] [--only REGEX]\n" +
+  "       deno task scale --backups [--program PATH] [--sizes 1,10]\n" +
   "       deno task scale --large-topics [--program PATH] [--only REGEX] [--no-kafka] [--minutes N]";
 
 const { values: options } = parseArgs({
@@ -35,6 +37,7 @@ const { values: options } = parseArgs({
     "no-stalls": { type: "boolean", default: false },
     "large-topics": { type: "boolean", default: false },
     "tiered-storage": { type: "boolean", default: false },
+    "backups": { type: "boolean", default: false },
     "no-kafka": { type: "boolean", default: false },
     "minutes": { type: "string", default: "" },
     "help": { type: "boolean", default: false },
@@ -57,6 +60,10 @@ const only = new RegExp(options.only);
 if (options["large-topics"]) {
   const minutes = options.minutes === "" ? undefined : numbersOf("minutes")[0];
   await measureLargeTopics({ program: options.program, only, withKafka: !options["no-kafka"], minutes });
+  Deno.exit();
+}
+if (options.backups) {
+  await measureBackups(options.program, sizes);
   Deno.exit();
 }
 if (options.teams) {

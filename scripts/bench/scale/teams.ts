@@ -8,7 +8,12 @@ import { messageOf } from "../../../src/common/core/errors.ts";
 import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
 import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
-import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/common/security/acl/names.ts";
+import {
+  AclOperation,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from "../../../src/common/security/acl/names.ts";
 import { batch } from "../../../tests/harness/batches.ts";
 import { clientOf, loginOf } from "../../../tests/harness/client.ts";
 import { startCluster, type TestCluster } from "../../../tests/harness/cluster.ts";

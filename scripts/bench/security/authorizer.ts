@@ -7,7 +7,12 @@
 import process from "node:process";
 import type { Acl } from "../../../src/common/security/acl/acl.ts";
 import { Authorizer, type Client } from "../../../src/common/security/acl/authorizer.ts";
-import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/common/security/acl/names.ts";
+import {
+  AclOperation,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from "../../../src/common/security/acl/names.ts";
 import { TopicPermission } from "../../../src/common/security/acl/permissions.ts";
 import { median } from "../shared/statistics.ts";
 

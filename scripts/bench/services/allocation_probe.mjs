@@ -25,9 +25,10 @@ async function measureWindow() {
   Bun.gc(true);
   await Bun.sleep(SETTLE_MS);
   const garbage = new WeakRef({});
+  // The requests that arrive during the counts are served in the window, so their time belongs to it.
+  const startMs = performance.now();
   const first = cells();
   const before = cells();
-  const startMs = performance.now();
   await Bun.sleep(WINDOW_MS);
   const seconds = (performance.now() - startMs) / 1000;
   const objects = cells() - before - (before - first);

@@ -2,8 +2,20 @@
 
 import { endWithUs } from "../peers/peer.ts";
 import { runClient } from "../peers/process.ts";
+import type { Servers } from "./servers.ts";
 
 export const GROUPS_PER_SERVICE = 2;
+
+/** The head of load/main.go describes them. */
+export const VARIANTS = ["plain", "secure", "transactions", "shares"] as const;
+export type Variant = typeof VARIANTS[number];
+
+interface LoadOptions {
+  readonly servers: Pick<Servers, "port" | "secure">;
+  readonly services: number;
+  readonly rate: number;
+  readonly variant?: Variant;
+}
 
 export interface LoadTotals {
   /** The records that were stored and received since the start. */
@@ -23,11 +35,9 @@ export async function buildLoad(directory: string): Promise<string> {
   return program;
 }
 
-export function startLoad(
-  program: string,
-  { port, services, rate }: { readonly port: number; readonly services: number; readonly rate: number },
-) {
-  const args = [`127.0.0.1:${port}`, String(services), String(rate)];
+export function startLoad(program: string, { servers, services, rate, variant = "plain" }: LoadOptions) {
+  const { port, authority = "" } = variant === "secure" ? servers.secure! : { port: servers.port };
+  const args = [`127.0.0.1:${port}`, String(services), String(rate), variant, authority];
   const child = new Deno.Command(program, { args, stdin: "piped", stdout: "piped" }).spawn();
   endWithUs(child);
   const input = child.stdin.getWriter();

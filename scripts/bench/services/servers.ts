@@ -1,14 +1,23 @@
 /** Starts the clusters that serve the load of many small services. */
 
 import { tmpdir } from "node:os";
+import { addAcls } from "../../../src/client/admin/access/acls.ts";
+import { setCredential } from "../../../src/client/admin/access/users.ts";
 import { createMissingTopics } from "../../../src/client/admin/topics.ts";
+import {
+  AclOperation,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from "../../../src/common/security/acl/names.ts";
+import { SCRAM_MECHANISMS } from "../../../src/common/security/sasl/scram/scram_keys.ts";
 import { clientOf } from "../../../tests/harness/client.ts";
 import { bunPath } from "../../runtimes.ts";
 import { freePort, untilListening } from "../../testing/free_ports.ts";
 import { kafkaTools } from "../../../tests/harness/kafka_tools.ts";
-import { startCluster } from "../peers/cluster.ts";
+import { startCluster, writeCertificates } from "../peers/cluster.ts";
 import { kafkaPeer } from "../peers/kafka_peer.ts";
-import { spawnPeer } from "../peers/peer.ts";
+import { spawnPeer, tlsConfigs } from "../peers/peer.ts";
 import { untilBrokers } from "../peers/probe.ts";
 
 const NODES = [0, 1, 2];
@@ -20,6 +29,35 @@ export interface Servers extends AsyncDisposable {
   readonly port: number;
   readonly pids: readonly number[];
   readonly metricsPorts: readonly number[];
+  /** The port and the CA file of a listener with TLS and SCRAM, if there is one. */
+  readonly secure?: { readonly port: number; readonly authority: string } | undefined;
+}
+
+export interface Setup {
+  readonly services: number;
+  /** Adds an authorizer, and a listener with TLS and SCRAM. The nodes talk to each other in plain text either way. */
+  readonly isSecure?: boolean;
+}
+
+/** The listener for the secure variant. */
+async function secureListener() {
+  const directory = await Deno.makeTempDir({ prefix: "sluice-services-" });
+  addEventListener("unload", () => Deno.removeSync(directory, { recursive: true }));
+  const { authority, identity } = await writeCertificates(directory);
+  const listener = {
+    port: 0,
+    authority,
+    configsOf: (listeners: string) => ({
+      ...tlsConfigs({ port: listener.port = freePort(), identity }, listeners),
+      "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SASL_SSL",
+      "sasl.enabled.mechanisms": "SCRAM-SHA-256",
+      "listener.name.secure.scram-sha-256.sasl.jaas.config":
+        "org.apache.kafka.common.security.scram.ScramLoginModule required;",
+      "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+      "super.users": "User:ANONYMOUS",
+    }),
+  };
+  return listener;
 }
 
 interface NodePorts {
@@ -66,26 +104,38 @@ export function startBare(): Promise<Servers> {
 }
 
 /** Starts three nodes of Sluice, and creates the topics of the services. */
-export async function startSluice(program: readonly string[], services: number): Promise<Servers> {
+export async function startSluice(program: readonly string[], setup: Setup): Promise<Servers> {
+  const secure = setup.isSecure ? await secureListener() : undefined;
+  const listenAt = (address: string) =>
+    secure === undefined
+      ? ["--listen", address]
+      : Object.entries(secure.configsOf(`PLAINTEXT://${address}`)).flatMap((
+        pair,
+      ) => ["--set", pair.join("=")]);
   const servers = await start((node, directory, { client, peer, metrics }) => [
     ...[...program, "broker", "--node-id", String(node + 1), "--data-dir", directory],
-    ...["--listen", `127.0.0.1:${client[node]}`, "--http", `127.0.0.1:${metrics[node]}`],
+    ...[...listenAt(`127.0.0.1:${client[node]}`), "--http", `127.0.0.1:${metrics[node]}`],
     ...["--controllers", peer.map((port, at) => `${at + 1}@127.0.0.1:${port}`).join(",")],
   ], (port) => untilBrokers(port, NODES.length, START_MS));
-  await createTopics(servers.port, services);
-  return servers;
+  await createServices(servers.port, setup);
+  return { ...servers, secure };
 }
 
-export async function startKafka(services: number): Promise<Servers> {
+export async function startKafka(setup: Setup): Promise<Servers> {
   const tools = await kafkaTools();
   if (tools === null) throw new Error("Kafka needs a JDK, and Maven with access to its jars");
-  const cluster = await startCluster(kafkaPeer(tools), { nodes: 3, directory: tmpdir() });
+  const secure = setup.isSecure ? await secureListener() : undefined;
+  const cluster = await startCluster(kafkaPeer(tools, [], secure?.configsOf), {
+    nodes: 3,
+    directory: tmpdir(),
+  });
   const port = Number(cluster.bootstrap.split(":").at(-1));
-  await createTopics(port, services);
-  return { ...cluster, port, metricsPorts: [] };
+  await createServices(port, setup);
+  return { ...cluster, port, metricsPorts: [], secure };
 }
 
-async function createTopics(port: number, services: number): Promise<void> {
+/** Creates the topic of each service, and its user, who may use that topic and the groups that are named after it. */
+async function createServices(port: number, { services, isSecure }: Setup): Promise<void> {
   using cluster = clientOf([{ host: "127.0.0.1", port }]);
   const topics = Array.from({ length: services }, (_, service) => ({
     name: `service-${service}`,
@@ -94,4 +144,24 @@ async function createTopics(port: number, services: number): Promise<void> {
     configs: [["min.insync.replicas", "2"]] as const,
   }));
   await createMissingTopics(cluster, topics);
+  if (!isSecure) return;
+  for (const { name } of topics) {
+    await setCredential(cluster, name, { mechanism: SCRAM_MECHANISMS[0]!, password: name, iterations: 4096 });
+    const rule = {
+      principal: `User:${name}`,
+      host: "*",
+      operation: AclOperation.ALL,
+      permissionType: PermissionType.ALLOW,
+    };
+    const [failure] = (await addAcls(cluster, [
+      { ...rule, resourceType: ResourceType.TOPIC, resourceName: name, patternType: PatternType.LITERAL },
+      {
+        ...rule,
+        resourceType: ResourceType.GROUP,
+        resourceName: `${name}-`,
+        patternType: PatternType.PREFIXED,
+      },
+    ])).filter((error) => error !== null);
+    if (failure !== undefined) throw failure;
+  }
 }

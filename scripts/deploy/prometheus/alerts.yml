@@ -226,6 +226,16 @@ groups:
         annotations:
           summary: "Mirror {{ $labels.mirror }} cannot copy from its source"
           description: "The copy is falling behind. \"sluice mirror status\" shows the cause."
+  - name: sluice-backups
+    rules:
+      - alert: SluiceBackupsStopped
+        expr: "max by (job) (sluice_backup_overdue) > 0"
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backups of the cluster have stopped"
+          description: "\"sluice doctor\" shows the time of the last one. Look at the output of \"sluice backup create\"."
   - name: sluice-process
     rules:
       - alert: SluiceEventLoopLate

@@ -4,7 +4,7 @@ import json
 from base64 import b64decode
 from collections.abc import Sequence
 from http.client import HTTPConnection
-from typing import Any, TypedDict, cast
+from typing import Any, Self, TypedDict, cast
 from urllib.parse import quote
 
 from .durations import Duration, duration_text, seconds_of
@@ -38,7 +38,7 @@ class Broker:
         self.log: Sequence[str] = self._process.log_lines
         """The lines that the nodes have logged so far."""
 
-    def __enter__(self) -> "Broker":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -1,7 +1,6 @@
 """The pytest fixtures. Each pytest process, and so each worker of pytest-xdist, has its own brokers."""
 
 from collections.abc import Generator, Iterator
-from typing import Any
 
 import pytest
 
@@ -30,13 +29,14 @@ def pytest_runtest_setup() -> None:
     _log_starts.update({broker: len(broker.log) for broker in _log_starts})
 
 
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport() -> Generator[None, Any, None]:
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Adds the log lines of a failed test to its report."""
-    report = (yield).get_result()
+    report = yield
     for broker, start in _log_starts.items():
         if report.failed and (lines := broker.log[start:]):
             report.sections.append((f"Sluice log ({broker.bootstrap})", "\n".join(lines)))
+    return report
 
 
 @pytest.fixture(scope="session")

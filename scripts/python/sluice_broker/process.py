@@ -24,11 +24,14 @@ class SluiceError(Exception):
 @cache
 def executable() -> Path:
     """Returns the path of the `sluice` executable that was installed with this package."""
+    name = "sluice.exe" if os.name == "nt" else "sluice"
+    # After `pip install --target`, the executable is beside the package, not at its recorded path.
+    beside = Path(__file__).parent.parent / "bin" / name
+    if beside.exists():
+        return beside.resolve()
     for file in metadata.files("sluice-broker") or []:
-        if file.name in ("sluice", "sluice.exe"):
-            # After `pip install --target`, the executable is beside the package, not at its recorded path.
-            beside = Path(__file__).parent.parent / "bin" / file.name
-            return (beside if beside.exists() else Path(file.locate())).resolve()
+        if file.name == name:
+            return Path(file.locate()).resolve()
     raise SluiceError("the package sluice-broker has no executable; install its wheel again")
 
 

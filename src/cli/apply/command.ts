@@ -1,12 +1,12 @@
 /** Defines the commands `sluice apply` and `sluice export` and their flags. */
 
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { yesFlag } from "../confirm.ts";
+import { yesFlag } from "../shared/change.ts";
 import { argument, choice, message, multiple, option, string, toggle } from "../shared/values/options.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
 import type { RegistryOptions } from "../../tools/access/schemas/registry.ts";
 import { registryFlags } from "../shared/schemas/registry_url.ts";
-import { forceFlag } from "../shared/change.ts";
+import { forceFlag } from "../shared/connection/flags.ts";
 
 const applyFlags = {
   file: argument(string({ metavar: "FILE" })),

@@ -4,11 +4,15 @@
  * `export` prints the cluster as such a file.
  */
 
-import { exportCluster, readClusterFile, SECTION_NAMES } from "../../tools/admin/cluster_file/cluster_file.ts";
+import {
+  exportCluster,
+  readClusterFile,
+  SECTION_NAMES,
+} from "../../tools/admin/cluster_file/cluster_file.ts";
 import type { Extra, Target } from "../../tools/admin/cluster_file/section.ts";
 import { passwordCheckOf } from "../../tools/admin/cluster_file/users.ts";
 import { httpStore } from "../../tools/admin/schemas/http_store.ts";
-import { mayMissTopics } from "../../tools/admin/access/hidden_topics.ts";
+import { mayMissTopics } from "../../tools/admin/access/hidden.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { lazily } from "../../common/core/work/lazily.ts";
@@ -17,7 +21,7 @@ import { ParsedSchemas } from "../../tools/registry/parsed.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
 import { readAll } from "../shared/terminal/input.ts";
-import { openSandbox } from "../../tools/access/schemas/sandbox.ts";
+import { openSandbox } from "../../tools/access/schemas/later_sources.ts";
 import { hasNamedRegistry, openRegistry, type RegistryOptions } from "../../tools/access/schemas/registry.ts";
 import type { ApplyOptions, ExportOptions } from "./command.ts";
 import { counted } from "../../common/core/text/amounts.ts";

@@ -33,7 +33,6 @@ const flags = {
   ...producerFlags,
 };
 
-/** The options of `sluice bench`. */
 export type BenchOptions = ValuesOf<typeof flags> & ConnectionOptions;
 
 export const benchCommand = defineCommand({

@@ -1,18 +1,17 @@
 /** Produces to a topic and consumes from it at the same time, and measures throughput and latency. */
 
+import { withCluster } from "../../tools/access/connect.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { Fetcher } from "../../client/consumer/fetcher.ts";
 import { startingPoints } from "../../client/consumer/positions.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { humanBytes, withCommas } from "../../common/core/text/amounts.ts";
-import { withCluster } from "../../tools/access/connect.ts";
 import { type CliContext, complain, ExitCode } from "../context.ts";
+import { producerOptions } from "../shared/records/producer_flags.ts";
 import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenPartitions } from "../shared/values/partitions.ts";
-import { producerOptions } from "../shared/records/producer_flags.ts";
 import type { BenchOptions } from "./command.ts";
-import { Latencies } from "./latencies.ts";
 
 /** How many records are sent before yielding to the event loop. */
 const RECORDS_PER_YIELD = 100;
@@ -156,4 +155,33 @@ async function report(
     "P99.9 ms": (one) => shownMs(one.p999Ms),
     "MAX ms": (one) => shownMs(one.maxMs),
   });
+}
+
+// A latency histogram. Each bucket's limit is 2% above the previous one. Its memory does not grow with the number of
+// samples.
+
+const STEP = Math.log(1.02);
+const LEAST_MS = 0.001;
+
+class Latencies {
+  readonly #counts = new Map<number, number>();
+  #total = 0;
+  #maxMs = 0;
+
+  add(ms: number): void {
+    const step = Math.ceil(Math.log(Math.max(ms, LEAST_MS) / LEAST_MS) / STEP);
+    this.#counts.set(step, (this.#counts.get(step) ?? 0) + 1);
+    this.#total++;
+    this.#maxMs = Math.max(this.#maxMs, ms);
+  }
+
+  /** Returns the latency at the quantile `share` (0 to 1), in milliseconds; 0 without samples. */
+  at(share: number): number {
+    let left = Math.ceil(this.#total * share);
+    for (const [step, count] of [...this.#counts].sort(([a], [b]) => a - b)) {
+      left -= count;
+      if (left <= 0) return Math.min(this.#maxMs, LEAST_MS * Math.exp(step * STEP));
+    }
+    return this.#maxMs;
+  }
 }

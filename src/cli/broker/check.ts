@@ -42,12 +42,12 @@ export async function checkNode(options: NodeOptions, context: CliContext): Prom
     await sayLine(context, "the brokers on the other cores have the same plans, on ports of their own");
   }
   const table = tableOf(ports, {
-    PORT: (one) => one.port,
-    ADDRESS: (one) => one.address,
-    ENCRYPTION: (one) => one.encryption,
-    ADMITS: (one) => one.admits,
-    PRINCIPAL: (one) => one.principal,
-    AUTHORIZATION: (one) => one.authorization,
+    PORT: "port",
+    ADDRESS: "address",
+    ENCRYPTION: "encryption",
+    ADMITS: "admits",
+    PRINCIPAL: "principal",
+    AUTHORIZATION: "authorization",
   });
   await printTable({ ...context, hasHeads: true }, table);
 }

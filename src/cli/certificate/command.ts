@@ -30,7 +30,6 @@ const flags = {
   ),
 };
 
-/** The options of `sluice certificate`. */
 export type CertificateOptions = ValuesOf<typeof flags>;
 
 export const certificateCommand = defineCommand({

@@ -45,9 +45,9 @@ export const canStopCommand = defineCommand({
         else if (result.canStop) await sayOnTerminal(context, `${named} can be stopped`);
         else {
           await printResult(context, result.obstacles, {
-            "WOULD STOP": (one) => one.name,
+            "WOULD STOP": "name",
             REMAINING: (one) => one.remaining.join(",") || "none",
-            NEEDED: (one) => one.needed,
+            NEEDED: "needed",
           });
         }
         return result.canStop

@@ -4,18 +4,16 @@ import { listConnections } from "../../tools/admin/access/connections.ts";
 import type { OutputOf } from "../../tools/admin/operation.ts";
 import { shortMetricName } from "../../common/core/client_metric_names.ts";
 import { CommandError } from "../../common/core/command_error.ts";
-import { defineCommand } from "../command.ts";
 import { type CliContext, sayLine, warn } from "../context.ts";
 import { formatAddress } from "../../common/platform/network/address.ts";
-import { readCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { integer, message, option, optional, string } from "../shared/values/options.ts";
 import { leftOutText } from "../../tools/admin/cluster/brokers.ts";
+import { commandOf } from "../operation_command.ts";
 
 type Connections = OutputOf<typeof listConnections>["connections"];
 
-export const connectionsCommand = defineCommand({
+export const connectionsCommand = commandOf(listConnections, {
   options: {
     broker: optional(option("--broker", integer({ metavar: "N", min: 0 }), {
       description: message`Only this broker (default: all running brokers).`,
@@ -30,25 +28,14 @@ export const connectionsCommand = defineCommand({
       description: message`List the metrics that the clients report, with one total for each client.`,
     }),
   },
-  sharedOptions: resultFlags,
   description:
     message`Lists the open connections of Sluice brokers with their user, client id and traffic. The connection with the most bytes comes first.`,
   examples: [
     ["sluice cluster connections", "All connected clients"],
     ["sluice cluster connections --match librdkafka", "Clients that use one library"],
   ],
-  async run(options, context) {
-    const { broker, match, limit, metrics } = options;
-    const { connections, total, unlisted } = await readCluster(listConnections, {
-      broker,
-      match,
-      limit,
-      metrics,
-    }, {
-      options,
-      context,
-    });
-    await (metrics ? printMetrics : printConnections)(context, connections);
+  async show({ connections, total, unlisted }, context) {
+    await (context.values.metrics ? printMetrics : printConnections)(context, connections);
     if (total > connections.length) {
       await sayLine(
         context,
@@ -67,12 +54,12 @@ export const connectionsCommand = defineCommand({
 
 async function printConnections(context: CliContext, connections: Connections): Promise<void> {
   await printResult(context, connections, {
-    BROKER: (one) => one.broker,
+    BROKER: "broker",
     CLIENT: formatAddress,
     USER: ({ user, via }) => via === null ? user ?? "-" : `${user} (via ${via.user} at ${via.host})`,
-    "CLIENT ID": (one) => one.clientId ?? "-",
-    SOFTWARE: (one) => one.software ?? "-",
-    "LAST REQUEST": (one) => one.lastApi ?? "-",
+    "CLIENT ID": "clientId",
+    SOFTWARE: "software",
+    "LAST REQUEST": "lastApi",
     "IDLE S": (one) => Math.floor(one.idleMs / 1_000),
     RECEIVED: (one) => sizeCell(one.receivedBytes, context),
     SENT: (one) => sizeCell(one.sentBytes, context),
@@ -85,7 +72,7 @@ async function printMetrics(context: CliContext, connections: Connections): Prom
   );
   await printResult(context, rows, {
     CLIENT: formatAddress,
-    "CLIENT ID": (one) => one.clientId ?? "-",
+    "CLIENT ID": "clientId",
     METRIC: (one) => shortMetricName(one.name),
     ATTRIBUTES: (one) => one.attributes || "-",
     VALUE: (one) => Number(one.value.toFixed(3)),

@@ -12,9 +12,8 @@ import { humanBytes } from "../../common/core/text/amounts.ts";
 import { complain, ExitCode, warn } from "../context.ts";
 import { runPlan } from "../shared/change.ts";
 import type { Moving } from "../shared/moves/move_partitions.ts";
-import { waitForEnd } from "../shared/moves/waiting.ts";
+import { endThrottle, laterAdvice, waitForEnd } from "../shared/moves/waiting.ts";
 import { readEarlierThrottles } from "../../tools/admin/cluster/throttles.ts";
-import { endThrottle, laterAdvice } from "../shared/moves/throttles.ts";
 
 /**
  * Starts the moves, or previews them in a dry run. With a throttle or --wait, waits for them, ends the throttle, and

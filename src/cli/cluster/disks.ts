@@ -5,13 +5,12 @@ import { UsageError } from "../../common/core/errors.ts";
 import { sum } from "../../common/core/collections/lists.ts";
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
+import { dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, warn } from "../context.ts";
 import { message, multiple, option, valueOf } from "../shared/values/options.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { moveReplicas } from "./disk_moves.ts";
 import { moveFlags } from "../shared/moves/flags.ts";
-import { dryRunFlag } from "../shared/change.ts";
 
 /** Parses a move in the format `TOPIC:PARTITION=BROKER:DIRECTORY`. */
 export function parseDirectoryWanted(text: string): DirectoryMove {
@@ -58,11 +57,11 @@ export const disksCommand = defineCommand({
       const { directories, warnings } = await describeLogDirs.run(cluster, {});
       const disks = directories.map(shownDisk);
       await printResult(context, disks, {
-        BROKER: (one) => one.broker,
-        DIRECTORY: (one) => one.directory,
-        STATE: (one) => one.state,
-        REPLICAS: (one) => one.replicas,
-        ARRIVING: (one) => one.arriving,
+        BROKER: "broker",
+        DIRECTORY: "directory",
+        STATE: "state",
+        REPLICAS: "replicas",
+        ARRIVING: "arriving",
         SIZE: (one) => sizeCell(one.sizeBytes, context),
         FREE: (one) => sizeCell(one.freeBytes, context),
         DISK: (one) => sizeCell(one.totalBytes, context),

@@ -3,15 +3,13 @@
 import { electLeaders } from "../../tools/admin/cluster/elect.ts";
 import type { TopicPartition } from "../../client/leaders.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { defineCommand } from "../command.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
 import { sayOnTerminal } from "../context.ts";
 import { forceFlag } from "../shared/moves/flags.ts";
 import { message, multiple, option, toggle, valueOf } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenPartitions } from "../shared/values/partitions.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
-import { dryRunFlag, runChange } from "../shared/change.ts";
+import { commandOf } from "../operation_command.ts";
 
 /** Parses a partition in the format `TOPIC:PARTITION`. */
 export function parsePartition(text: string): TopicPartition {
@@ -22,7 +20,7 @@ export function parsePartition(text: string): TopicPartition {
   return { topic: match[1]!, partition: Number(match[2]) };
 }
 
-export const electCommand = defineCommand({
+export const electCommand = commandOf(electLeaders, {
   options: {
     topics: anyTopicNames,
     partitions: multiple(
@@ -37,9 +35,7 @@ export const electCommand = defineCommand({
     ),
     all: toggle("--all", message`All partitions that need an election.`),
     force: forceFlag,
-    dryRun: dryRunFlag,
   },
-  sharedOptions: resultFlags,
   description:
     message`Elects partition leaders. A preferred election rebalances leaders after a restart; brokers also do this automatically. An unclean election makes a partition available when all its in-sync replicas are down, and loses the records that only they had.`,
   examples: [
@@ -50,8 +46,7 @@ export const electCommand = defineCommand({
       "Bring an offline partition back, with possible data loss",
     ],
   ],
-  async run(options, context) {
-    const { topics, partitions, preferred, unclean, all, force } = options;
+  input({ topics, partitions, preferred, unclean, all, force }) {
     if (preferred === unclean) {
       throw new UsageError("exactly one of --preferred and --unclean is required");
     }
@@ -61,21 +56,18 @@ export const electCommand = defineCommand({
         "select the partitions in exactly one way: by name (topic names, --partition) or with --all",
       );
     }
-    return await runChange(electLeaders, async (cluster) => ({
-      type: preferred ? "preferred" : "unclean",
+    return async (cluster) => ({
+      type: preferred ? "preferred" as const : "unclean" as const,
       partitions: all ? undefined : [...partitions, ...await chosenPartitions(cluster, topics, [])],
       force,
-    }), {
-      options,
-      context,
-      show: (leaders) =>
-        leaders.length === 0 && !context.isJson
-          ? sayOnTerminal(context, "no partition needed a new leader")
-          : printResult(context, leaders, {
-            TOPIC: (one) => one.topic,
-            PARTITION: (one) => one.partition,
-            LEADER: (one) => one.leaderId < 0 ? "none" : one.leaderId,
-          }),
     });
   },
+  show: (leaders, context) =>
+    leaders.length === 0 && !context.isJson
+      ? sayOnTerminal(context, "no partition needed a new leader")
+      : printResult(context, leaders, {
+        TOPIC: "topic",
+        PARTITION: "partition",
+        LEADER: (one) => one.leaderId < 0 ? "none" : one.leaderId,
+      }),
 });

@@ -2,10 +2,10 @@
 
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
+import { dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
 import { argument, choice, integer, message, option, optional, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
-import { dryRunFlag, runPlan } from "../shared/change.ts";
+import { runPlan } from "../shared/change.ts";
 import { leftOutText, otherBrokers, runningBrokers } from "../../tools/admin/cluster/brokers.ts";
 import { listLogLevels, LOG_LEVELS, setLogLevel } from "../../tools/admin/cluster/log_levels.ts";
 import { warn } from "../context.ts";
@@ -52,8 +52,8 @@ export const logLevelCommand = defineCommand({
         const filterColumn = (key: keyof RequestFilter) =>
           levels.some((one) => one[key] !== undefined) && ((one: RequestFilter) => one[key] ?? "");
         await printResult(context, levels, {
-          BROKER: (one) => one.broker,
-          LEVEL: (one) => one.level,
+          BROKER: "broker",
+          LEVEL: "level",
           "CLIENT ID": filterColumn("clientId"),
           TOPIC: filterColumn("topic"),
           GROUP: filterColumn("group"),

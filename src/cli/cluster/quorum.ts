@@ -4,14 +4,14 @@ import { addVoter, describeQuorum, type Quorum, removeVoter } from "../../tools/
 import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
 import { readCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
+import { dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, print } from "../context.ts";
 import { address, argument, choice, integer, message, option, optional } from "../shared/values/options.ts";
 import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { formatAddress } from "../../common/platform/network/address.ts";
 import { roleOf } from "../shared/moves/overview_output.ts";
-import { dryRunFlag, runChange } from "../shared/change.ts";
+import { runChange } from "../shared/change.ts";
 
 export const quorumCommand = defineCommand({
   options: {
@@ -65,14 +65,14 @@ async function printQuorum(quorum: Quorum, context: CliContext): Promise<void> {
   await printTable(
     context,
     tableOf(replicas, {
-      NODE: (one) => one.id,
+      NODE: "id",
       ROLE: (one) => roleOf(one, leaderId),
-      END: (one) => one.logEndOffset,
-      LAG: (one) => one.lag,
+      END: "logEndOffset",
+      LAG: "lag",
       "LAST FETCH": (one) => fetched(one.lastFetchMs, one.id),
       "CAUGHT UP": (one) => fetched(one.lastCaughtUpMs, one.id),
       ADDRESS: (one) => one.endpoint === null ? "" : formatAddress(one.endpoint),
-      DIRECTORY: (one) => one.directoryId,
+      DIRECTORY: "directoryId",
     }),
   );
 }

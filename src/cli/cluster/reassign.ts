@@ -8,7 +8,7 @@ import { savedText } from "../../common/core/text/text_file.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
+import { dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, ExitCode, sayOnTerminal, warn } from "../context.ts";
 import { message, multiple, option, optional, string, toggle } from "../shared/values/options.ts";
 import { moveReplicas } from "./disk_moves.ts";
@@ -21,14 +21,14 @@ import {
   replicasWanted,
   summaryOfMoves,
 } from "../shared/moves/moves.ts";
-import { dryRunFlag, runPlan, sayPreviewWarnings } from "../shared/change.ts";
+import { runPlan, sayPreviewWarnings } from "../shared/change.ts";
 import { cancelReassignments, reassignPartitions } from "../../tools/admin/cluster/reassign.ts";
 import { mustBeAccepted } from "../../tools/admin/plan.ts";
 import { type PlannedMove } from "../../tools/admin/cluster/moves.ts";
 import { type TopicPartition } from "../../client/leaders.ts";
 import { keyOf } from "../../client/group/topic_partitions.ts";
 import { counted } from "../../common/core/text/amounts.ts";
-import { endLeftoverThrottles } from "../shared/moves/throttles.ts";
+import { endLeftoverThrottles } from "../shared/moves/waiting.ts";
 import { moveBetweenDisks } from "../../tools/admin/cluster/disks.ts";
 
 const flags = {

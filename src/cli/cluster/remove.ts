@@ -3,11 +3,11 @@
 import { readmitNode } from "../../tools/admin/cluster/remove.ts";
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { connectionFlags } from "../shared/connection/flags.ts";
+import { connectionFlags, dryRunFlag } from "../shared/connection/flags.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { outputFlags } from "../shared/terminal/output.ts";
 import { decommissionNode, drainFlags } from "../shared/moves/drain.ts";
-import { dryRunFlag, runChange } from "../shared/change.ts";
+import { runChange } from "../shared/change.ts";
 
 const flags = {
   ...drainFlags,

@@ -1,6 +1,7 @@
 /**
- * All commands and options of the program, for the completion scripts. Optique's scripts are not used, because they start
- * the executable for every completion, even that of an option's name.
+ * All commands and options of the program, for the completion scripts. Optique's scripts are not used: its bash
+ * script (1.3.6) inserts a name such as `a;$(b)` without quotes, and any client can choose the name of a group. They also
+ * start the executable for every completion, even that of an option's name.
  */
 
 import { clientTable } from "../../common/config/client_config.ts";

@@ -6,8 +6,12 @@ import { absolutePosition, type Position } from "../../client/consumer/positions
 import { assignorNames } from "../../client/group/assignors/names.ts";
 import { parseDuration } from "../../common/config/units.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { defineCommand, type ValuesOf } from "../command.ts";
+import { parseMoment } from "../../common/core/text/moment.ts";
+import { defineCommand, type Details, type ValuesOf } from "../command.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
+import { FORMAT_NAMES, template } from "../shared/records/format_values.ts";
+import { registryFlag } from "../shared/schemas/registry_url.ts";
+import { topicNames } from "../shared/topic_names.ts";
 import {
   choice,
   duration,
@@ -23,11 +27,20 @@ import {
   withDefault,
 } from "../shared/values/options.ts";
 import { position } from "../shared/values/position.ts";
-import { FORMAT_NAMES, template } from "../shared/records/format_values.ts";
-import { registryFlag } from "../shared/schemas/registry_url.ts";
-import { topicNames } from "../shared/topic_names.ts";
-import { type Range, rpkRange } from "./rpk_range.ts";
-import { details } from "./details.ts";
+
+const details: Details = {
+  "Times and ranges": [
+    message`A time in --from or --until selects the first record of each partition whose timestamp is at or after that time. -o also accepts the forms +10 and @2026-01-31:1h of rpk.`,
+  ],
+  "Output and outages": [
+    message`On a terminal, control characters other than tab and newline are escaped. A pipe receives the exact bytes. With --format json but without --json-values, value is a string with the exact stored text. If all brokers become unreachable, the command retries for a minute before it exits with 3.`,
+  ],
+  "How the latest record per key is found": [
+    message`--latest-per-key reads the topic twice, keeps only the keys in memory, and applies --filter to the newest records. If the keys exceed 384 MiB, which is about six million short keys, it reads the topic once more for each part that fits. The result takes another 16 bytes per key, so the process needs about 850 MiB for 20 million keys.`,
+    message`Compaction may replace a record before the command has read it. On a compacted topic without --until, the command therefore also reads the records that have arrived during its first read. If compaction removes a record that the second read needs, the command says how many keys are missing, and exits with 1.`,
+    message`If a key is in several partitions, the record in the partition that key.partitioner selects is printed, with a warning if another value has a later timestamp. Without that config, the timestamps decide, with a warning. If they are equal, the command prints all those values and exits with 1.`,
+  ],
+};
 
 const SESSION_TIMEOUT_MS = 45_000;
 
@@ -180,7 +193,6 @@ export const consumeCommand = defineCommand({
   },
 });
 
-/** The options of `sluice consume`. */
 export type ConsumeOptions = Omit<Parsed, "short" | "format"> & {
   readonly format: string;
   /** The time at which the command started, in Unix milliseconds. */
@@ -209,4 +221,57 @@ function optionsOf({ short, ...given }: Parsed, startMs: number): ConsumeOptions
     format: given.format ?? "%v",
     startMs,
   };
+}
+
+// Parses the ranges and times that `rpk topic consume -o` accepts, such as `:end`, `2:5` and `@-1h:-5m`.
+
+/** The values of --from and --until. */
+export interface Range {
+  readonly from?: Position;
+  readonly until?: Position;
+}
+
+const START: Position = { at: "start" };
+const END: Position = { at: "end" };
+/** Two times and a colon. A time of day has colons too, but ends in Z. */
+const TIMES = /^@([\d-]+T[^Z]*Z|[^:]*)(?::(.*))?$/;
+
+/** Returns null for any other text. */
+function rpkRange(text: string): Range | null {
+  if (text === "oldest") return { from: START };
+  if (text === "newest") return { from: END };
+  if (/^\+\d{1,15}$/.test(text)) return { from: { at: "head", count: Number(text) } };
+  return text.startsWith("@") ? timeRange(text) : offsetRange(text);
+}
+
+function offsetRange(text: string): Range | null {
+  const [, first, last] = /^(\d{0,15}):(\d{0,15}|end)$/.exec(text) ??
+    /^(\d{1,15})-(\d{1,15}|end)$/.exec(text) ?? [];
+  // A range such as 2026-01 that ends before it begins is a mistake.
+  if ((!first && !last) || (last && Number(first) > Number(last))) return null;
+  const at = (offset: string): Position => offset === "end" ? END : { at: "offset", offset: Number(offset) };
+  return { ...first && { from: at(first) }, ...last && { until: at(last) } };
+}
+
+function timeRange(text: string): Range | null {
+  const [, first, last] = TIMES.exec(text) ?? [];
+  if (!first && !last) return null;
+  const from = first ? timeOf(first) : START;
+  if (from === null || !last) return from && { from };
+  const until = last === "end" ? END : timeOf(last);
+  // After a fixed time, a duration counts from that time instead of from now.
+  if (from.at === "time" && until?.at === "ago") {
+    return { from, until: { at: "time", timestampMs: Number(from.timestampMs) - until.ms } };
+  }
+  return until && { from, until };
+}
+
+/** Parses Unix seconds, Unix milliseconds, a date, or a duration from now such as `-1h30m`. */
+function timeOf(text: string): Position | null {
+  if (/^\d{10}$/.test(text)) return { at: "time", timestampMs: Number(text) * 1000 };
+  const timestampMs = /^\d{13}$/.test(text) ? Number(text) : parseMoment(text);
+  if (timestampMs !== null) return { at: "time", timestampMs };
+  let ms = 0;
+  for (const part of text.replace(/^[+-]/, "").split(/(?<=[a-z])(?=\d)/)) ms += parseDuration(part) ?? NaN;
+  return Number.isNaN(ms) ? null : { at: "ago", ms: text.startsWith("-") ? ms : -ms };
 }

@@ -22,10 +22,8 @@ import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts
 import { isPattern, matchingTopics } from "../shared/values/partitions.ts";
 import type { ConsumeOptions } from "./command.ts";
 import { recordPrinter } from "../shared/records/format.ts";
-import { unlessIdle } from "./idle_timeout.ts";
-import { pollPeriodically } from "./later_topics.ts";
+import { defaultPosition, isolationOf, pollPeriodically, resetPosition, unlessIdle } from "./start.ts";
 import { RecordOutput, tellReset } from "./output.ts";
-import { defaultPosition, isolationOf, resetPosition } from "./start.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 
 const MAX_HEARTBEAT_INTERVAL_MS = 3_000;

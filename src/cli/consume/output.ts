@@ -23,7 +23,7 @@ import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { openSchemasLazily } from "../../tools/access/schemas/later_sources.ts";
 import { readableRecordsOf } from "../shared/schemas/readable.ts";
 import type { ConsumeOptions } from "./command.ts";
-import type { LatestSelection } from "./latest_offsets.ts";
+import type { LatestSelection } from "./latest_per_key.ts";
 import type { RecordPrinter } from "../shared/records/format.ts";
 import {
   addUnreadable,

@@ -22,12 +22,16 @@ import { type Interrupts, withInterrupts } from "../shared/terminal/interrupt.ts
 import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 import type { ConsumeOptions } from "./command.ts";
 import { recordPrinter } from "../shared/records/format.ts";
-import { unlessIdle } from "./idle_timeout.ts";
-import { LatestOffsetFinder, LatestSelection } from "./latest_offsets.ts";
-import { LatestRanges, type RangeOutcome } from "./latest_ranges.ts";
-import { pollPeriodically } from "./later_topics.ts";
+import {
+  defaultPosition,
+  futureUntilMs,
+  hasStopOffsets,
+  isolationOf,
+  pollPeriodically,
+  unlessIdle,
+} from "./start.ts";
+import { LatestOffsetFinder, LatestRanges, LatestSelection, type RangeOutcome } from "./latest_per_key.ts";
 import { RecordOutput, tellReset } from "./output.ts";
-import { defaultPosition, futureUntilMs, hasStopOffsets, isolationOf } from "./start.ts";
 import { type Progress, showProgress } from "../shared/terminal/progress.ts";
 import { sum } from "../../common/core/collections/lists.ts";
 

@@ -1,12 +1,20 @@
-/** Derives the start position, the stop condition and the isolation level from the options of `sluice consume`. */
+/**
+ * Where `sluice consume` starts and when it stops, with or without a group: the start position, the stop offsets, the
+ * isolation level, --idle-timeout, and the check for new topics and partitions.
+ */
 
-import { absolutePosition, type Position } from "../../client/consumer/positions.ts";
-import type { Isolation } from "../../client/offsets.ts";
-import type { Long } from "../../common/core/bytes/long.ts";
-import type { ConsumeOptions } from "./command.ts";
 import type { Caller } from "../../tools/access/caller.ts";
 import { withClientConfig } from "../../tools/access/connect.ts";
-import { UsageError } from "../../common/core/errors.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import type { FetchedRecords } from "../../client/consumer/fetched.ts";
+import { absolutePosition, type Position } from "../../client/consumer/positions.ts";
+import type { TopicPartition } from "../../client/leaders.ts";
+import { findOffsets, type Isolation, LATEST } from "../../client/offsets.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
+import { every } from "../../common/platform/time/repeater.ts";
+import { within } from "../../common/platform/time/within.ts";
+import type { ConsumeOptions } from "./command.ts";
 
 /** Whether reading stops at an end offset in every partition, because of --exit or --until. */
 export function hasStopOffsets({ exit, until }: ConsumeOptions): boolean {
@@ -68,4 +76,58 @@ export async function withConsumerConfigs(given: ConsumeOptions, context: Caller
     uncommitted: given.uncommitted || (!given.committed && level === "read_uncommitted"),
     from: given.from ?? (startsAtOldest ? { at: "start" } : undefined),
   };
+}
+
+/** A partition and the offset that is read next in it; undefined while that is unknown. */
+export type ReadPosition = readonly [place: TopicPartition, offset: number | undefined];
+
+interface Reading {
+  readonly cluster: Cluster;
+  readonly options: ConsumeOptions;
+  /** Returns null while it is unknown which partitions are read. */
+  positions(): readonly ReadPosition[] | null;
+}
+
+/**
+ * Resolves like `next`, or with null after --idle-timeout. A slow or unreachable broker is silent too, so the timeout
+ * counts only when the brokers confirm that nothing is left to read.
+ */
+export async function unlessIdle(
+  next: Promise<FetchedRecords | null>,
+  reading: Reading,
+): Promise<FetchedRecords | null> {
+  const { cluster, options: { idleTimeoutMs } } = reading;
+  if (idleTimeoutMs === undefined) return await next;
+  const arrival = next.then((fetched) => ({ fetched }));
+  for (;;) {
+    const arrived = await within(cluster.options.timers, idleTimeoutMs, arrival);
+    if (arrived !== null) return arrived.fetched;
+    if (await isAtEnd(reading)) return null;
+  }
+}
+
+async function isAtEnd(reading: Reading): Promise<boolean> {
+  const positions = reading.positions();
+  if (positions === null) return false;
+  // The connections of the first client wait in fetches.
+  const ends = await findOffsets(reading.cluster.forSlowRequests, positions.map(([place]) => place), {
+    timestamp: LATEST,
+    isolation: isolationOf(reading.options),
+  });
+  return positions.every(([, offset = -1], index) => offset >= ends[index]!);
+}
+
+/** How often metadata is refreshed, in milliseconds. */
+const REFRESH_INTERVAL_MS = 3_000;
+
+/**
+ * Calls `look` periodically, and returns a function that stops these calls. The calls continue after a failure, because
+ * the next one may succeed.
+ */
+export function pollPeriodically(cluster: Cluster, look: () => Promise<void>): () => void {
+  const { logger } = cluster.options;
+  const report = (error: unknown) =>
+    logger.debug("failed to check for new topics", { reason: messageOf(error) });
+  const timer = every(cluster.options, REFRESH_INTERVAL_MS, () => look().catch(report));
+  return () => timer.cancel();
 }

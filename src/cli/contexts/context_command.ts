@@ -11,13 +11,13 @@ import {
   contextFile,
   contextNames,
   currentContext,
+  forgetBrokers,
   mustExist,
   savedContext,
   useContext,
 } from "../../tools/access/context_files.ts";
 import type { CliContext } from "../context.ts";
 import { readTextFile } from "../../tools/access/files.ts";
-import { forgetBrokers } from "../../tools/access/met_brokers.ts";
 import { argument, message, string } from "../shared/values/options.ts";
 import { outputFlags, printResult } from "../shared/terminal/output.ts";
 import { commandWords, hasPassword, readPassword } from "../../tools/access/password.ts";
@@ -41,8 +41,8 @@ export const listCommand = defineCommand({
     }));
     await printResult(context, found, {
       "": (one) => one.isCurrent ? "*" : "",
-      CONTEXT: (one) => one.name,
-      BROKERS: (one) => one.bootstrap,
+      CONTEXT: "name",
+      BROKERS: "bootstrap",
     });
   },
 });

@@ -24,6 +24,10 @@ const flags = {
     description:
       message`The address of the dashboard (default: 127.0.0.1:8080, or a free port if that is in use).`,
   })),
+  port: optional(option("--port", integer({ metavar: "PORT", min: 0, max: 65_526 }), {
+    description:
+      message`The Kafka port of the first node; the others get the following ports, and 0 means free ports (default: 9092, 9093 and so on, or a free port for each that is in use).`,
+  })),
   idle: toggle(
     "--idle",
     message`Start without the sample traffic, schema and stream application. The first line of output is then JSON with the addresses.`,

@@ -67,6 +67,7 @@ class Demo {
       {
         brokers,
         mode: fixture ? "fixture" : idle ? "idle" : "traffic",
+        firstPort: options.port,
         configs: Object.fromEntries(options.set),
       },
       {

@@ -7,8 +7,12 @@ import { CommandError } from "../../common/core/command_error.ts";
 import { formatAddress } from "../../common/platform/network/address.ts";
 import type { Http } from "../../common/platform/http.ts";
 import type { Address } from "../../common/platform/network/network.ts";
-import { type Application, deployment } from "../../stream/deploy/applications.ts";
-import { createApplicationTopics, storeApplications } from "../../stream/deploy/topic.ts";
+import {
+  type Application,
+  createApplicationTopics,
+  deployment,
+  storeApplications,
+} from "../../client/stream_applications.ts";
 
 /** The name of the application, and of the topic that it writes. */
 export const REVENUE = "revenue";

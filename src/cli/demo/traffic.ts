@@ -3,21 +3,20 @@
  * to build up lag, and a share group worker whose jobs sometimes fail.
  */
 
+import { createTopic } from "../../tools/admin/topics/change.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
 import { GroupConsumer } from "../../client/group/member/group_consumer.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { ShareWorker } from "../../client/share/worker.ts";
 import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import { silentLogger } from "../../common/core/logger.ts";
-import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import type { Address } from "../../common/platform/network/network.ts";
-import type { Platform } from "../../common/platform/platform.ts";
 import { connectToNodes } from "../../node/local_cluster/connect.ts";
+import type { Address } from "../../common/platform/network/network.ts";
+import type { Platform, Random } from "../../common/platform/platform.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { deploySampleApplication, REVENUE } from "./sample_application.ts";
-import { sampleRecord, type SampleTopic, sampleTopics } from "./sample_records.ts";
-import { createTopic } from "../../tools/admin/topics/change.ts";
-import { BrokerError } from "../../client/errors.ts";
 
 const TICK_MS = 250;
 /** The period of the wave in which the traffic rises and falls, in milliseconds. */
@@ -180,4 +179,91 @@ export class Traffic {
       this.#disconnect(cluster);
     }
   }
+}
+
+// The records of the sample traffic: orders of a shop, their payments and emails, and sensor readings.
+
+/** The topics, with their average number of records per second. */
+const sampleTopics = {
+  "orders": { partitions: 6, perSecond: 30 },
+  "payments": { partitions: 3, perSecond: 12 },
+  "sensor-readings": { partitions: 8, perSecond: 60 },
+  "emails": { partitions: 1, perSecond: 3 },
+} as const;
+
+export type SampleTopic = keyof typeof sampleTopics;
+
+export interface SampleRecord {
+  readonly key: string;
+  readonly value: unknown;
+}
+
+const goods = ["kettle", "lamp", "notebook", "umbrella", "bicycle bell", "tea, 250 g", "woollen socks"];
+const cities = ["Lisbon", "Ghent", "Tampere", "Kraków", "Bologna", "Galway", "Graz"];
+const methods = ["card", "transfer", "invoice"];
+
+const makers: Readonly<Record<SampleTopic, (random: Random, nowMs: number) => SampleRecord>> = {
+  orders(random, nowMs) {
+    const customer = `c-${100 + random.below(200)}`;
+    const items = Array.from({ length: 1 + random.below(3) }, () => ({
+      article: pick(goods, random),
+      quantity: 1 + random.below(4),
+      price: price(random),
+    }));
+    return {
+      key: customer,
+      value: {
+        order: orderId(random),
+        customer,
+        city: pick(cities, random),
+        items,
+        placedAt: new Date(nowMs).toISOString(),
+      },
+    };
+  },
+  payments(random, nowMs) {
+    const order = orderId(random);
+    return {
+      key: order,
+      value: {
+        order,
+        method: pick(methods, random),
+        amount: price(random),
+        isSettled: random.next() < 0.95,
+        at: new Date(nowMs).toISOString(),
+      },
+    };
+  },
+  emails(random) {
+    const order = orderId(random);
+    return { key: order, value: { order, template: "confirmation" } };
+  },
+  "sensor-readings"(random, nowMs) {
+    const sensor = `sensor-${1 + random.below(40)}`;
+    return {
+      key: sensor,
+      value: {
+        sensor,
+        celsius: Math.round(150 + 100 * random.next()) / 10,
+        humidity: 30 + random.below(50),
+        at: nowMs,
+      },
+    };
+  },
+};
+
+function sampleRecord(topic: SampleTopic, random: Random, nowMs: number): SampleRecord {
+  return makers[topic](random, nowMs);
+}
+
+function pick(from: readonly string[], random: Random): string {
+  return from[random.below(from.length)]!;
+}
+
+function price(random: Random): number {
+  return (199 + random.below(9_800)) / 100;
+}
+
+function orderId(random: Random): string {
+  return `o-${(random.below(1 << 30) + (1 << 30)).toString(36)}`;
 }

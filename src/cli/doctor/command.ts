@@ -12,7 +12,6 @@ const flags = {
   })),
 };
 
-/** The options of `sluice doctor`. */
 export type DoctorOptions = ValuesOf<typeof flags> & ConnectionOptions;
 
 export const doctorCommand = defineCommand({

@@ -5,10 +5,10 @@ import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
+import { dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
 import { message, multiple, option, toggle } from "../shared/values/options.ts";
 import { chosenTopic, groupNames } from "../shared/group_names.ts";
-import { dryRunFlag, runPlan } from "../shared/change.ts";
+import { runPlan } from "../shared/change.ts";
 import { concurrent, planOf, type Step } from "../../tools/admin/plan.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../common/core/work/concurrently.ts";
 

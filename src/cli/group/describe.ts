@@ -5,12 +5,13 @@ import { describeGroup } from "../../tools/admin/groups/describe.ts";
 import type { OutputOf } from "../../tools/admin/operation.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { lagPrefix } from "../../common/core/lag.ts";
 import { visible } from "../../common/core/text/visible.ts";
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, complain, print, sayLine, warn } from "../context.ts";
-import { mayMissTopics } from "../../tools/admin/access/hidden_topics.ts";
+import { mayMissTopics } from "../../tools/admin/access/hidden.ts";
 import type { Running } from "../shared/change.ts";
 import { printJson, printTable, tableOf } from "../shared/terminal/output.ts";
 import { styleFor } from "../shared/terminal/style.ts";
@@ -110,6 +111,12 @@ export async function warnOfIncompleteLag(
   );
 }
 
+/** A lag for a terminal. It stays a number, which tables align as one, unless it is an upper bound. */
+export function shownLag(groupType: string, lag: number | null): string | number | null {
+  const prefix = lagPrefix(groupType, lag);
+  return prefix === "" ? lag : `${prefix}${lag}`;
+}
+
 type Described = OutputOf<typeof describeGroup>;
 
 function problemTexts({ groupId, problems = [] }: Described): string[] {
@@ -130,11 +137,11 @@ async function printGroup(group: Described, context: CliContext): Promise<void> 
   const partitions = group.partitions.map((one) => ({ ...one, member: clients.get(one.memberId ?? "") }));
   const table = tableOf(partitions, {
     GROUP: !isTerminal && (() => group.groupId),
-    TOPIC: (one) => one.topic,
-    PARTITION: (one) => one.partition,
-    COMMITTED: (one) => one.committedOffset ?? "-",
+    TOPIC: "topic",
+    PARTITION: "partition",
+    COMMITTED: "committedOffset",
     END: (one) => one.endOffset ?? "?",
-    LAG: (one) => one.lag ?? "?",
+    LAG: ({ lag }) => (isTerminal ? shownLag(group.protocolType, lag) : lag) ?? "?",
     MEMBER: ({ member, memberId }) =>
       !isTerminal ? memberId ?? "" : member === undefined ? "" : shortMemberId(member),
     CLIENT: !isTerminal && (({ member }) => member?.clientId ?? ""),
@@ -158,7 +165,8 @@ function heading(group: Described, { process }: CliContext): string {
   return `${style.bold(visible(groupId))}  ${state}  ${
     style.dim(`${visible(kind)}, coordinated by broker ${coordinator}`)
   }\n` +
-    `${counts} ${shade(isUnknown ? "unknown" : String(lag))}\n` + (partitions.length > 0 ? "\n" : "");
+    `${counts} ${shade(isUnknown ? "unknown" : String(shownLag(protocolType, lag)))}\n` +
+    (partitions.length > 0 ? "\n" : "");
 }
 
 async function printMembers({ members }: Described, context: CliContext): Promise<void> {
@@ -168,8 +176,8 @@ async function printMembers({ members }: Described, context: CliContext): Promis
   const hasStatic = members.some(({ groupInstanceId }) => groupInstanceId !== null);
   const table = tableOf(members, {
     MEMBER: shortMemberId,
-    CLIENT: (one) => one.clientId,
-    HOST: (one) => one.host,
+    CLIENT: "clientId",
+    HOST: "host",
     INSTANCE: hasStatic && ((one) => one.groupInstanceId ?? ""),
     HEARTBEAT: members.some(({ heartbeatAgeMs }) => heartbeatAgeMs !== undefined) &&
       (({ heartbeatAgeMs }) => heartbeatAgeMs === undefined ? "?" : `${inWords(heartbeatAgeMs)} ago`),

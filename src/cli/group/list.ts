@@ -3,7 +3,7 @@
 import { totalLag } from "../../common/core/lag.ts";
 import { defineCommand } from "../command.ts";
 import { complain, sayLine } from "../context.ts";
-import { warnOfIncompleteLag, withHiddenLag } from "./describe.ts";
+import { shownLag, warnOfIncompleteLag, withHiddenLag } from "./describe.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import { resultFlags } from "../shared/connection/flags.ts";
 import { choice, message, multiple, option } from "../shared/values/options.ts";
@@ -57,13 +57,15 @@ export const listCommand = defineCommand({
       const shown = found.map(totalsOf);
       const incomplete = new Set(shown.filter((one) => !one.isLagComplete).map((one) => one.groupId));
       await printResult(context, await withHiddenLag(shown, { cluster, context }), {
-        GROUP: (one) => one.groupId,
-        STATE: (one) => one.state,
+        GROUP: "groupId",
+        STATE: "state",
         PROTOCOL: (one) => one.protocolType || "none",
-        TYPE: (one) => one.type,
-        COORDINATOR: (one) => one.coordinator,
-        LAG: ({ groupId, lag, lacksOffsets }) => {
-          if (context.process.stdout.isTerminal) return lag !== null && lacksOffsets ? `${lag}?` : lag ?? "-";
+        TYPE: "type",
+        COORDINATOR: "coordinator",
+        LAG: ({ groupId, type, lag, lacksOffsets }) => {
+          if (context.process.stdout.isTerminal) {
+            return lag !== null && lacksOffsets ? `${lag}?` : shownLag(type, lag) ?? "-";
+          }
           // A script can use an incomplete lag as a lower bound, but would take 0 for a group that has caught up.
           return lag === 0 && incomplete.has(groupId) ? "-" : lag ?? "-";
         },

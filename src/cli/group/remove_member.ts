@@ -2,39 +2,26 @@
 
 import { removeGroupMembers } from "../../tools/admin/groups/remove_members.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { defineCommand } from "../command.ts";
-import { dryRunFlag, runPlan } from "../shared/change.ts";
-import { withCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, message, multiple, string, toggle } from "../shared/values/options.ts";
+import { commandOf } from "../operation_command.ts";
 
-export const removeMemberCommand = defineCommand({
+export const removeMemberCommand = commandOf(removeGroupMembers, {
   options: {
     group: argument(string({ metavar: "GROUP" })),
     members: multiple(argument(string({ metavar: "MEMBER" }))),
     all: toggle("--all", message`Remove all members.`),
-    dryRun: dryRunFlag,
   },
-  sharedOptions: resultFlags,
   description:
     message`Removes members from a group of any type, without waiting for their sessions to expire. MEMBER is a member id as "sluice group describe" shows it, or a group.instance.id. A member that is still running joins again.`,
   examples: [
     ["sluice group remove-member orders-app web-3f2a9c1e", "Remove a consumer that was killed"],
     ["sluice group remove-member orders-app --all", "Empty a group before a reset"],
   ],
-  async run(options, context) {
-    const { group, members, all, dryRun } = options;
-    if (all === members.length > 0) throw new UsageError("expected either the members to remove, or --all");
-    return await withCluster(
-      options,
-      context,
-      async (cluster) =>
-        await runPlan(await removeGroupMembers.plan(cluster, { group, members, all }), {
-          cluster,
-          context,
-          dryRun,
-          said: ({ name }) => `removed member ${name.slice(group.length + 1)} from group ${group}`,
-        }),
-    );
+  input(values) {
+    if (values.all === values.members.length > 0) {
+      throw new UsageError("expected either the members to remove, or --all");
+    }
+    return values;
   },
+  said: ({ name }, { group }) => `removed member ${name.slice(group.length + 1)} from group ${group}`,
 });

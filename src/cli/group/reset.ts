@@ -7,12 +7,12 @@ import type { Position } from "../../client/consumer/positions.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { subtractLongs } from "../../common/core/bytes/long.ts";
 import { defineCommand } from "../command.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
+import { dryRunFlag, forceFlag, resultFlags } from "../shared/connection/flags.ts";
 import { say, warn } from "../context.ts";
 import { argument, message, multiple, option, string, toggle, valueOf } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenTopic } from "../shared/group_names.ts";
-import { dryRunFlag, forceFlag, runChange } from "../shared/change.ts";
+import { runChange } from "../shared/change.ts";
 
 /** An ordinary position, or a shift by a number of offsets relative to the committed offset. */
 type ResetPosition = Position | { readonly at: "shift"; readonly by: number };
@@ -76,10 +76,10 @@ export const resetCommand = defineCommand({
         // A dry run has printed them as the caveats of its plan.
         if (!options.dryRun) await warn(context, warnings);
         await printResult(context, moves, {
-          TOPIC: (one) => one.topic,
-          PARTITION: (one) => one.partition,
-          BEFORE: (one) => one.before ?? "-",
-          AFTER: (one) => one.after,
+          TOPIC: "topic",
+          PARTITION: "partition",
+          BEFORE: "before",
+          AFTER: "after",
           LAG: (one) => one.endOffset - one.after,
           CHANGE: changeOf,
         });

@@ -5,17 +5,18 @@ import { CommandError } from "../../common/core/command_error.ts";
 import { longOf, printExact } from "../../common/core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { connectionFlags, resultFlags } from "../shared/connection/flags.ts";
+import { connectionFlags, dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, print, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, option, string } from "../shared/values/options.ts";
 import { groupNames } from "../shared/group_names.ts";
-import { dryRunFlag, runChange } from "../shared/change.ts";
+import { runChange } from "../shared/change.ts";
 import { cloneGroup, exportOffsets, importOffsets } from "../../tools/admin/groups/transfer.ts";
 import { type OutputOf } from "../../tools/admin/operation.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../common/core/work/concurrently.ts";
 import { anchor } from "../../tools/admin/groups/anchors.ts";
 import { InvalidValue } from "../../tools/admin/schema.ts";
+import { commandOf } from "../operation_command.ts";
 
 export const exportCommand = defineCommand({
   options: { names: groupNames },
@@ -73,21 +74,14 @@ export const importCommand = defineCommand({
   },
 });
 
-export const cloneCommand = defineCommand({
+export const cloneCommand = commandOf(cloneGroup, {
   options: {
-    name: argument(string({ metavar: "GROUP" })),
+    group: argument(string({ metavar: "GROUP" })),
     to: option("--to", string({ metavar: "NAME" }), { description: message`The name of the new group.` }),
-    dryRun: dryRunFlag,
   },
-  sharedOptions: resultFlags,
   description: message`Creates a group with the committed offsets of another.`,
   examples: [["sluice group clone billing --to billing-test", "A new group that continues where billing is"]],
-  run: (options, context) =>
-    runChange(cloneGroup, { group: options.name, to: options.to }, {
-      options,
-      context,
-      show: () => sayOnTerminal(context, `created group ${options.to}`),
-    }),
+  show: (_, context) => sayOnTerminal(context, `created group ${context.values.to}`),
 });
 
 function parsePosition(

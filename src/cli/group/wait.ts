@@ -2,8 +2,6 @@
 
 import { MAX_WAIT_MS, waitForGroup } from "../../tools/admin/test_controls/wait_for_group.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { defineCommand } from "../command.ts";
-import { readCluster } from "../../tools/access/connect.ts";
 import { connectionFlagsWithTimeout } from "../shared/connection/flags.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import {
@@ -16,8 +14,9 @@ import {
   optional,
   string,
 } from "../shared/values/options.ts";
+import { commandOf } from "../operation_command.ts";
 
-export const waitCommand = defineCommand({
+export const waitCommand = commandOf(waitForGroup, {
   options: {
     group: argument(string({ metavar: "GROUP" })),
     members: optional(option("--members", integer({ metavar: "N", min: 0 }), {
@@ -42,15 +41,12 @@ export const waitCommand = defineCommand({
     ["sluice group wait billing --members 2", "Wait for the end of a rebalance"],
     ["sluice group wait billing --lag 0 --topic orders", "Wait until all records are read and committed"],
   ],
-  async run(options, context) {
-    const { group, members, lag, topics, timeoutMs } = options;
-    if (timeoutMs !== undefined && (timeoutMs < 1 || timeoutMs > MAX_WAIT_MS)) {
-      throw new UsageError(`invalid --timeout of ${timeoutMs} ms; expected 1 ms to 24 hours`);
-    }
-    const reached = await readCluster(waitForGroup, { group, members, lag, topics, timeoutMs }, {
-      options,
-      context,
-    });
+  input(values) {
+    const { timeoutMs = 1 } = values;
+    if (timeoutMs >= 1 && timeoutMs <= MAX_WAIT_MS) return values;
+    throw new UsageError(`invalid --timeout of ${timeoutMs} ms; expected 1 ms to 24 hours`);
+  },
+  async show(reached, context) {
     if (context.isJson) await printJson(context, reached);
   },
 });

@@ -4,13 +4,13 @@ import { alterMirror, createMirror, topicPattern } from "../../tools/admin/mirro
 import { InvalidValue } from "../../tools/admin/schema.ts";
 import { parseRate } from "../../common/config/units.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { defineCommand, type ValuesOf } from "../command.ts";
-import { dryRunFlag, runChange } from "../shared/change.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
+import type { ValuesOf } from "../command.ts";
+import { dryRunFlag } from "../shared/connection/flags.ts";
 import { argument, message, multiple, option, optional, string, valueOf } from "../shared/values/options.ts";
 import { position } from "../shared/values/position.ts";
 import { hasSourceFlags, sourceFlags, sourceOf } from "./source.ts";
 import { createDetails } from "./details.ts";
+import { commandOf } from "../operation_command.ts";
 
 function parseTopicPatterns(text: string): string[] {
   try {
@@ -45,7 +45,9 @@ const settingFlags = {
   dryRun: dryRunFlag,
 };
 
-function settingsOf({ name, topics, groups, followTrims, rate }: ValuesOf<typeof settingFlags>) {
+function settingsOf(
+  { name, topics, groups, followTrims, rate }: Omit<ValuesOf<typeof settingFlags>, "dryRun">,
+) {
   return {
     mirror: name,
     topics: topics.length === 0 ? undefined : topics.flat(),
@@ -55,14 +57,13 @@ function settingsOf({ name, topics, groups, followTrims, rate }: ValuesOf<typeof
   };
 }
 
-export const createCommand = defineCommand({
+export const createCommand = commandOf(createMirror, {
   options: {
     ...settingFlags,
     from: optional(option("--from", position, {
       description: message`Skip older records: a time such as -1d or 2026-01-31, or end. Default: start.`,
     })),
   },
-  sharedOptions: resultFlags,
   description:
     message`Copies topics from a Kafka or Sluice cluster continuously, with the same offsets, and with their configs and committed offsets. The topics are read-only until they are promoted. Nothing is written to the source.`,
   details: createDetails,
@@ -71,31 +72,26 @@ export const createCommand = defineCommand({
     ["sluice mirror create cloud --source-config client.properties", "With TLS and SASL"],
     ["sluice mirror create sample --source staging --from -1d --rate 10MiB", "One day from a saved context"],
   ],
-  async run(options, context) {
-    const input = { ...settingsOf(options), ...await sourceOf(options, context), from: options.from };
-    return await runChange(createMirror, input, {
-      options,
-      context,
-      said: ({ name }) => `Created mirror ${name}. "sluice mirror status" shows its progress.`,
-    });
-  },
+  input: async (values, context) => ({
+    ...settingsOf(values),
+    ...await sourceOf(values, context),
+    from: values.from,
+  }),
+  show: null,
+  said: ({ name }) => `Created mirror ${name}. "sluice mirror status" shows its progress.`,
 });
 
-export const alterCommand = defineCommand({
+export const alterCommand = commandOf(alterMirror, {
   options: settingFlags,
-  sharedOptions: resultFlags,
   description:
     message`Changes a mirror. The source flags replace the whole connection, including credentials and registry. Topics that are already mirrored stay mirrored.`,
   examples: [
     ["sluice mirror alter production --rate 100MiB", "Another rate limit"],
     ["sluice mirror alter cloud --source-config client.properties", "New credentials"],
   ],
-  async run(options, context) {
-    const input = { ...settingsOf(options), ...hasSourceFlags(options) && await sourceOf(options, context) };
-    return await runChange(alterMirror, input, {
-      options,
-      context,
-      said: ({ name }) => `Changed mirror ${name}.`,
-    });
-  },
+  input: async (values, context) => ({
+    ...settingsOf(values),
+    ...hasSourceFlags(values) && await sourceOf(values, context),
+  }),
+  said: ({ name }) => `Changed mirror ${name}.`,
 });

@@ -5,16 +5,16 @@ import { comparedText } from "../../tools/admin/mirrors/completeness.ts";
 import { deleteMirror, promoteMirror } from "../../tools/admin/mirrors/promote.ts";
 import type { OutputOf } from "../../tools/admin/operation.ts";
 import { defineCommand } from "../command.ts";
-import { yesFlag } from "../confirm.ts";
+import { confirmedPlan, runPlan, sayWarnings, yesFlag } from "../shared/change.ts";
 import { type CliContext, sayLine, sayOnTerminal, warn } from "../context.ts";
-import { confirmedPlan, dryRunFlag, runPlan, sayWarnings } from "../shared/change.ts";
+import { dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
 import { printJson } from "../shared/terminal/output.ts";
 import { anyTopicNames } from "../shared/topic_names.ts";
 import { argument, duration, message, option, optional, string, toggle } from "../shared/values/options.ts";
 import { changesIn } from "../../tools/admin/plan.ts";
 import { promoteDetails } from "./details.ts";
+import { commandOf } from "../operation_command.ts";
 
 const PROGRESS_INTERVAL_MS = 5_000;
 const name = argument(string({ metavar: "MIRROR" }));
@@ -89,36 +89,23 @@ export const promoteCommand = defineCommand({
   },
 });
 
-export const deleteCommand = defineCommand({
+export const deleteCommand = commandOf(deleteMirror, {
   options: {
     name,
     force: toggle("--force", message`Delete the mirror even if its copy is incomplete.`),
     yes: yesFlag,
-    dryRun: dryRunFlag,
   },
-  sharedOptions: resultFlags,
   description:
     message`Deletes a mirror and its credentials. Its topics keep their records. Topics that are still read-only are promoted first, so an incomplete copy is refused without --force. With --force on a terminal, the command asks first.`,
   examples: [["sluice mirror delete production", "After a migration"]],
-  run(options, context) {
-    const { name: mirror, force, yes, dryRun } = options;
-    const ask = async (changes: readonly Change[]) => {
-      // Only the forced deletion of a mirror with read-only topics has a warning.
-      if (yes || dryRun || !context.process.stdin.isTerminal || changes[0]!.warning === undefined) {
-        return null;
-      }
-      await showChange(changes, context);
-      return `delete mirror "${mirror}" and force its promotion`;
-    };
-    return withCluster(options, context, async (cluster) => {
-      const plan = await confirmedPlan(() => deleteMirror.plan(cluster, { mirror, force }), ask, context);
-      return await runPlan(plan, {
-        cluster,
-        context,
-        dryRun,
-        show: (output) => showPromoted(output, context),
-        said: ({ name }) => `Deleted mirror ${name}.`,
-      });
-    });
+  input: ({ name, force }) => ({ mirror: name, force }),
+  async confirm(changes, context) {
+    const { name, yes } = context.values;
+    // Only the forced deletion of a mirror with read-only topics has a warning.
+    if (yes || !context.process.stdin.isTerminal || changes[0]!.warning === undefined) return null;
+    await showChange(changes, context);
+    return `delete mirror "${name}" and force its promotion`;
   },
+  show: (output, context) => showPromoted(output, context),
+  said: ({ name }) => `Deleted mirror ${name}.`,
 });

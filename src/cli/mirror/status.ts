@@ -105,11 +105,11 @@ export const verifyCommand = defineCommand({
       ).finally(() => progress.stop());
     });
     await printResult(context, partitions, {
-      TOPIC: (one) => one.topic,
-      PARTITION: (one) => one.partition,
-      RESULT: (one) => one.result,
-      RECORDS: (one) => one.records,
-      LAG: (one) => one.lag ?? "-",
+      TOPIC: "topic",
+      PARTITION: "partition",
+      RESULT: "result",
+      RECORDS: "records",
+      LAG: "lag",
     });
     await warn(context, warnings);
     if (compared.topics !== null) await sayLine(context, comparedText(compared));

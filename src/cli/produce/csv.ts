@@ -1,22 +1,24 @@
 /**
- * Converts each CSV row to a JSON record, with the field names from the header line. Rows are numbered as in a
- * spreadsheet.
+ * Converts each CSV row to a JSON record, with the field names from the header line, which is the first row. Rows are
+ * numbered as in a spreadsheet.
  */
 
+import { CsvError, parse } from "csv-parse/sync";
+import { Buffer, isUtf8 } from "node:buffer";
 import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { objectOf, parseGiven, printExact } from "../../common/core/text/exact_json.ts";
+import { type CellType, type CellTypes, TEXT_CELL } from "../../common/schemas/cell_types.ts";
+import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import {
   type ByteSource,
+  chunksOf,
   generatedLines,
   type Line,
   type Lines,
   UnreadableRest,
 } from "../shared/records/lines.ts";
-import { type CellType, type CellTypes, TEXT_CELL } from "../../common/schemas/cell_types.ts";
-import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import type { ProduceOptions } from "./command.ts";
-import { type Row, rowsOf } from "./csv_rows.ts";
 
 /** The parts of `sluice produce` that reading CSV needs beside its flags. */
 export interface CsvReading {
@@ -30,68 +32,80 @@ type CsvOptions = Pick<ProduceOptions, "topic" | "keyColumn" | "jsonColumns" | "
 
 /** A placeholder for the header row and for empty rows. They count for row numbers, but are not sent. */
 const NO_RECORD = new Uint8Array(0);
+const TITLE_ADVICE = "if the first line is a title, remove it";
 
 /** The numbers that may be a date or time without separators, rather than a count of days or milliseconds. */
 const AMBIGUOUS_TIMES = { dateOrTime: /^[\d.]+$/, timestamp: /^(19|20)\d{6}(\d{4}|\d{6})?$/ };
 
+/**
+ * No row is sent until this many rows have been found to fit the header. The lines of a title may fit its first line,
+ * and only the table below them shows that they are no records.
+ */
+const CHECKED_ROWS = 20;
+
 export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: number): Lines {
-  return generatedLines(
-    "row",
-    recordsOf(rowsOf(source, { delimiter: options.delimiter, maxBytes }), options),
-  );
+  const lines: Line[] = [];
+  const batches = recordsOf(rowsOf(source, { delimiter: options.delimiter, maxBytes }), options, lines);
+  return { ...generatedLines("row", batches), isHolding: () => lines.some((line) => line !== NO_RECORD) };
 }
 
 /**
- * Converts batches of CSV rows to JSON lines. If an error makes the rest of the input unreadable, the error is yielded
- * as the last item.
+ * Converts batches of CSV rows to JSON lines, which wait in `lines` until they are yielded. If an error makes the rest
+ * of the input unreadable, the error is yielded as the last item.
  */
-async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions): AsyncGenerator<Line[]> {
-  let recordOf: ((cells: readonly string[]) => Line) | null = null;
-  let columns = 0;
-  let hasSentRows = false;
-  const lines: Line[] = [];
+async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, lines: Line[]) {
+  let recordOf: ((cells: readonly string[]) => Line) | undefined;
+  let names: string[] | undefined;
+  let checked = 0;
   try {
     for await (const rows of batches) {
       for (const row of rows) {
-        const cells = row.record;
-        const isEmpty = isEmptyRow(row);
-        if (!hasSentRows && recordOf !== null && isWiderHeader(cells, columns)) {
-          // Below a title, the lines that fit its columns are no records either.
-          const reason = `${columnMismatch(cells, columns)}; if the first line is a title, remove it`;
-          return yield [...lines.fill(NO_RECORD), new UnreadableRest(reason)];
-        }
-        if (!isEmpty && recordOf !== null) lines.push(recordOf(cells));
-        else {
-          if (!isEmpty) {
-            const names = headerOf(cells);
-            columns = names.length;
-            recordOf = converterFor(names, options);
-          } else if (cells.join() !== "") options.onEmptyRow?.();
+        if (!isUtf8(row.raw)) throw new UsageError("the input is neither UTF-8 nor UTF-16; save it as UTF-8");
+        if (isEmptyRow(row)) {
+          if (row.cells.join() !== "") options.onEmptyRow?.();
           lines.push(NO_RECORD);
+          continue;
         }
+        names ??= headerOf(row.cells);
+        if (checked < CHECKED_ROWS) checkShape(row, names.length, options);
+        const line = recordOf?.(row.cells) ?? NO_RECORD;
+        recordOf ??= converterFor(names, options);
+        lines.push(line);
+        checked++;
       }
-      hasSentRows ||= lines.some((line) => line !== NO_RECORD);
-      yield lines.splice(0);
+      if (checked >= CHECKED_ROWS) yield lines.splice(0);
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    yield [...lines, new UnreadableRest(`${error.message}; this row and all later ones were not sent`)];
+    if (checked < CHECKED_ROWS) lines.fill(NO_RECORD);
+    const rest = checked < CHECKED_ROWS ? "" : "; this row and all later ones were not sent";
+    lines.push(new UnreadableRest(error.message + rest));
   }
+  yield lines.splice(0);
 }
 
-function isEmptyRow({ record, raw }: Row): boolean {
-  return record.every((cell) => cell.trim() === "") && !raw.includes('"');
+/** Throws {@link UsageError} if a row shows that the first line is no header, or that the delimiter is another one. */
+function checkShape(row: Row, columns: number, { delimiter }: CsvOptions): void {
+  if (!fitsColumns(row.cells, columns)) {
+    throw new UsageError(`${columnMismatch(row.cells, columns)}; ${TITLE_ADVICE}`);
+  }
+  const other = delimiter === undefined && row.cells.length === 1 ? /[;\t|]/.exec(unquotedText(row)) : null;
+  if (other === null) return;
+  throw new UsageError(
+    `the delimiter is unclear: the header line has one column, and this row has ${
+      JSON.stringify(other[0])
+    }; ` +
+      `pass --delimiter, or ${TITLE_ADVICE}`,
+  );
+}
+
+function isEmptyRow({ cells, raw }: Row): boolean {
+  return cells.every((cell) => cell.trim() === "") && !raw.includes('"');
 }
 
 /** Whether a row has the header's columns. Further cells must be empty, as spreadsheets write them. */
 function fitsColumns(cells: readonly string[], columns: number): boolean {
   return cells.length >= columns && cells.slice(columns).every((cell) => cell.trim() === "");
-}
-
-/** Whether a row has more columns than the first line, and could name them. */
-function isWiderHeader(cells: readonly string[], columns: number): boolean {
-  return cells.length > columns && !fitsColumns(cells, columns) &&
-    !cells.some((cell) => /^\s*\d+\s*$/.test(cell));
 }
 
 const columnMismatch = (cells: readonly string[], columns: number) =>
@@ -106,7 +120,9 @@ function headerOf(cells: readonly string[]): string[] {
     if (name.includes("\0")) {
       throw new UsageError("the input is UTF-16 without a byte-order mark; save it as UTF-8");
     }
-    if (name === "") throw new UsageError(`column ${index + 1} has no name in the header line`);
+    if (name === "") {
+      throw new UsageError(`column ${index + 1} has no name in the header line; ${TITLE_ADVICE}`);
+    }
     if (seen.has(name)) throw new UsageError(`the header line has the column "${name}" twice`);
     seen.add(name);
   }
@@ -177,4 +193,94 @@ function typedCell(cell: string, name: string, { isText, empty, time }: CellType
     // The schema may accept the text, as for a date. Otherwise its error names the field.
     return cell;
   }
+}
+
+// Splits CSV input into rows with csv-parse. Its stream parser looks ahead, and so would hold back the newest row of an
+// open pipe. The complete lines of each chunk are therefore parsed at once.
+
+const DELIMITERS = [",", ";", "\t"];
+/** Excel takes the delimiter from a first line such as `sep=;`, and does not count that line as a row. */
+const DELIMITER_LINE = /^("?)sep=([^"\r\n])\1(?:\r\n?|\n)/i;
+const QUOTE_ADVICE = 'put the whole cell in quotes, and write each quote in it as ""';
+/** Maps the CSV parser's error codes to messages for the user. */
+const REASONS: Readonly<Record<string, string>> = {
+  INVALID_OPENING_QUOTE: `a cell has a quote but does not begin with one; ${QUOTE_ADVICE}`,
+  CSV_INVALID_CLOSING_QUOTE:
+    `a cell continues after its closing quote; remove any title above the header, or ${QUOTE_ADVICE}`,
+  CSV_QUOTE_NOT_CLOSED: "a cell has no closing quote",
+};
+
+export interface Row {
+  readonly cells: string[];
+  /** The original bytes, with the line break. */
+  readonly raw: Buffer;
+}
+
+/** The text of a row outside its quoted cells. */
+const unquotedText = ({ raw }: Row): string => raw.toString().replace(/"[^"]*"/g, "");
+
+/**
+ * Yields each row as soon as its line break is read. Without `delimiter`, the header line must show it. Throws
+ * {@link UsageError} after the rows before an error.
+ */
+async function* rowsOf(
+  source: ByteSource,
+  { delimiter, maxBytes }: { readonly delimiter: string | undefined; readonly maxBytes: number },
+): AsyncGenerator<Row[]> {
+  const chunks = chunksOf(source);
+  let rest: Buffer = Buffer.alloc(0);
+  let isAtStart = true;
+  /** How much of `rest` is known to end within a quoted cell. Only a further quote is worth parsing it again. */
+  let openLength = 0;
+  for (let isEnd = false; !isEnd;) {
+    if (rest.length > maxBytes) throw new UsageError("the row is too long, or a cell has no closing quote");
+    const { done, value } = await chunks.next();
+    isEnd = done === true;
+    if (!isEnd) rest = Buffer.concat([rest, value]);
+    // A final CR may be the first half of a CRLF.
+    const end = isEnd ? rest.length : Math.max(rest.lastIndexOf("\n"), rest.lastIndexOf("\r", -2)) + 1;
+    if (end === 0 || (openLength > 0 && !isEnd && !rest.includes('"', openLength))) continue;
+    const [line = "", , declared] = isAtStart && DELIMITER_LINE.exec(rest.toString("utf8", 0, end)) || [];
+    const lines = rest.subarray(Buffer.byteLength(line), end);
+    delimiter ??= declared ?? delimiterOf(parsed(lines, DELIMITERS).rows);
+    const { rows, length, error } = parsed(lines, delimiter ?? DELIMITERS);
+    rest = rest.subarray(Buffer.byteLength(line) + length);
+    isAtStart = false;
+    openLength = error ? lines.length - length : 0;
+    yield rows;
+    // A quoted cell may continue in the next chunk.
+    if (error && (isEnd || error.code !== "CSV_QUOTE_NOT_CLOSED")) {
+      throw new UsageError(REASONS[error.code] ?? error.message);
+    }
+  }
+}
+
+/** Returns the rows before the first error, and their length in bytes. */
+function parsed(lines: Buffer, delimiter: string | string[]) {
+  const rows: Row[] = [];
+  let length = 0;
+  try {
+    parse(lines, {
+      delimiter,
+      record_delimiter: ["\r\n", "\n", "\r"],
+      relax_column_count: true,
+      on_record: (cells, { bytes }) => void rows.push({ cells, raw: lines.subarray(length, length = bytes) }),
+    });
+    return { rows, length };
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error;
+    return { rows, length, error };
+  }
+}
+
+/** Returns the delimiter of the first row that is not blank; undefined if there is no such row. */
+function delimiterOf(rows: readonly Row[]): string | undefined {
+  const header = rows.find(({ raw }) => raw.toString().trim() !== "");
+  if (header === undefined) return undefined;
+  const found = DELIMITERS.filter((one) => unquotedText(header).includes(one));
+  if (found.length <= 1) return found[0] ?? ",";
+  const names = found.map((one) => JSON.stringify(one)).join(" and ");
+  throw new UsageError(
+    `the delimiter is ambiguous: the header line has ${names}; choose one with --delimiter`,
+  );
 }

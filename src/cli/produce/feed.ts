@@ -6,25 +6,25 @@
  */
 
 import { OperationError } from "../../tools/admin/errors.ts";
-import type { InputRecord } from "../../tools/admin/records/input_record.ts";
+import { type Draft, type InputRecord, isEncoded } from "../../tools/admin/records/input_record.ts";
+import { OPEN_BRACE } from "../../tools/admin/records/input/target.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { recordBytes } from "../../client/producer/batch.ts";
+import type { DeliveryReport } from "../../client/producer/options.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
 import { textOf } from "../../common/core/bytes/bytes.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { humanBytes } from "../../common/core/text/amounts.ts";
+import { BATCH_HEADER_BYTES } from "../../common/records/batch.ts";
+import { BatchBuilder, type BatchOptions } from "../../common/records/batch_builder.ts";
 import { type CliContext, complain } from "../context.ts";
-import { type Draft, isEncoded } from "../../tools/admin/records/input/json_part.ts";
 import { type Line, type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import type { ProduceOptions } from "./command.ts";
-import { countWarning, type WarningCounts } from "./warning_counts.ts";
 import type { Placing } from "./placing.ts";
-import { bareValue, type RecordMaker } from "./records.ts";
+import { bareValue, countWarning, type RecordMaker, type WarningCounts } from "./records.ts";
 import type { RecordWriter } from "./schemas.ts";
-import type { Tally } from "./tally.ts";
-import { OPEN_BRACE } from "../../tools/admin/records/input/target.ts";
-import { Pace } from "./pace.ts";
 
 /** The number of lines between yields to the event loop, and the most drafts that are encoded at once. */
 const LINES_PER_YIELD = 5_000;
@@ -47,6 +47,7 @@ export interface Sending {
 export interface Input {
   readonly lines: Lines;
   readonly maxLineBytes: number;
+  readonly rules: BrokerRules;
   readonly make: RecordMaker;
   /** Whether the topic is compacted. A broker then refuses the whole batch of a record without a key. */
   readonly needsKeys: boolean;
@@ -57,12 +58,7 @@ export interface Input {
   readonly interrupts: Interrupts;
 }
 
-/** Sends lines until the input ends or the command is stopped. */
-export function feed(sending: Sending, producer: Producer | null, input: Input): Promise<void> {
-  return new Feeder(sending, producer, input).run();
-}
-
-class Feeder {
+export class Feeder {
   readonly #sending: Sending;
   readonly #input: Input;
   readonly #producer: Producer | null;
@@ -72,7 +68,6 @@ class Feeder {
   readonly #hasBareValues: boolean;
   /** The records that wait for batch encoding, by line number. Later records queue here too, to keep the order. */
   readonly #drafts = new Map<number, Draft>();
-  /** The number of the current line. */
   #lineNumber = 0;
   /** The number of the line whose record waits for a lookup or for --rate; undefined if there is none. */
   #waitingLine: number | undefined;
@@ -92,9 +87,15 @@ class Feeder {
       (options.rate ?? options.delayMs) === undefined;
   }
 
+  /** Sends lines until the input ends or the command is stopped. */
   async run(): Promise<void> {
     const { lines, interrupts } = this.#input;
-    while (await interrupts.unlessInterrupted(lines.fill())) {
+    const onUnreadable = (error: unknown) => {
+      if (!(error instanceof UnreadableRest)) throw error;
+      this.#sending.tally.inputError = error.message;
+      return false;
+    };
+    while (await interrupts.unlessInterrupted(lines.fill().catch(onUnreadable))) {
       while (!this.#isStopped) {
         const wait = this.#takeLines();
         if (wait === undefined) break;
@@ -117,7 +118,7 @@ class Feeder {
     const { lines } = this.#input;
     const [firstDraft] = this.#drafts.keys();
     const first = this.#waitingLine ?? firstDraft ??
-      (lines.next() === undefined ? null : this.#lineNumber + 1);
+      (lines.next() === undefined && !lines.isHolding?.() ? null : this.#lineNumber + 1);
     if (first === null) return;
     await complain(
       this.#sending.context,
@@ -147,8 +148,10 @@ class Feeder {
     const { lines, placing: { awaitsJson, hasSchemas } } = this.#input;
     if (hasSchemas) return;
     if (this.#producer === null) {
-      return lines.takeWhile!((buffer, from) =>
-        !(awaitsJson && buffer.getUint8(from) === OPEN_BRACE) && ++this.#lineNumber > 0
+      const { safeBytes } = this.#input.rules;
+      return lines.takeWhile!((buffer, from, to) =>
+        to - from < safeBytes && !(awaitsJson && buffer.getUint8(from) === OPEN_BRACE) &&
+        ++this.#lineNumber > 0
       );
     }
     this.#producer.fillOpenBatch(options.topic, {
@@ -252,8 +255,9 @@ class Feeder {
       if (!(error instanceof OperationError)) throw error;
       return void (this.#sending.tally.inputError = `${lines.unit} ${this.#waitingLine}: ${error.message}`);
     }
+    const lineNumber = this.#waitingLine;
     this.#waitingLine = undefined;
-    if (this.#producer === null) return undefined;
+    if (this.#producer === null) return this.#check(record, lineNumber!);
     if (placing.isSuperseded(record)) return void warningCounts.superseded++;
     if (record.warnings !== undefined) {
       for (const text of record.warnings) {
@@ -261,6 +265,12 @@ class Feeder {
       }
     }
     return record.alsoIn === undefined ? this.#produce(record) : this.#produceInListedPartitions(record);
+  }
+
+  #check(record: InputRecord, lineNumber: number): undefined {
+    const { rules, lines } = this.#input;
+    const refusal = rules.refusalOf(record, this.#sending.context.platform.clock.wallMs());
+    if (refusal !== null) this.#sending.tally.onFailure(`${lines.unit} ${lineNumber}: ${refusal}`);
   }
 
   async #produceInListedPartitions(record: InputRecord): Promise<void> {
@@ -277,4 +287,120 @@ class Feeder {
       delayMs === undefined ? record : this.#delays.delayed(record, delayMs),
     );
   }
+}
+
+/** Timers fire late, so this much of a delay is made up for. A longer stall must not cause a burst. */
+const MAX_CATCH_UP_MS = 50;
+
+export class Pace {
+  readonly #intervalMs: number;
+  #nextMs: number | undefined;
+
+  constructor(recordsPerSecond: number) {
+    this.#intervalMs = 1000 / recordsPerSecond;
+  }
+
+  /** Schedules a record, and returns how long it must wait, in milliseconds. */
+  schedule(nowMs: number): number {
+    const dueMs = Math.max(this.#nextMs ?? nowMs, nowMs - MAX_CATCH_UP_MS);
+    this.#nextMs = dueMs + this.#intervalMs;
+    return Math.max(0, dueMs - nowMs);
+  }
+}
+
+// Counts the records of `sluice produce` that were stored, have failed or are still in flight.
+
+/** How many failures are listed individually. */
+const MAX_LISTED_FAILURES = 5;
+
+export class Tally {
+  /** The number of records that were sent and have no result yet. */
+  underWay = 0;
+  stored = 0;
+  failed = 0;
+  /** The failed records that were sent without a response, and so may be stored. */
+  unconfirmed = 0;
+  /** The number of tombstones that were sent. */
+  tombstones = 0;
+  /** The size of the input lines that were read. */
+  bytes = 0;
+  /** Whether the transaction was aborted, so that none of its records is committed. */
+  isAborted = false;
+  /**
+   * The error that stopped the reading of the input, or null. Records after that point are missing from the counts,
+   * because their number is unknown.
+   */
+  inputError: string | null = null;
+  /** The first few reasons why records were not stored. */
+  readonly reasons: string[] = [];
+
+  onDelivery = (report: DeliveryReport): void => {
+    this.underWay -= report.count;
+    if (report.mayBeStored) this.unconfirmed += report.count;
+    if (report.error === null) this.stored += report.count;
+    else this.onFailure(report.error.message, report.count);
+  };
+
+  onFailure(reason: string, count = 1): void {
+    this.failed += count;
+    if (this.reasons.length > MAX_LISTED_FAILURES || this.reasons.includes(reason)) return;
+    const isFull = this.reasons.length === MAX_LISTED_FAILURES;
+    this.reasons.push(isFull ? `only the first ${MAX_LISTED_FAILURES} errors are listed` : reason);
+  }
+}
+
+// The rules by which a broker refuses a single record, so that a file can be checked before any of it is stored. A rule
+// whose config cannot be read is left to the broker.
+
+type Configs = ReadonlyMap<string, string | null>;
+
+export class BrokerRules {
+  /** A bare value below this size passes all rules. */
+  readonly safeBytes: number;
+  readonly #sizeLimit: Limit;
+  readonly #before: Limit;
+  readonly #after: Limit;
+  readonly #producer: ProducerLimits;
+
+  constructor(configs: Configs, producer: ProducerLimits) {
+    const limitOf = (name: string) => ({ name, value: Number(configs.get(name) ?? Infinity) });
+    const [message, segment] = [limitOf("max.message.bytes"), limitOf("segment.bytes")];
+    const keepsTimestamps = configs.get("message.timestamp.type") !== "LogAppendTime";
+    this.#sizeLimit = segment.value < message.value ? segment : message;
+    this.#before = limitOf(keepsTimestamps ? "message.timestamp.before.max.ms" : "");
+    this.#after = limitOf(keepsTimestamps ? "message.timestamp.after.max.ms" : "");
+    this.#producer = producer;
+    this.safeBytes = Math.min(this.#sizeLimit.value, producer.maxRequestBytes) / 2 - BATCH_HEADER_BYTES;
+  }
+
+  /** Returns why the record would be refused; null if it would be stored. */
+  refusalOf(record: InputRecord, nowMs: number): string | null {
+    const { timestamp } = record;
+    if (timestamp !== undefined && timestamp >= 0) {
+      const { name, value } = timestamp < nowMs ? this.#before : this.#after;
+      if (Math.abs(Number(timestamp) - nowMs) > value) {
+        return `the timestamp ${timestamp} is further from the current time than ${name}=${value} allows`;
+      }
+    }
+    const bytes = recordBytes(record);
+    if (bytes < this.safeBytes) return null;
+    const batch = new BatchBuilder({ compression: this.#producer.compression });
+    batch.append({ ...record, timestamp: nowMs });
+    const { name, value } = this.#sizeLimit;
+    if (batch.build().length > value) return `the record has ${humanBytes(bytes)}, but ${name} is ${value}`;
+    const { maxRequestBytes } = this.#producer;
+    return bytes > maxRequestBytes
+      ? `the record has ${humanBytes(bytes)} before compression, but the limit is ${maxRequestBytes} bytes`
+      : null;
+  }
+}
+
+interface Limit {
+  readonly name: string;
+  readonly value: number;
+}
+
+interface ProducerLimits {
+  readonly compression: NonNullable<BatchOptions["compression"]>;
+  readonly maxRequestBytes: number;
 }

@@ -1,22 +1,23 @@
 /** Chooses the source of the records' text: lines, JSON, CSV, a whole file, arguments or a template. */
 
 import { encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
+import { javaUuidFromRandom } from "../../common/core/bytes/uuid.ts";
 import { UsageError } from "../../common/core/errors.ts";
+import type { Platform } from "../../common/platform/platform.ts";
 import type { CliContext } from "../context.ts";
-import { bytesOf } from "../shared/terminal/input.ts";
-import { withoutMark } from "../shared/records/byte_order_mark.ts";
-import { jsonLines } from "../shared/records/json_lines.ts";
 import {
   type ByteSource,
   generatedLines,
+  jsonLines,
   type Line,
   LineReader,
   type Lines,
   TOO_LONG,
+  withoutMark,
 } from "../shared/records/lines.ts";
+import { bytesOf } from "../shared/terminal/input.ts";
 import type { ProduceOptions } from "./command.ts";
 import type { CsvReading } from "./csv.ts";
-import { templateLines } from "./template.ts";
 
 /**
  * Returns the lines that --value or --template provide. Returns null if neither flag is given; the caller must then
@@ -89,4 +90,53 @@ function textLines(source: ByteSource, maxBytes: number): Lines {
       );
     },
   };
+}
+
+// Generates lines of test data from a template with placeholders.
+
+type Services = Pick<Platform, "clock" | "random">;
+/** Returns one part of a generated line, given the line's number. */
+type Part = (number: number) => string | number;
+
+const BATCH_LINES = 1_000;
+
+/**
+ * Generates lines from a template. With `isSlow`, each line is generated just before it is sent, so that any timestamp
+ * in it is current. Throws {@link UsageError}.
+ */
+function templateLines(
+  template: string,
+  { count, isSlow }: { readonly count: number; readonly isSlow: boolean },
+  services: Services,
+): Lines {
+  const parts = template.split(/\{\{([^{}]*)\}\}/).map((text, index) =>
+    index % 2 === 0 ? () => text : placeholder(text, services)
+  );
+  const size = isSlow ? 1 : BATCH_LINES;
+  function* batches() {
+    for (let first = 1; first <= count; first += size) {
+      const numbers = Array.from({ length: Math.min(size, count - first + 1) }, (_, index) => first + index);
+      yield numbers.map((number) => encodeUtf8(parts.map((part) => part(number)).join("")));
+    }
+  }
+  return generatedLines("record", batches());
+}
+
+function placeholder(text: string, { clock, random }: Services): Part {
+  const [name, ...words] = text.trim().split(/\s+/);
+  const plain = new Map<string | undefined, Part>([
+    ["n", (number) => number],
+    ["uuid", () => javaUuidFromRandom((length) => random.bytes(length))],
+    ["time", () => new Date(clock.wallMs()).toISOString()],
+    ["timestamp", () => Math.floor(clock.wallMs())],
+  ]).get(name);
+  if (plain !== undefined && words.length === 0) return plain;
+  if (name === "pick" && words.length > 0) return () => words[random.below(words.length)]!;
+  const [min = NaN, max = NaN] = words.map(Number);
+  const isRange = words.length === 2 && [min, max, max - min].every(Number.isSafeInteger) && min <= max;
+  if (name === "random" && isRange) return () => min + Math.floor(random.next() * (max - min + 1));
+  throw new UsageError(
+    `--template: invalid placeholder "{{${text}}}"; expected {{n}}, {{uuid}}, {{time}}, {{timestamp}}, ` +
+      "{{random MIN MAX}} or {{pick A B ...}}",
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * The flags of `sluice produce` that select an input format other than plain lines. Also checks which flags may be
- * combined.
+ * The flags of `sluice produce` that select an input format other than plain lines, and the checks that reject options
+ * which conflict or would have no effect.
  */
 
 import { UsageError } from "../../common/core/errors.ts";
@@ -50,7 +50,7 @@ export const inputFlags = {
 };
 
 /** Throws {@link UsageError} for flags that exclude each other, or that would do nothing. */
-export function checkInput(options: ProduceOptions): void {
+function checkInput(options: ProduceOptions): void {
   const { format, values, key, whole, template, count, file, keySeparator, tombstone } = options;
   const isCsv = format === "csv";
   const flags = {
@@ -83,4 +83,57 @@ export function checkInput(options: ProduceOptions): void {
     if (flags[name] && !isCsv) throw new UsageError(`${name} requires --format csv`);
   }
   if (count !== undefined && template === undefined) throw new UsageError("--count requires --template");
+}
+
+export function checkOptionCombinations(options: ProduceOptions): void {
+  const { format, keySeparator, nullMarker, tombstone, transaction, acks } = options;
+  if (transaction && (acks === "0" || acks === "1")) {
+    throw new UsageError(`--transaction requires --acks all, got "${acks}"`);
+  }
+  if (format === "json" && (keySeparator !== undefined || nullMarker !== undefined || tombstone)) {
+    throw new UsageError(
+      "--key-separator, --null and --tombstone cannot be used with JSON input",
+    );
+  }
+  if (tombstone && keySeparator !== undefined) {
+    throw new UsageError(
+      "--tombstone and --key-separator cannot be used together, because each line is already a key",
+    );
+  }
+  if (options.partition !== undefined && options.partitioner !== undefined) {
+    throw new UsageError("--partition and --partitioner cannot be used together");
+  }
+  checkInput(options);
+  checkSchemas(options);
+}
+
+function checkSchemas(options: ProduceOptions): void {
+  const { schema, message, keySchema, keyMessage, registry, format, tombstone } = options;
+  const refuse = (name: string, wanted: string) => {
+    throw new UsageError(`${name} requires ${wanted}`);
+  };
+  if (message !== undefined && schema === undefined) refuse("--message", "--schema");
+  if (keyMessage !== undefined && keySchema === undefined) refuse("--key-message", "--key-schema");
+  if (registry !== undefined && (schema ?? keySchema) === undefined && format === "line") {
+    refuse("--registry", "--schema or --key-schema, or --format json or csv");
+  }
+  if (schema !== undefined && tombstone) {
+    throw new UsageError(
+      "--schema and --tombstone cannot be used together, because a tombstone has no value",
+    );
+  }
+  if (options.unregistered && ((schema ?? keySchema) === undefined || registry !== undefined)) {
+    refuse("--no-register", "--schema or --key-schema, and cannot be used with --registry");
+  }
+  if (keySchema !== undefined && !hasKeys(options)) {
+    refuse(
+      "--key-schema",
+      "records with keys; pass one of --key, --key-column, --key-separator, --tombstone or --format json",
+    );
+  }
+}
+
+/** Whether the records of the input can have keys. */
+export function hasKeys({ format, tombstone, keySeparator, key, keyColumn }: ProduceOptions): boolean {
+  return format === "json" || tombstone || (keySeparator ?? key ?? keyColumn) !== undefined;
 }

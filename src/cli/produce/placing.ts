@@ -5,10 +5,8 @@
  * calls `placed`.
  */
 
-import type { Draft } from "../../tools/admin/records/input/json_part.ts";
-import { NewestCopies } from "../../tools/admin/records/input/newest_copies.ts";
-import { isPlainJson, mustBeEncoded, Target } from "../../tools/admin/records/input/target.ts";
-import type { InputRecord } from "../../tools/admin/records/input_record.ts";
+import type { Draft, InputRecord } from "../../tools/admin/records/input_record.ts";
+import { isPlainJson, mustBeEncoded, NewestCopies, Target } from "../../tools/admin/records/input/target.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { outlast } from "../../client/outlast.ts";
 import type { PartitionerName } from "../../client/partitioner.ts";
@@ -18,7 +16,7 @@ import { UsageError } from "../../common/core/errors.ts";
 import { RECORD_PARTS } from "../../common/schemas/wire_format.ts";
 import { OPTION_NAMES } from "../shared/records/json_record.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
-import { hasKeys } from "./check_options.ts";
+import { hasKeys } from "./input_flags.ts";
 import type { ProduceOptions } from "./command.ts";
 
 /** The first byte of a key in the wire format of the schema registry. */
@@ -28,7 +26,6 @@ interface Parts {
   /** It must have the metadata of the topic. */
   readonly cluster: Cluster;
   readonly options: ProduceOptions;
-  /** The configs of the topic. */
   readonly configs: ReadonlyMap<string, string | null>;
   /** Queries the registry that the user has named; undefined for that of the cluster. */
   readonly hasSubject: ((subject: string) => Promise<boolean>) | undefined;

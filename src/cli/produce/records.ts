@@ -3,14 +3,15 @@
  * stays JSON (`JsonPart`), and is encoded later.
  */
 
+import { type Draft, JsonPart, NO_SCHEMAS } from "../../tools/admin/records/input_record.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
-import { UsageError } from "../../common/core/errors.ts";
 import { indexOfBytes, isSameList } from "../../common/core/collections/lists.ts";
-import { type Draft, JsonPart, NO_SCHEMAS } from "../../tools/admin/records/input/json_part.ts";
-import { jsonRecord } from "../shared/records/json_record.ts";
-import { noWarnings } from "./warning_counts.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { counted } from "../../common/core/text/amounts.ts";
+import { type CliContext, sayLine } from "../context.ts";
 import { ExportReader } from "../shared/records/export_reader.ts";
+import { jsonRecord } from "../shared/records/json_record.ts";
 
 /**
  * Describes how input lines become records: the format of a line, and the key, headers and partition that all records
@@ -134,4 +135,45 @@ function nullFor(marker: string | undefined): (bytes: Uint8Array) => Uint8Array 
   if (marker === undefined) return (bytes) => bytes;
   const wanted = encodeUtf8(marker);
   return (bytes) => isSameList(bytes, wanted) ? null : bytes;
+}
+
+// Counts the records of `sluice produce` that deserve a warning, and prints each warning once, at the end.
+
+export interface WarningCounts {
+  /** The number of exported records that were left out, because their transactions were aborted. */
+  aborted: number;
+  /** The number of records for each warning about a field. */
+  readonly warnings: Map<string, number>;
+  /** The number of CSV rows that were left out, because all their cells are empty. */
+  emptyRows: number;
+  /** The number of imported records that were left out, because compaction would keep them in place of newer ones. */
+  superseded: number;
+}
+
+export const noWarnings = (): WarningCounts => ({
+  aborted: 0,
+  warnings: new Map(),
+  emptyRows: 0,
+  superseded: 0,
+});
+
+export function countWarning({ warnings }: WarningCounts, text: string): void {
+  warnings.set(text, (warnings.get(text) ?? 0) + 1);
+}
+
+export async function printWarnings(
+  { aborted, warnings, emptyRows, superseded }: WarningCounts,
+  context: CliContext,
+): Promise<void> {
+  for (const [text, count] of warnings) {
+    await sayLine(context, `warning: in ${counted(count, "record")}, ${text}`);
+  }
+  if (emptyRows > 0) await sayLine(context, `left out ${counted(emptyRows, "row")} with only empty cells`);
+  if (superseded > 0) {
+    const count = counted(superseded, "record");
+    await sayLine(context, `left out ${count}, because other partitions had newer ones with the same keys`);
+  }
+  if (aborted > 0) {
+    await sayLine(context, `warning: left out ${counted(aborted, "record")} of aborted transactions`);
+  }
 }

@@ -1,7 +1,7 @@
 /**
  * Runs `sluice produce`: prepares the topic, the schemas and the producer, has feed.ts send the input, and reports the
- * result. A file is checked first, and an invalid one stores nothing. Otherwise a failed record does not stop the others, but fails the command. With --transaction, any failure or interrupt
- * aborts the transaction.
+ * result. A file is checked first, and an invalid one stores nothing. Otherwise a failed record does not stop the
+ * others, but fails the command. With --transaction, any failure or interrupt aborts the transaction.
  */
 
 import { readableTopicConfigs } from "../../tools/admin/configs/operations.ts";
@@ -21,16 +21,14 @@ import { type CliContext, complain, ExitCode, say, sayLine, sayOnTerminal } from
 import { openSource, type Source } from "../shared/terminal/input.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
-import { checkOptionCombinations } from "./check_options.ts";
+import { BrokerRules, Feeder, type Input, type Sending, Tally } from "./feed.ts";
+import { checkOptionCombinations } from "./input_flags.ts";
 import type { ProduceOptions } from "./command.ts";
-import { feed, type Input, type Sending } from "./feed.ts";
 import { givenLines, readLines } from "./input.ts";
 import type { Lines } from "../shared/records/lines.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
-import { noWarnings, printWarnings, type WarningCounts } from "./warning_counts.ts";
+import { noWarnings, printWarnings, recordMaker, type WarningCounts } from "./records.ts";
 import { Placing } from "./placing.ts";
-import { recordMaker } from "./records.ts";
-import { Tally } from "./tally.ts";
 
 /** The transaction timeout in milliseconds. It equals the brokers' default `transaction.max.timeout.ms`. */
 const TRANSACTION_TIMEOUT_MS = 900_000;
@@ -157,7 +155,15 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       ? await interrupts.unlessInterrupted(writer!.cellTypes())
       : undefined;
     if (placing === undefined || interrupts.asked) return true;
-    const shared = { maxLineBytes, needsKeys: isCompacted(configs), writer, placing, interrupts };
+    const maxRequestBytes = Math.max(maxRecordBytes, MAX_RECORD_BYTES);
+    const shared = {
+      maxLineBytes,
+      rules: new BrokerRules(configs, { compression: options.compression, maxRequestBytes }),
+      needsKeys: isCompacted(configs),
+      writer,
+      placing,
+      interrupts,
+    };
     const inputOf = async (from: Source | Lines, warningCounts: WarningCounts): Promise<Input> => {
       const csv = { types, onEmptyRow: () => void warningCounts.emptyRows++ };
       const lines = "read" in from ? await readLines(from, options, { maxBytes: maxLineBytes, csv }) : from;
@@ -169,10 +175,7 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       await checkFile(sending, (file) => inputOf(file, noWarnings()));
     }
     if (interrupts.asked) return true;
-    const sizes = {
-      ...batchSizesFor(configs),
-      maxRequestBytes: Math.max(maxRecordBytes, MAX_RECORD_BYTES),
-    };
+    const sizes = { ...batchSizesFor(configs), maxRequestBytes };
     const isInterrupted = await sendLines(sending, sizes, await inputOf(source, warningCounts));
     if (sending.tally.failed > 0) sending.tally.reasons.push(...oldFormatAdvice(configs));
     return isInterrupted;
@@ -189,7 +192,7 @@ async function checkFile(sending: Sending, inputOf: (file: Source) => Promise<In
   const tally = new Tally();
   const file = openSource(sending.options.file, sending.context);
   try {
-    await feed({ ...sending, tally }, null, await inputOf(file));
+    await new Feeder({ ...sending, tally }, null, await inputOf(file)).run();
   } finally {
     file.close();
   }
@@ -242,7 +245,7 @@ async function sendLines(
     await say(context, "Type one record per line. Press Ctrl-D to finish.\n");
   }
   try {
-    await orAbort(transaction, feed(sending, producer, input));
+    await orAbort(transaction, new Feeder(sending, producer, input).run());
     if (isTyped(options, context) && context.process.stdin.isLost()) interrupts.ask();
     const closed = producer.close();
     await interrupts.unlessInterrupted(closed);

@@ -3,25 +3,28 @@
  * from `--schema` and `--key-schema`, from the input records, or from the topic's subjects. Nothing here sends records.
  */
 
-import { encodeDrafts, type Encoding, SchemaMismatch } from "../../tools/admin/records/input/encode.ts";
-import type { InputRecord } from "../../tools/admin/records/input_record.ts";
+import {
+  encodeDrafts,
+  type Encoding,
+  SchemaMismatch,
+  SchemaResolver,
+} from "../../tools/admin/records/input/encode.ts";
+import type { Draft, InputRecord } from "../../tools/admin/records/input_record.ts";
 import { InvalidValue } from "../../tools/admin/schema.ts";
 import { remoteSchema, type SchemaChoice } from "../../tools/admin/records/schema_choice.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { RegistryError } from "../../tools/registry/errors.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
-import type { SandboxedSchema } from "../../tools/registry/sandbox/sandboxed_schema.ts";
-import { checkWriter, type Writer } from "../../tools/registry/sandbox/record_encoder.ts";
+import { checkWriter, type Writer } from "../../tools/registry/sandbox/record_jobs.ts";
 import { contextOf, DEFAULT_CONTEXT } from "../../tools/registry/subjects.ts";
 import type { CellTypes } from "../../common/schemas/cell_types.ts";
 import { SchemaError } from "../../common/schemas/schema.ts";
-import type { RecordPart, SchemaName } from "../../common/schemas/wire_format.ts";
+import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { schemaOfFile } from "../shared/schemas/file_schema.ts";
 import { openSchemasLazily } from "../../tools/access/schemas/later_sources.ts";
 import type { ProduceOptions } from "./command.ts";
-import type { Draft } from "../../tools/admin/records/input/json_part.ts";
 import { fieldError, OPTION_NAMES } from "../shared/records/json_record.ts";
 import { readableRecordsOf } from "../shared/schemas/readable.ts";
 
@@ -33,13 +36,8 @@ export class RecordWriter {
   readonly #context: CliContext;
   readonly #schemas: ReturnType<typeof openSchemasLazily>;
   readonly #writers = new Map<RecordPart, Writer>();
-  /** Caches the schemas that the original bytes of exported records name; null if the lookup found none or failed. */
-  readonly #exportedSchemas = new Map<string, SandboxedSchema | null>();
   /** The schemas from files that {@link register} registers. */
   readonly #bodies = new Map<RecordPart, Awaited<ReturnType<typeof schemaOfFile>>["body"]>();
-  /** The writers that records have selected, by the JSON of the choice. */
-  readonly #chosen = new Map<string, Writer | SchemaError>();
-  readonly #subjectWriters: Partial<Record<RecordPart, Promise<Writer | Error | null>>> = {};
   readonly #encoding: Encoding;
 
   constructor(cluster: Cluster, options: ProduceOptions, context: CliContext) {
@@ -51,9 +49,16 @@ export class RecordWriter {
       names: OPTION_NAMES,
       writers: this.#writers,
       reader: { readable: readableRecordsOf(this.#schemas, context) },
-      writerOf: (choice, part) => this.#writerOf(choice, part),
-      subjectWriter: (part) => this.#subjectWriter(part),
-      schemaOf: (name, part) => this.#schemaOf(name, part),
+      schemas: new SchemaResolver({
+        writerOf: (choice, part) => this.#findWriter(choice, part),
+        subjectWriter: (part) => this.#findSubjectWriter(part),
+        // The original may come from another cluster, and --no-register needs no registry.
+        schemaOf: (name, part) =>
+          this.#schemas.find(name, { topic: options.topic, part }).then(
+            (found) => found?.schema ?? null,
+            () => null,
+          ),
+      }),
     };
   }
 
@@ -118,7 +123,7 @@ export class RecordWriter {
   }
 
   async #cellTypesOf(part: RecordPart): Promise<CellTypes | undefined> {
-    const writer = this.#writers.get(part) ?? await this.#subjectWriter(part);
+    const writer = this.#writers.get(part) ?? await this.#encoding.schemas.subjectWriter(part);
     if (writer instanceof Error) throw new CommandError(writer.message);
     return await writer?.schema.cellTypes(writer.message);
   }
@@ -135,32 +140,21 @@ export class RecordWriter {
     return error instanceof SchemaMismatch ? `the ${part} ${error.message}` : fieldError(error);
   }
 
-  async #writerOf(choice: SchemaChoice, part: RecordPart): Promise<Writer | SchemaError> {
-    const text = `${part} ${JSON.stringify(choice)}`;
-    if (!this.#chosen.has(text)) {
-      try {
-        const { id, schema } = await remoteSchema(choice, this.#schemas, {
-          topic: this.#options.topic,
-          part,
-        });
-        const writer = { id, schema, message: choice.message };
-        await checkWriter(writer, PARTY);
-        this.#chosen.set(text, writer);
-      } catch (error) {
-        if (!(error instanceof SchemaError || error instanceof RegistryError)) throw error;
-        this.#chosen.set(text, new SchemaError(`${part}Schema: ${error.message}`));
-      }
+  async #findWriter(choice: SchemaChoice, part: RecordPart): Promise<Writer | SchemaError> {
+    try {
+      const { id, schema } = await remoteSchema(choice, this.#schemas, { topic: this.#options.topic, part });
+      const writer = { id, schema, message: choice.message };
+      await checkWriter(writer, PARTY);
+      return writer;
+    } catch (error) {
+      if (!(error instanceof SchemaError || error instanceof RegistryError)) throw error;
+      return new SchemaError(`${part}Schema: ${error.message}`);
     }
-    return this.#chosen.get(text)!;
   }
 
   /** A registry that fails does not stop plain records. A sample of the topic then shows whether it has a schema. */
   hasSubject(subject: string): Promise<boolean> {
     return this.#schemas.newest(subject).then((found) => found !== null, () => false);
-  }
-
-  #subjectWriter(part: RecordPart): Promise<Writer | Error | null> {
-    return this.#subjectWriters[part] ??= this.#findSubjectWriter(part);
   }
 
   /** A failed lookup is an error, because it does not show that the subject is missing. */
@@ -176,16 +170,6 @@ export class RecordWriter {
       if (error instanceof (await import("../../tools/access/schemas/registry.ts")).NoRegistry) return null;
       return new Error(`cannot read the subject "${subject}": ${messageOf(error)}`);
     }
-  }
-
-  async #schemaOf(name: SchemaName, part: RecordPart): Promise<SandboxedSchema | null> {
-    const key = `${part} ${name}`;
-    if (!this.#exportedSchemas.has(key)) {
-      // The original may come from another cluster, and --no-register needs no registry.
-      const found = await this.#schemas.find(name, { topic: this.#options.topic, part }).catch(() => null);
-      this.#exportedSchemas.set(key, found?.schema ?? null);
-    }
-    return this.#exportedSchemas.get(key) ?? null;
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 /** `sluice schema list`. */
 
-import { schemasOf } from "../../tools/admin/schemas/versions.ts";
+import { schemasOf } from "../../tools/admin/schemas/registry_reader.ts";
 import { defineCommand } from "../command.ts";
 import { argument, message, optional, string, toggle } from "../shared/values/options.ts";
 import { outputFlags, printResult } from "../shared/terminal/output.ts";
@@ -22,9 +22,9 @@ export const listCommand = defineCommand({
     const registry = await openRegistry(options, context);
     const found = await schemasOf(registry, options.prefix ?? "", { newestOnly: !options.all });
     await printResult(context, found, {
-      SUBJECT: (one) => one.subject,
-      VERSION: (one) => one.version,
-      ID: (one) => one.id,
+      SUBJECT: "subject",
+      VERSION: "version",
+      ID: "id",
       TYPE: (one) => one.schemaType ?? "AVRO",
     });
   },

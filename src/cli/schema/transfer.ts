@@ -2,11 +2,12 @@
 
 import { type ExportedSchema, exportSchemas, omissionsOf } from "../../tools/admin/schemas/export.ts";
 import { planImport } from "../../tools/admin/schemas/import.ts";
-import { withoutNulls } from "../../tools/admin/schemas/listings.ts";
+import { withoutNulls } from "../../tools/admin/schemas/registry_reader.ts";
 import { isFields, printExact } from "../../common/core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { print, sayLine, sayOnTerminal, warn } from "../context.ts";
-import { dryRunFlag, runPlan } from "../shared/change.ts";
+import { dryRunFlag } from "../shared/connection/flags.ts";
+import { runPlan } from "../shared/change.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, optional, string } from "../shared/values/options.ts";
 import { openRegistry } from "../../tools/access/schemas/registry.ts";

@@ -4,8 +4,11 @@
  * marked independent. A caveat is a reason why a real run may fail although its preview has passed.
  */
 
+import { withCluster } from "../../tools/access/connect.ts";
 import type { ConnectionOptions } from "../../tools/access/options.ts";
-import { type Change, changeText, RISK_TEXTS } from "../../tools/admin/change.ts";
+import { readLine } from "../../tools/access/password.ts";
+import { withCaveats } from "../../tools/admin/access/caveats.ts";
+import { type Change, changeText, RISK_TEXTS, summaryOf } from "../../tools/admin/change.ts";
 import type { ChangeOperation, GivenInput } from "../../tools/admin/operation.ts";
 import {
   carryOut,
@@ -20,27 +23,17 @@ import {
 import type { Shape } from "../../tools/admin/schema.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { CommandError } from "../../common/core/command_error.ts";
-import { messageOf } from "../../common/core/errors.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
 import { firstOf } from "../../common/core/text/amounts.ts";
-import { confirm } from "../confirm.ts";
-import { type CliContext, complain, ExitCode, sayLine, sayOnTerminal, warn } from "../context.ts";
-import { withCluster } from "../../tools/access/connect.ts";
+import { type CliContext, complain, ExitCode, say, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { listenForInterrupts } from "./terminal/interrupt.ts";
 import { printResult } from "./terminal/output.ts";
 import { message, toggle } from "./values/options.ts";
-import { withCaveats } from "../../tools/admin/access/caveats.ts";
-
-export const dryRunFlag = toggle("--dry-run", message`Only show what would change.`);
-export const forceFlag = toggle(
-  "--force",
-  message`Allow a change that is refused as unsafe, such as one that destroys _schemas.`,
-);
 
 /** What a command shows of a change. */
 export interface Showing<Output> {
   /** Whether to ask the cluster about the changes instead of making them. */
   readonly dryRun?: boolean;
-  /** Prints the output. */
   show?(output: Output): Promise<unknown>;
   /** Whether `show` also prints a dry run, in place of the table of changes. */
   readonly showsDryRun?: boolean;
@@ -104,6 +97,9 @@ export async function runPlan<Output>(
   if (showing.showsDryRun) await sayRisks(results, context);
   if (!dryRun || showing.showsDryRun) await showing.show?.(await plan.output(results));
   else if (!context.isJson) await printChanges(accepted, context);
+  if (dryRun && accepted.length > 0 && accepted.length === results.length && !context.isJson) {
+    await sayOnTerminal(context, summaryOf(accepted.map(({ change }) => change)));
+  }
   if (!dryRun && showing.said) {
     await sayOnTerminal(
       context,
@@ -196,9 +192,9 @@ export async function printChanges(results: readonly Result[], context: CliConte
   const hasRisks = context.process.stdout.isTerminal && risky.length > 0;
   if (!hasRisks && !context.isJson) await sayRisks(results, context);
   await printResult(context, results.map(shownResult), {
-    ACTION: (one) => one.action,
-    KIND: (one) => one.kind,
-    NAME: (one) => one.name,
+    ACTION: "action",
+    KIND: "kind",
+    NAME: "name",
     DETAILS: (one) => one.details.join(", "),
     RISK: hasRisks && (({ risk }) => risk === undefined ? "" : RISK_TEXTS[risk]),
   });
@@ -225,4 +221,17 @@ export async function confirmedPlan<P extends Plan<unknown>>(
     action = await ask(changesIn(plan)) ?? "continue";
   }
   return plan;
+}
+
+export const yesFlag = toggle(["-y", "--yes"], message`Delete without asking.`);
+
+/** Asks the user to confirm an action such as "delete 3 topics". Throws unless the user agrees. */
+async function confirm(action: string, context: CliContext): Promise<void> {
+  const { stdin } = context.process;
+  if (!stdin.isTerminal) {
+    throw new UsageError(`cannot ask for confirmation without a terminal; add --yes to ${action}`);
+  }
+  await say(context, `Really ${action}? [y/N] `);
+  const answer = new TextDecoder().decode(await readLine(stdin));
+  if (!/^\s*y(es)?\s*$/i.test(answer)) throw new CommandError("not confirmed; nothing was changed");
 }

@@ -78,8 +78,8 @@ export const queryCommand = defineCommand({
           KEY: (row) => row.key.startsWith('"') ? JSON.parse(row.key) : row.key,
           START: hasWindows && ((row) => row.start!),
           END: hasWindows && ((row) => row.end!),
-          VALUE: (row) => row.value,
-          INSTANCE: (row) => row.instance,
+          VALUE: "value",
+          INSTANCE: "instance",
         }),
       );
     }

@@ -71,19 +71,19 @@ export const resetCommand = defineCommand({
  */
 async function topicsOf(cluster: Cluster, id: string): Promise<string[]> {
   const existing = (await listTopics.run(cluster, {})).topics.map(({ name }) => name);
-  const own = (await readApplication(cluster, id))?.topics ?? await guessedTopics(cluster, id, existing);
+  const own = (await readApplication(cluster, id))?.topics ?? await topicsByName(cluster, id, existing);
   return [...own, queriesTopic(id), applicationTopic(id)]
     .filter((topic) => topic.startsWith(`${id}-`) && existing.includes(topic));
 }
 
 /**
- * Guesses an application's internal topics from their names, because earlier Sluice releases did not store a list of
- * them.
+ * Finds an application's internal topics by their names, if the topic that lists them has been deleted, or the
+ * application has not yet written it.
  *
  * The name prefix alone is not enough: "orders-" matches the topics of both the application "orders" and the
  * application "orders-eu".
  */
-async function guessedTopics(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
+async function topicsByName(cluster: Cluster, id: string, existing: readonly string[]): Promise<string[]> {
   const listed = await listGroups.run(cluster, {});
   const [silent] = listed.unreachable;
   if (silent !== undefined) throw new UnreachableError("the groups of a broker cannot be listed", silent);

@@ -38,8 +38,8 @@ import {
   valueOf,
   withDefault,
 } from "../shared/values/options.ts";
-import { withoutMark } from "../shared/records/byte_order_mark.ts";
-import { JsonPart, type WithSchemas } from "../../tools/admin/records/input/json_part.ts";
+import { withoutMark } from "../shared/records/lines.ts";
+import { JsonPart, type WithSchemas } from "../../tools/admin/records/input_record.ts";
 import { RECORD_PARTS, SCHEMA_HEADERS } from "../../common/schemas/wire_format.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
 import { callsIn, loadApplication, placed } from "./load_application.ts";

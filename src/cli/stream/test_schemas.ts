@@ -17,7 +17,7 @@ import type { SchemaRegistry } from "../../stream/serdes/schemas.ts";
 import type { AnySerde, SchemaText } from "../../stream/serdes/serde.ts";
 import type { CliContext } from "../context.ts";
 import { clientOf, withClientConfig } from "../../tools/access/connect.ts";
-import { JsonPart } from "../../tools/admin/records/input/json_part.ts";
+import { JsonPart } from "../../tools/admin/records/input_record.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
 import { hasNamedRegistry, type RegistryOptions } from "../../tools/access/schemas/registry.ts";
 import { bodyOf } from "../shared/schemas/schemas.ts";

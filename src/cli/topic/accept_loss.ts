@@ -2,11 +2,11 @@
 
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
+import { dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
 import { argument, integer, message, multiple, option, string } from "../shared/values/options.ts";
 import { printResult } from "../shared/terminal/output.ts";
 import { chosenPartitions } from "../shared/values/partitions.ts";
-import { dryRunFlag, runPlan } from "../shared/change.ts";
+import { runPlan } from "../shared/change.ts";
 import { acceptLoss } from "../../tools/admin/topics/delete.ts";
 import { warn } from "../context.ts";
 
@@ -36,11 +36,11 @@ export const acceptLossCommand = defineCommand({
         dryRun: options.dryRun,
         show: (accepted) =>
           printResult(context, accepted, {
-            TOPIC: (one) => one.topic,
-            PARTITION: (one) => one.partition,
-            BROKER: (one) => one.brokerId,
-            FIRST: (one) => one.firstOffset,
-            LAST: (one) => one.lastOffset,
+            TOPIC: "topic",
+            PARTITION: "partition",
+            BROKER: "brokerId",
+            FIRST: "firstOffset",
+            LAST: "lastOffset",
           }),
       });
     }),

@@ -46,10 +46,10 @@ export const analyzeCommand = defineCommand({
       return [...counts].map(([topic, count]) => ({ topic, ...summaryOf(count, lastMs / 1000) }));
     });
     await printResult(context, found, {
-      TOPIC: (one) => one.topic,
-      RECORDS: (one) => one.records,
-      "RECORDS/S": (one) => one.recordsPerSecond,
-      "BATCHES/S": (one) => one.batchesPerSecond,
+      TOPIC: "topic",
+      RECORDS: "records",
+      "RECORDS/S": "recordsPerSecond",
+      "BATCHES/S": "batchesPerSecond",
       "BYTES/S": (one) => sizeCell(one.bytesPerSecond, context),
       "MEDIAN BATCH": (one) => sizeCell(one.medianBatchBytes, context),
       "P99 BATCH": (one) => sizeCell(one.p99BatchBytes, context),

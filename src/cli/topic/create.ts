@@ -3,13 +3,13 @@
 import { createTopics } from "../../tools/admin/topics/change.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { connectionFlagsOfTopics } from "../shared/connection/flags.ts";
+import { connectionFlagsOfTopics, dryRunFlag } from "../shared/connection/flags.ts";
 import { sayOnTerminal } from "../context.ts";
 import { integer, message, option, optional, toggle } from "../shared/values/options.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { configFlag, splitConfigs } from "./config_flags.ts";
 import { topicNames } from "../shared/topic_names.ts";
-import { dryRunFlag, runChange } from "../shared/change.ts";
+import { runChange } from "../shared/change.ts";
 import { counted } from "../../common/core/text/amounts.ts";
 
 export const createCommand = defineCommand({

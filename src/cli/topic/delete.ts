@@ -3,14 +3,13 @@
 import { deleteTopics } from "../../tools/admin/topics/delete.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
-import { yesFlag } from "../confirm.ts";
+import { confirmedPlan, runPlan, yesFlag } from "../shared/change.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
+import { dryRunFlag, forceFlag, resultFlags } from "../shared/connection/flags.ts";
 import { sayLine } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { isPattern, matchingTopics } from "../shared/values/partitions.ts";
 import { topicNames } from "../shared/topic_names.ts";
-import { confirmedPlan, dryRunFlag, forceFlag, runPlan } from "../shared/change.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
 import { counted } from "../../common/core/text/amounts.ts";
 
@@ -18,13 +17,17 @@ export const deleteCommand = defineCommand({
   options: {
     names: topicNames,
     ifExists: toggle("--if-exists", message`Skip topics that do not exist.`),
+    purge: toggle(
+      "--purge",
+      message`Free the space at once. A name that no topic has stands for its deleted topics. This cannot be undone.`,
+    ),
     yes: yesFlag,
     dryRun: dryRunFlag,
     force: forceFlag,
   },
   sharedOptions: resultFlags,
   description:
-    message`Deletes topics with all their records. A pattern has * and ?, or is a regular expression that begins with ^; the command lists its topics and asks first. This cannot be undone.`,
+    message`Deletes topics with all their records. A pattern has * and ?, or is a regular expression that begins with ^; the command lists its topics and asks first. Sluice keeps a deleted topic for 24 hours, for "sluice topic undelete".`,
   examples: [
     ["sluice topic delete orders", "Delete a topic"],
     ["sluice topic delete 'test-*'", "All topics that match, after a confirmation"],
@@ -32,7 +35,7 @@ export const deleteCommand = defineCommand({
   ],
   run: (options, context) =>
     withCluster(options, context, async (cluster) => {
-      const { names, ifExists, dryRun, force } = options;
+      const { names, ifExists, dryRun, force, purge } = options;
       const makePlan = async () => {
         const matching = await matchingTopics(cluster, names, { allowNoMatch: ifExists });
         const spared = matching.filter((name) => holdsOwnState(name) && !force && !names.includes(name));
@@ -40,19 +43,20 @@ export const deleteCommand = defineCommand({
           await sayLine(context, `${name} is left out: it holds the cluster's own state`);
         }
         const topics = matching.filter((name) => !spared.includes(name));
-        return await deleteTopics.plan(cluster, { topics, force });
+        return await deleteTopics.plan(cluster, { topics, force, purge });
       };
       const plan = await confirmedPlan(makePlan, async (changes) => {
         if (options.yes || dryRun || changes.length === 0 || !names.some(isPattern)) return null;
-        for (const { name } of changes) await sayLine(context, name);
-        return `delete ${counted(changes.length, "topic")}`;
+        const topics = new Set(changes.map(({ name }) => name));
+        for (const name of topics) await sayLine(context, name);
+        return `delete ${counted(topics.size, "topic")}`;
       }, context);
       return await runPlan(plan, {
         cluster,
         context,
         dryRun,
         ignoredCode: ifExists && ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-        said: ({ name }) => `deleted topic ${name}`,
+        said: ({ kind, name }) => `${kind === "topic" ? "deleted" : "purged"} topic ${name}`,
       });
     }),
 });

@@ -1,22 +1,21 @@
 /** `sluice topic describe`. */
 
+import { withCluster } from "../../tools/access/connect.ts";
 import type { ConnectionOptions } from "../../tools/access/options.ts";
+import { describeLogDirs, type LogDir, type StoredReplica } from "../../tools/admin/cluster/disks.ts";
 import { describeTopicConfigs } from "../../tools/admin/configs/operations.ts";
 import type { OutputOf } from "../../tools/admin/operation.ts";
 import { describeTopic } from "../../tools/admin/topics/describe.ts";
+import { KEY_PLACEMENTS } from "../../common/core/text/key_placements.ts";
+import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { withCluster } from "../../tools/access/connect.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
 import { type CliContext, print, sayLine, warn } from "../context.ts";
-import { message, toggle } from "../shared/values/options.ts";
+import { resultFlags } from "../shared/connection/flags.ts";
 import { printJson, printTable, sizeCell, tableOf } from "../shared/terminal/output.ts";
-import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 import { styleFor } from "../shared/terminal/style.ts";
 import { topicNames } from "../shared/topic_names.ts";
-import { KEY_PLACEMENTS } from "../../common/core/text/key_placements.ts";
-import { printStorage, storageJson } from "./storage.ts";
-import { describeLogDirs } from "../../tools/admin/cluster/disks.ts";
-import { mapConcurrently } from "../../common/core/work/concurrently.ts";
+import { message, toggle } from "../shared/values/options.ts";
+import { chosenPartitions, matchingTopics } from "../shared/values/partitions.ts";
 
 const flags = {
   names: topicNames,
@@ -118,7 +117,7 @@ async function printTopic(
   const ofPipe = !isTerminal && (() => topic.name);
   const table = tableOf(topic.partitions, {
     TOPIC: ofPipe,
-    PARTITION: (one) => one.partition,
+    PARTITION: "partition",
     LEADER: (one) => one.leader < 0 ? "none" : one.leader,
     REPLICAS: (one) => one.replicas.join(","),
     "IN SYNC": (one) => one.isr.join(","),
@@ -143,9 +142,9 @@ async function printTopic(
   if (topic.configs.length === 0) return;
   const configs = tableOf(topic.configs, {
     TOPIC: ofPipe,
-    CONFIG: (one) => one.name,
+    CONFIG: "name",
     VALUE: (one) => one.value ?? "",
-    "SET BY": (one) => one.source,
+    "SET BY": "source",
   });
   await printTable(context, configs);
   if (isTerminal) await print(context, "\n");
@@ -158,4 +157,61 @@ async function printFailures({ partitions }: TopicDescription, context: CliConte
     const indexes = of.map(({ partition }) => partition).join(", ");
     await print(context, `\nRemote storage is failing for partition ${indexes}: ${failure}\n`);
   }
+}
+
+// The output of `sluice topic describe --storage`: each replica on the disk of its broker.
+
+/** Returns the replicas of a topic, sorted by partition and broker. */
+function replicasOf(dirs: readonly LogDir[], topic: string): StoredReplica[] {
+  return dirs.flatMap((one) => one.replicas).filter((one) => one.topic === topic)
+    .sort((a, b) => a.partition - b.partition || a.brokerId - b.brokerId);
+}
+
+/**
+ * Returns the fraction of a replica's bytes that is not compacted yet; null if the topic is not compacted or the broker
+ * does not report it.
+ */
+function dirtyRatio({ storage }: StoredReplica): number | null {
+  if (storage === null || storage.dirtyBytes === null) return null;
+  const total = storage.dirtyBytes + (storage.cleanBytes ?? 0);
+  return total === 0 ? 0 : storage.dirtyBytes / total;
+}
+
+/** Returns the storage details of a topic's replicas for JSON output. */
+function storageJson(dirs: readonly LogDir[], topic: string) {
+  return replicasOf(dirs, topic).map((one) => ({
+    partition: one.partition,
+    broker: one.brokerId,
+    logDir: one.logDir,
+    sizeBytes: one.sizeBytes,
+    segments: one.storage?.segments ?? null,
+    startOffset: one.storage?.startOffset ?? null,
+    endOffset: one.storage?.endOffset ?? null,
+    offsetLag: one.offsetLag,
+    cleanBytes: one.storage?.cleanBytes ?? null,
+    dirtyBytes: one.storage?.dirtyBytes ?? null,
+    dirtyRatio: dirtyRatio(one),
+  }));
+}
+
+/** Prints a line for each replica. Values that Apache Kafka brokers do not report are shown as "?" or "-". */
+async function printStorage(
+  dirs: readonly LogDir[],
+  topic: string,
+  context: CliContext,
+): Promise<void> {
+  const { isTerminal } = context.process.stdout;
+  const table = tableOf(replicasOf(dirs, topic), {
+    TOPIC: !isTerminal && (() => topic),
+    PARTITION: "partition",
+    BROKER: "brokerId",
+    SIZE: (one) => sizeCell(one.sizeBytes, context),
+    SEGMENTS: (one) => one.storage?.segments ?? "?",
+    START: (one) => one.storage?.startOffset ?? "?",
+    END: (one) => one.storage?.endOffset ?? "?",
+    LAG: "offsetLag",
+    DIRTY: (one) => dirtyRatio(one)?.toFixed(2) ?? "-",
+    "LOG DIR": "logDir",
+  });
+  await printTable(context, table);
 }

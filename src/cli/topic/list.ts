@@ -14,6 +14,10 @@ export const listCommand = defineCommand({
   options: {
     patterns: anyTopicNames,
     internal: toggle("--internal", message`Also show internal topics, such as __consumer_offsets.`),
+    deleted: toggle(
+      "--deleted",
+      message`Show the deleted topics that "sluice topic undelete" can bring back.`,
+    ),
     sort: optional(option("--sort", choice(["name", "size"], { metavar: "BY" }), {
       description:
         message`The order: name (default), or size, which adds the size of all replicas and puts the largest first.`,
@@ -34,6 +38,21 @@ export const listCommand = defineCommand({
     const isWanted = ({ name }: { readonly name: string }) =>
       matchers.length === 0 || matchers.some((one) => one(name));
     const sizes = options.sort === "size";
+    if (options.deleted) {
+      const { listDeletedTopics } = await import("../../tools/admin/topics/delete.ts");
+      const found = (await readCluster(listDeletedTopics, {}, { options, context })).topics.filter(isWanted);
+      if (sizes) found.sort((a, b) => b.sizeBytes - a.sizeBytes);
+      return await printResult(context, found, {
+        TOPIC: "name",
+        DELETED: (one) => new Date(one.deletedMs).toISOString(),
+        "KEPT-UNTIL": (one) => new Date(one.expiresMs).toISOString(),
+        PARTITIONS: (one) =>
+          one.keptPartitions === one.partitions
+            ? one.partitions
+            : `${one.keptPartitions} of ${one.partitions}`,
+        SIZE: (one) => sizeCell(one.sizeBytes, context),
+      });
+    }
     const { topics, warnings } = await readCluster(listTopics, { internal: options.internal, sizes }, {
       options,
       context,
@@ -41,10 +60,10 @@ export const listCommand = defineCommand({
     const shown = topics.filter(isWanted).map(({ offline, ...topic }) => ({ ...topic, leaderless: offline }));
     if (sizes) shown.sort((a, b) => b.sizeBytes! - a.sizeBytes!);
     await printResult(context, shown, {
-      TOPIC: (one) => one.name,
-      PARTITIONS: (one) => one.partitions,
-      REPLICAS: (one) => one.replicationFactor,
-      "UNDER-REPLICATED": (one) => one.underReplicated,
+      TOPIC: "name",
+      PARTITIONS: "partitions",
+      REPLICAS: "replicationFactor",
+      "UNDER-REPLICATED": "underReplicated",
       SIZE: sizes && ((one) => sizeCell(one.sizeBytes!, context)),
     });
     await warn(context, warnings);

@@ -1,16 +1,14 @@
 /** `sluice topic trim`. */
 
 import { trimTopic } from "../../tools/admin/topics/delete.ts";
-import { defineCommand } from "../command.ts";
-import { resultFlags } from "../shared/connection/flags.ts";
 import { argument, integer, message, multiple, option, string } from "../shared/values/options.ts";
-import { printResult } from "../shared/terminal/output.ts";
 import { position } from "../shared/values/position.ts";
-import { dryRunFlag, forceFlag, runChange } from "../shared/change.ts";
+import { dryRunFlag, forceFlag } from "../shared/connection/flags.ts";
+import { commandOf } from "../operation_command.ts";
 
-export const trimCommand = defineCommand({
+export const trimCommand = commandOf(trimTopic, {
   options: {
-    name: argument(string({ metavar: "TOPIC" })),
+    topic: argument(string({ metavar: "TOPIC" })),
     before: option("--before", position, {
       description:
         message`The position: an offset, end for everything, -N to keep the last N committed records of each partition, or a time, in UTC unless it has a time zone.`,
@@ -21,7 +19,6 @@ export const trimCommand = defineCommand({
     dryRun: dryRunFlag,
     force: forceFlag,
   },
-  sharedOptions: resultFlags,
   description:
     message`Removes the records of a topic before a position. The topic and its offsets stay. This cannot be undone.`,
   examples: [
@@ -29,23 +26,8 @@ export const trimCommand = defineCommand({
     ["sluice topic trim orders --before -7d", "Keep only the last week"],
     ["sluice topic trim orders --before 1000 --partition 0", "Up to an offset of one partition"],
   ],
-  async run(options, context) {
-    const input = {
-      topic: options.name,
-      before: options.before,
-      partitions: options.partitions,
-      force: options.force,
-    };
-    return await runChange(trimTopic, input, {
-      options,
-      context,
-      show: ({ partitions }) =>
-        printResult(context, partitions, {
-          PARTITION: (one) => one.partition,
-          REMOVED: (one) => one.removed,
-          START: (one) => one.startOffset,
-          END: (one) => one.endOffset,
-        }),
-    });
+  table: {
+    rows: ({ partitions }) => partitions,
+    columns: { PARTITION: "partition", REMOVED: "removed", START: "startOffset", END: "endOffset" },
   },
 });

@@ -50,13 +50,13 @@ export const describeCommand = defineCommand({
     });
     const nowMs = context.platform.clock.wallMs();
     await printResult(context, known, {
-      TRANSACTION: (one) => one.transactionalId,
-      STATE: (one) => one.state,
+      TRANSACTION: "transactionalId",
+      STATE: "state",
       "OPEN FOR": (one) => isOpen(one) && one.startMs !== null ? inWords(nowMs - one.startMs) : "-",
       TIMEOUT: (one) => inWords(one.timeoutMs),
-      PRODUCER: (one) => one.producerId,
-      EPOCH: (one) => one.producerEpoch,
-      COORDINATOR: (one) => one.coordinator,
+      PRODUCER: "producerId",
+      EPOCH: "producerEpoch",
+      COORDINATOR: "coordinator",
       PARTITIONS: partitionsInWords,
     });
     return await complain(context, ...errors);

@@ -46,10 +46,10 @@ export const listCommand = defineCommand({
         openForMs: options.openFor,
       });
       await printResult(context, transactions, {
-        TRANSACTION: (one) => one.transactionalId,
-        STATE: (one) => one.state,
-        PRODUCER: (one) => one.producerId,
-        COORDINATOR: (one) => one.coordinator,
+        TRANSACTION: "transactionalId",
+        STATE: "state",
+        PRODUCER: "producerId",
+        COORDINATOR: "coordinator",
       });
       await warn(context, warnings);
     });
@@ -61,11 +61,11 @@ async function printHanging(cluster: Cluster, context: CliContext): Promise<void
   const { transactions, warnings } = await listHangingTransactions.run(cluster, {});
   await warn(context, warnings);
   await printResult(context, transactions, {
-    TOPIC: (one) => one.topic,
-    PARTITION: (one) => one.partition,
-    "SINCE OFFSET": (one) => one.startOffset,
-    PRODUCER: (one) => one.producerId,
-    EPOCH: (one) => one.producerEpoch,
+    TOPIC: "topic",
+    PARTITION: "partition",
+    "SINCE OFFSET": "startOffset",
+    PRODUCER: "producerId",
+    EPOCH: "producerEpoch",
     "SILENT FOR": (one) => inWords(nowMs - one.lastWriteMs),
   });
 }

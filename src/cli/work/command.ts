@@ -92,7 +92,6 @@ const flags = {
   ),
 };
 
-/** The options of `sluice work`. */
 export type WorkOptions = ValuesOf<typeof flags> & ConnectionOptions;
 
 export const workCommand = defineCommand({

@@ -2,7 +2,6 @@
 
 import { type Delivery, idOf, type Outcome } from "../../client/share/deliveries.ts";
 import type { Deferral } from "../../client/share/job_slots.ts";
-import { toBase64 } from "../../common/core/bytes/base64.ts";
 import { textOf } from "../../common/core/bytes/utf8.ts";
 
 export interface Jobs {
@@ -60,7 +59,7 @@ export function fieldsOf(delivery: Delivery): Map<string, string> {
       uses.set(name, use);
       free = `${name}${use === 1 ? "" : `_${use}`}${text === null ? "_BASE64" : ""}`;
     } while (fields.has(free));
-    fields.set(free, text ?? toBase64(bytes));
+    fields.set(free, text ?? bytes.toBase64());
   };
   if (value === null) fields.set("TOMBSTONE", "1");
   set("KEY", key);

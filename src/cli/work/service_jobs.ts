@@ -6,7 +6,6 @@
 
 import type { Delivery, Outcome } from "../../client/share/deliveries.ts";
 import { type Deferral, MAX_PAUSE_MS } from "../../client/share/job_slots.ts";
-import { toBase64 } from "../../common/core/bytes/base64.ts";
 import { concatenate } from "../../common/core/bytes/byte_writer.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
@@ -177,7 +176,7 @@ function splitCredentials(given: URL): { readonly url: URL; readonly login: [str
   if (url.href === given.href) return { url, login: [] };
   try {
     const login = encodeUtf8(decodeURIComponent(`${given.username}:${given.password}`));
-    return { url, login: [["authorization", `Basic ${toBase64(login)}`]] };
+    return { url, login: [["authorization", `Basic ${login.toBase64()}`]] };
   } catch {
     throw new UsageError(
       "--post: invalid percent-encoding in the user name or password of the URL; write a percent sign as %25",

@@ -1,6 +1,6 @@
 /** The state of a whole cluster, from its brokers and the leader of the quorum. */
 
-import { lacksReplicas } from "../../common/core/partition_health.ts";
+import { type CountedPartition, countPartitions, type Hosted } from "../../common/core/partition_health.ts";
 import { runSteps } from "../../common/core/work/runner.ts";
 import { within } from "../../common/platform/time/within.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
@@ -118,7 +118,7 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
   // The controller also lists the reassignments of topics that ACLs hide from the user.
   const names = new Set(topics.map(({ name }) => name));
   const progress = moves && progressOf(moves.filter(({ topic }) => names.has(topic)), topics, sizes);
-  const { totals, byBroker } = await runSteps(countPartitions(topics, minIsr, moves ?? []), {
+  const { totals, byBroker } = await runSteps(countPartitions(partitionsIn(topics, minIsr, moves ?? [])), {
     loop: cluster.options,
     what: "cluster overview",
   });
@@ -135,7 +135,7 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
       sizeBytes: sizes.get(one.id)?.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? null,
       lostDirectories: dirs.filter((dir) => dir.brokerId === one.id && dir.isOffline).map(({ path }) => path),
     })),
-    totals,
+    totals: { topics: topics.length, ...totals, reassigning: moves?.length ?? 0 },
     reassignments: progress,
   };
 }
@@ -160,39 +160,20 @@ function stateOf(
   return isEmpty ? "drained" : "draining";
 }
 
-/** The numbers of leaders and replicas on one broker. */
-type Hosted = Pick<BrokerOverview, "leaders" | "replicas">;
 const NO_PARTITIONS: Hosted = { leaders: 0, replicas: 0 };
 
-/** Counts the partitions of a cluster, in total and for each broker that has replicas. Yields after each partition. */
-function* countPartitions(
+function* partitionsIn(
   topics: readonly TopicMetadata[],
   minIsr: ReadonlyMap<string, string>,
   moves: readonly Reassignment[],
-): Generator<void, { readonly totals: Totals; readonly byBroker: ReadonlyMap<number, Hosted> }> {
-  const coming = new Map(moves.map((one) => [`${one.topic}-${one.partition}`, one.adding]));
-  const byBroker = new Map<number, { leaders: number; replicas: number }>();
-  const totals = { partitions: 0, replicas: 0, underReplicated: 0, underMinIsr: 0, offline: 0 };
-  const of = (id: number) => {
-    const known = byBroker.get(id) ?? { ...NO_PARTITIONS };
-    byBroker.set(id, known);
-    return known;
-  };
-  for (const { name, partitions } of topics) {
-    const minimum = Number(minIsr.get(name) ?? 1);
-    for (const { index, replicas, isr, leaderId } of partitions) {
-      const sets = { replicas, isr, adding: coming.get(`${name}-${index}`) };
-      totals.partitions++;
-      totals.replicas += replicas.length;
-      if (lacksReplicas(sets)) totals.underReplicated++;
-      if (lacksReplicas(sets, minimum)) totals.underMinIsr++;
-      if (leaderId < 0) totals.offline++;
-      else of(leaderId).leaders++;
-      for (const id of replicas) of(id).replicas++;
-      yield;
+): Generator<CountedPartition> {
+  const coming = new Map(moves.map((one) => [keyOf(one), one.adding]));
+  for (const { name: topic, partitions } of topics) {
+    const minInsyncReplicas = Number(minIsr.get(topic) ?? 1);
+    for (const { index: partition, replicas, isr, leaderId: leader } of partitions) {
+      yield { leader, replicas, isr, adding: coming.get(keyOf({ topic, partition })), minInsyncReplicas };
     }
   }
-  return { totals: { topics: topics.length, ...totals, reassigning: moves.length }, byBroker };
 }
 
 /** Estimates the progress of moves by comparing the sizes of the new replicas with the leader's (KIP-113). */

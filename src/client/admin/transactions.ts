@@ -59,9 +59,13 @@ export function isOpen({ state }: { readonly state: string }): boolean {
  */
 export async function listTransactions(
   cluster: Cluster,
-  options: { readonly states?: readonly string[]; readonly openForMs?: number | undefined } = {},
+  options: {
+    readonly states?: readonly string[];
+    readonly openForMs?: number | undefined;
+    readonly producerIds?: readonly number[];
+  } = {},
 ): Promise<TransactionListing[]> {
-  const { states = [], openForMs } = options;
+  const { states = [], openForMs, producerIds = [] } = options;
   const minAgeMs = openForMs ?? -1;
   const stateFilters = states.length === 0 && openForMs !== undefined ? [...OPEN] : [...states];
   await cluster.refresh([]);
@@ -72,7 +76,7 @@ export async function listTransactions(
           (await cluster.connectionTo(coordinator)).versionsOf(listTransactionsApi)?.max === 0;
         const response = await cluster.send(coordinator, listTransactionsApi, {
           stateFilters,
-          producerIdFilters: [],
+          producerIdFilters: [...producerIds],
           durationFilter: filtersHere ? -1 : minAgeMs,
         });
         mustSucceed(`cannot list the transactions of broker ${coordinator}`, response);

@@ -29,6 +29,8 @@ export interface FetchOnceOptions {
   readonly emptyRetryMs?: number;
   /** How long an error is retried, in milliseconds. Default: the request timeout. */
   readonly errorRetryMs?: number | undefined;
+  /** Provides the buffer into which the batches point. By default each response has a new one. */
+  readonly allocate?: (length: number) => Uint8Array<ArrayBuffer>;
 }
 
 /**
@@ -94,7 +96,7 @@ function sendFetch(
   cluster: Cluster,
   brokerId: number,
   place: FetchPlace,
-  { maxBytes, maxWaitMs = 0, isolation }: FetchOnceOptions,
+  { maxBytes, maxWaitMs = 0, isolation, allocate }: FetchOnceOptions,
 ) {
   const { request, maxVersion } = fetchRequestOf([place], {
     ...defaultFetcherOptions,
@@ -106,5 +108,6 @@ function sendFetch(
   return cluster.send(brokerId, fetch, request, {
     version: maxVersion,
     timeoutMs: maxWaitMs + cluster.options.requestTimeoutMs,
+    ...allocate && { allocate },
   });
 }

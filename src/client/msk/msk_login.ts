@@ -3,19 +3,18 @@
  * request to that URL.
  */
 
-import { toBase64 } from "../../common/core/bytes/base64.ts";
 import { awsSettings } from "../../common/config/sources/aws_variables.ts";
 import { BrokerConfig } from "../../common/config/broker_config.ts";
 import type { ClientConfig } from "../../common/config/client_config.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
 import { VERSION } from "../../common/core/version.ts";
-import { credentialSources } from "../../engine/tier/cluster/store_settings.ts";
 import type { ClientLogin } from "../../common/security/sasl/client_login.ts";
 import { parseJaas } from "../../common/security/sasl/jaas.ts";
 import { bearerLogin } from "../../common/security/sasl/oauth/oauth_login.ts";
-import { CredentialFinder } from "../../engine/tier/s3/credentials.ts";
-import { encodeQuery, presignedUrl, type SigningOptions } from "../../engine/tier/s3/signature.ts";
+import { credentialSources } from "../../common/security/aws/credential_sources.ts";
+import { CredentialFinder } from "../../common/security/aws/credentials.ts";
+import { encodeQuery, presignedUrl, type SigningOptions } from "../../common/security/aws/signature.ts";
 import type { Platform } from "../../common/platform/platform.ts";
 import type { Process } from "../../common/platform/process.ts";
 
@@ -27,8 +26,8 @@ const BROKER_NAME = /\.kafka(?:-serverless)?\.([a-z0-9-]+)\.amazonaws\.com(?:\.c
 export async function mskToken(options: SigningOptions): Promise<string> {
   const url = new URL(`https://kafka.${options.region}.amazonaws.com/?Action=kafka-cluster:Connect`);
   const signed = await presignedUrl(url, { ...options, service: "kafka-cluster", seconds: LIFETIME_SECONDS });
-  const token = toBase64(encodeUtf8(`${signed}&${encodeQuery([["User-Agent", `sluice/${VERSION}`]])}`));
-  return token.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  const token = encodeUtf8(`${signed}&${encodeQuery([["User-Agent", `sluice/${VERSION}`]])}`);
+  return token.toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
 /** The AWS settings of a process without a broker config. */

@@ -69,7 +69,7 @@ export class ProducerBatch {
   sequence: Sequence | null = null;
   /** Whether the batch has left the producer at least once. */
   wasSent = false;
-  /** Whether the records have their results. */
+  /** Whether the records have their results, or have moved to other batches. */
   isDone = false;
   /** How many of the records their callers have withdrawn. */
   withdrawn = 0;
@@ -185,20 +185,20 @@ export class ProducerBatch {
     return dropped.map(({ ticket }) => ticket!);
   }
 
-  /** Splits the batch into two halves. Each record keeps its sequence number, and can no longer be withdrawn. */
+  /** Splits the batch into two halves. Each record keeps its sequence number. */
   split(compression: CompressionName): readonly [ProducerBatch, ProducerBatch] {
     const records = this.records();
     const { isTransactional } = new BatchView(this.bytes);
     const { topic, partition, createdMs } = this;
     const orderSpan = this.#orderSpan / 2;
-    this.wasSent = true;
+    this.isDone = true;
     const half = (from: number, to: number): ProducerBatch => {
       const createdOrder = this.createdOrder + (from === 0 ? 0 : orderSpan);
       const batch = new ProducerBatch({ topic, partition, createdMs, createdOrder }, null);
       batch.#orderSpan = orderSpan;
       batch.#fill(records.slice(from, to), { compression, isTransactional });
       batch.attempts = this.attempts;
-      batch.wasSent = true;
+      batch.wasSent = this.wasSent;
       batch.mayBeStored = this.mayBeStored;
       const { sequence } = this;
       if (sequence !== null) batch.assignSequence({ ...sequence, base: sequenceAfter(sequence.base, from) });

@@ -22,7 +22,7 @@ import { type BatchResponse, noResponse, type Part } from "./request.ts";
 /** The callbacks through which a producer learns of its batches. */
 export interface BatchEvents {
   /** A batch was refused and has been split. */
-  onSplit(batch: ProducerBatch, halves: readonly ProducerBatch[]): void;
+  onSplit(part: Part, halves: readonly ProducerBatch[]): void;
   /** Called when a batch is stored or has failed. If `error` is null, `response` contains the batch's offset. */
   onDone(batch: ProducerBatch, error: Error | null, response: BatchResponse): void;
 }
@@ -126,11 +126,12 @@ export class Outcomes {
       (this.#options.isShared && wrongRecordCodes.has(errorCode));
   }
 
-  #split({ queue, batch }: Part): void {
+  #split(part: Part): void {
+    const { queue, batch } = part;
     // A broker that has the whole batch from an earlier attempt does not recognize its halves as duplicates.
     queue.isUnresolved ||= batch.mayBeStored;
     const halves = batch.split(this.#options.compression);
-    this.#events.onSplit(batch, halves);
+    this.#events.onSplit(part, halves);
     queue.putBack(halves);
   }
 

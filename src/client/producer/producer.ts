@@ -9,7 +9,7 @@
 
 import { assert } from "../../common/core/assert.ts";
 import { sum } from "../../common/core/collections/lists.ts";
-import { asError } from "../../common/core/errors.ts";
+import { asError, UsageError } from "../../common/core/errors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { BatchBuilder } from "../../common/records/batch_builder.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
@@ -22,11 +22,12 @@ import {
   type ProducerRecord,
   type RecordCallback,
 } from "./options.ts";
-import type { PartitionQueue } from "./queue.ts";
+import { PartitionQueue } from "./queue.ts";
 import { type BatchResponse, noResponse, type Part } from "./request.ts";
 import { Sender } from "./sender.ts";
-import { TopicWriter } from "./topic_writer.ts";
 import type { Withdrawal } from "./withdrawal.ts";
+import type { Random } from "../../common/platform/platform.ts";
+import { PARTITIONERS, StickyPartitioner } from "../partitioner.ts";
 
 /** Upper limit of unused batch builders that are kept for reuse. */
 const MAX_SPARE_BUILDERS = 16;
@@ -63,10 +64,7 @@ export class Producer {
     if (acks === 0) cluster.sendsUnacknowledged = true;
     this.#sender = new Sender(cluster, this.#options, {
       seal: (batch) => this.#seal(batch),
-      onSplit: (batch, halves) => {
-        this.#addBufferedBytes(sum(halves.map((half) => half.sizeBytes)) - batch.sizeBytes);
-        this.#pendingBatches += halves.length - 1;
-      },
+      onSplit: (part, halves) => this.#onSplit(part, halves),
       onDone: (batch, error, response) => this.#onDone(batch, error, response),
       onMetadata: () => this.#onMetadata(),
       mayCreate: (topic) =>
@@ -382,6 +380,18 @@ export class Producer {
     });
   }
 
+  #onSplit({ queue, batch }: Part, halves: readonly ProducerBatch[]): void {
+    this.#addBufferedBytes(sum(halves.map((half) => half.sizeBytes)) - batch.sizeBytes);
+    this.#pendingBatches += halves.length - 1;
+    for (const half of halves) {
+      for (const ticket of half.tickets ?? []) {
+        if (ticket?.withdrawal !== undefined) {
+          this.#watchWithdrawal(ticket.withdrawal, { queue, batch: half });
+        }
+      }
+    }
+  }
+
   #addBufferedBytes(bytes: number): void {
     this.#bufferedBytes += bytes;
     const { buffer } = this.#options;
@@ -452,4 +462,73 @@ function withDetail(error: Error, place: string, detail: string): Error {
   return error instanceof BrokerError
     ? new BrokerError(place, error.code, detail)
     : new Error(`${error.message}: ${detail}`);
+}
+
+/** The partitions of one topic that a producer writes to, and the choice among them. */
+class TopicWriter {
+  readonly name: string;
+  /**
+   * A queue for each partition that the topic ever had. None is removed, because a new queue would repeat sequence
+   * numbers, and a broker that still knows them would drop its records as duplicates.
+   */
+  readonly queues: PartitionQueue[] = [];
+  topicId = "";
+  partitionCount = 0;
+  /** Records wait for a lookup unless the topic exists. The lookup of a doubted topic does not create it. */
+  state: "exists" | "doubted" | "missing" = "exists";
+  /** True after the cluster was replaced, until the topic is found in the new one. */
+  isOfFormerCluster = false;
+  readonly sticky: StickyPartitioner;
+  readonly #options: ProducerOptions;
+  /** Partitions that have a leader. */
+  #usable: readonly number[] = [];
+  /** When the topic was last looked up for a record, on the monotonic clock. */
+  openedMs = 0;
+
+  constructor(name: string, options: ProducerOptions, random: Random) {
+    this.name = name;
+    this.#options = options;
+    this.sticky = new StickyPartitioner(random, options.batchBytes);
+  }
+
+  /** Whether the topic has no pending batch, and has not been used since `sinceMs`. */
+  isIdleSince(sinceMs: number): boolean {
+    return this.openedMs < sinceMs &&
+      this.queues.every(({ waiting, inFlight, storedMs }) =>
+        waiting.size + inFlight.length === 0 && storedMs < sinceMs
+      );
+  }
+
+  /** Takes over the topic's partitions. Their number shrinks only with a new topic id; otherwise the metadata is stale. */
+  update({ topicId, partitions }: TopicMetadata): void {
+    this.partitionCount = Math.max(topicId === this.topicId ? this.partitionCount : 0, partitions.length);
+    this.topicId = topicId;
+    this.state = "exists";
+    this.#usable = partitions.filter((one) => one.leaderId >= 0).map((one) => one.index);
+    this.sticky.moveOn();
+    while (this.queues.length < this.partitionCount) {
+      this.queues.push(new PartitionQueue(this.name, this.queues.length, this.#options));
+    }
+    for (const queue of this.queues) queue.useTopicId(topicId);
+  }
+
+  /**
+   * Chooses the partition of a record that is `bytes` long. Throws if the caller's partitioner throws or returns an
+   * invalid partition. A partition that the record names is returned unchecked.
+   */
+  partitionOf(record: ProducerRecord, bytes: number): number {
+    const count = this.partitionCount;
+    if (record.partition !== undefined) return record.partition;
+    const { partitioner } = this.#options;
+    const chosen = partitioner === undefined
+      ? record.key === null ? null : PARTITIONERS[record.hash ?? "java"](record.key, count)
+      : partitioner(record, this.name, count);
+    if (chosen === null) return this.sticky.next(bytes, this.#usable, count);
+    if (Number.isInteger(chosen) && chosen >= 0 && chosen < count) return chosen;
+    throw new UsageError(
+      `the partitioner returned ${chosen} for topic "${this.name}"; expected an integer from 0 to ${
+        count - 1
+      }`,
+    );
+  }
 }

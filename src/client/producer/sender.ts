@@ -15,18 +15,25 @@ import { produce } from "../../common/protocol/messages/00_produce.ts";
 import { Retries } from "../../common/platform/time/retries.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ClientConnection } from "../connection/connection.ts";
-import { BrokerError, isConnectionError } from "../errors.ts";
+import {
+  BrokerError,
+  isConnectionError,
+  isRetriable,
+  mustSucceed,
+  unreachableBrokerText,
+} from "../errors.ts";
 import { EVERY_MINUTE, SILENT_MS, warnOfThrottle } from "../warnings.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import type { ProducerBatch } from "./batch.ts";
 import type { ProducerOptions } from "./options.ts";
-import { type IdentityFailure, IdentitySource } from "./identity.ts";
-import { LeaderLink } from "./leader_link.ts";
 import { LeaderLookup, leaderOf } from "./leader_lookup.ts";
 import { type BatchEvents, Outcomes } from "./outcomes.ts";
-import type { PartitionQueue } from "./queue.ts";
+import type { PartitionQueue, ProducerIdentity } from "./queue.ts";
 import { staleLeaderCodes } from "./refusals.ts";
 import { bytesInRequest, type Part, produceRequestOf, type RequestSettings, responsesIn } from "./request.ts";
+import { initProducerId } from "../../common/protocol/messages/22_init_producer_id.ts";
+import { NetworkError } from "../../common/platform/network/network.ts";
+import { formatAddress } from "../../common/platform/network/address.ts";
 
 /** The callbacks through which a sender notifies its producer. */
 export interface SenderEvents extends BatchEvents {
@@ -352,5 +359,115 @@ export class Sender {
       this.#timer = null;
       this.pump();
     });
+  }
+}
+
+/** The reason why a producer id could not be obtained. */
+interface IdentityFailure {
+  readonly reason: Error;
+  /** Whether a retry will not help. */
+  readonly isFinal: boolean;
+}
+
+/** Requests the id and epoch of an idempotent producer (InitProducerId, KIP-98). */
+class IdentitySource {
+  readonly #cluster: Cluster;
+  #isWanted: boolean;
+  #current: ProducerIdentity | null = null;
+
+  /**
+   * `isWanted` is true if the producer is idempotent and so needs an id. A transactional producer already has an id and
+   * epoch, and passes them as `given`.
+   */
+  constructor(cluster: Cluster, isWanted: boolean, given: ProducerIdentity | null = null) {
+    this.#cluster = cluster;
+    this.#isWanted = isWanted && given === null;
+    this.#current = given;
+  }
+
+  /** The producer's id and epoch; null if it has none yet. */
+  get current(): ProducerIdentity | null {
+    return this.#current;
+  }
+
+  /** Whether the producer needs an id before it can send. */
+  get isMissing(): boolean {
+    return this.#isWanted;
+  }
+
+  /** Marks that a new producer id is needed, because the old id has reached its maximum epoch or is of another cluster. */
+  renew(): void {
+    this.#isWanted = true;
+  }
+
+  /**
+   * Sends one InitProducerId request to any broker. Only connection errors are retried. Returns the failure, or null on
+   * success.
+   */
+  async ask(transactionTimeoutMs: number): Promise<IdentityFailure | null> {
+    try {
+      const request = { transactionalId: null, transactionTimeoutMs };
+      const response = await this.#cluster.sendToAny(initProducerId, request);
+      mustSucceed("cannot get a producer id", response);
+      this.#current = { id: response.producerId, epoch: response.producerEpoch };
+      this.#isWanted = false;
+      return null;
+    } catch (error) {
+      return { reason: asError(error), isFinal: !isRetriable(error) };
+    }
+  }
+}
+
+/** A producer's connection to one broker: when it may be used, and how many requests are in flight on it. */
+class LeaderLink {
+  readonly brokerId: number;
+  /** The back-off after a lost connection. */
+  readonly retries: Retries;
+  inFlight = 0;
+  /** The broker reads no request before this time, on the monotonic clock, because of a quota (KIP-219). */
+  throttledUntilMs = 0;
+  isOpening = false;
+  readonly #cluster: Cluster;
+  #connection: ClientConnection | null = null;
+  #obstacle: Promise<unknown> | null = null;
+
+  constructor(cluster: Cluster, brokerId: number, retryBackoffMs: number) {
+    this.#cluster = cluster;
+    this.brokerId = brokerId;
+    this.retries = new Retries(cluster.options, { backoffMs: retryBackoffMs });
+  }
+
+  /** The open connection, or null. */
+  get connection(): ClientConnection | null {
+    return this.#connection?.closed === false ? this.#connection : null;
+  }
+
+  /**
+   * Whether a request would leave at once. If not, `onChange` is called when that may have changed. Records wait in
+   * their queue until then, because they can be withdrawn or time out only there.
+   */
+  isWritable(onChange: () => void): boolean {
+    const obstacle = this.connection?.obstacle ?? null;
+    if (obstacle !== this.#obstacle) obstacle?.then(onChange, onChange);
+    this.#obstacle = obstacle;
+    return obstacle === null;
+  }
+
+  /** Connects. Resolves with the error, or with null on success. */
+  async open(): Promise<Error | null> {
+    this.isOpening = true;
+    try {
+      this.#connection = await this.#cluster.connectionTo(this.brokerId);
+      return null;
+    } catch (error) {
+      this.retries.postpone();
+      const address = this.#cluster.brokers.get(this.brokerId);
+      if (!(error instanceof NetworkError) || address === undefined) return asError(error);
+      const where = formatAddress(address);
+      const reason = error.message.includes(where) ? error.message : `${where}: ${error.message}`;
+      return new NetworkError(error.code, unreachableBrokerText(this.brokerId, reason));
+    } finally {
+      this.isOpening = false;
+    }
   }
 }

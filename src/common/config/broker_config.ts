@@ -58,6 +58,7 @@ export class BrokerConfig {
   #clusterDefaults = none;
   #overrides = none;
   #values: BrokerValues;
+  #version = 0;
   #listeners = new Set<ConfigListener>();
   /**
    * The cached config that all topics without overrides share. `of` holds the broker values that it was computed from.
@@ -94,6 +95,11 @@ export class BrokerConfig {
   /** The value of one config now. */
   get<Name extends BrokerConfigName>(name: Name): BrokerValues[Name] {
     return this.#values[name];
+  }
+
+  /** Changes whenever a value may have changed, so that results that depend on values can be kept until then. */
+  get version(): number {
+    return this.#version;
   }
 
   /** The dynamic settings for all brokers. */
@@ -184,6 +190,7 @@ export class BrokerConfig {
    */
   #refresh(ofListeners: ReadonlySet<string> = new Set()): void {
     const before = this.#values;
+    this.#version++;
     this.#values = this.#resolve();
     const changed = names.filter((name) => {
       return ofListeners.has(name) || String(before[name]) !== String(this.#values[name]);

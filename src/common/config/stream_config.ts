@@ -28,10 +28,11 @@ export const streamTable = {
   "fetch.max.wait.ms": int("How long a fetch waits for records.", null, NOT_NEGATIVE),
   "heartbeat.interval.ms": int("How often an instance sends heartbeats.", null, POSITIVE),
   "key.partitioner": choice(
-    "The partitioner of repartition topics. With auto, that of the joined topics.",
+    "The partitioner of repartition topics. With auto, that of the joined topics. With custom, the partitions " +
+      "of the keys in source topics are not checked.",
     "auto",
     {
-      choices: ["auto", "java", "librdkafka", "sarama"],
+      choices: ["auto", "java", "librdkafka", "sarama", "custom"],
     },
   ),
   "linger.ms": int("How long a batch waits for more records.", null, NOT_NEGATIVE),

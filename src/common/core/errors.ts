@@ -2,7 +2,16 @@
  * Errors that operators and clients can cause. A message names the action, quotes the value and says what was expected.
  */
 
-import { redacted } from "./text/redacted.ts";
+// Removes secrets from text that quotes what a user has typed, as when a key is given in the place of its path.
+
+const PRIVATE_KEY = /-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----[^]*?(?:-----END [A-Z0-9 ]*KEY-----|$)/g;
+const URL_PASSWORD = /(:\/\/[^\s/:@"]*):(?!\d+[/,])[^\s"]*@/g;
+
+/** Replaces PEM private keys, and the passwords in URLs. */
+function redacted(text: string): string {
+  if (!text.includes("@") && !text.includes("-----BEGIN ")) return text;
+  return text.replace(PRIVATE_KEY, "[hidden private key]").replace(URL_PASSWORD, "$1:[hidden]@");
+}
 
 /** Malformed input bytes. They may come from the network or from a file; the caller decides the consequence. */
 export class DecodeError extends Error {

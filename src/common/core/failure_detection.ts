@@ -1,6 +1,6 @@
 /**
  * The timings and limits of failure detection, each with its reason. They decide when a failover happens, but never
- * which records are committed. ARCHITECTURE.md explains the design.
+ * which records are committed. The README of the controller explains the design.
  */
 
 /** Times are milliseconds. */

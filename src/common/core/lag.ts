@@ -97,6 +97,14 @@ export function totalLag(facts: LagFacts): { readonly lag: number | null; readon
 }
 
 /**
+ * The words before a lag that is shown to a person. The lag of a share group is read as its number of jobs, but it also
+ * counts the transaction markers and aborted records that no worker has passed.
+ */
+export function lagPrefix(groupType: string, lag: number | null): string {
+  return groupType === "share" && (lag ?? 0) > 0 ? "up to " : "";
+}
+
+/**
  * The total lag for a metric or a chart, which cannot mark a value as incomplete. It is null if it would drop because
  * a partition is unavailable, or would claim that a group without offsets has caught up.
  */

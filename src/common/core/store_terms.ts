@@ -9,8 +9,6 @@
  * A term id has 12 hexadecimal digits: a 5-digit sequence number and 7 random digits.
  */
 
-import { toHex } from "./bytes/hex.ts";
-
 /** The term id that is used if a cluster's controller does not create terms. This id is valid in every cluster. */
 export const NO_TERM = "000000000000";
 /**
@@ -43,7 +41,7 @@ export function isRecovery(term: string): boolean {
  * Returns a copy of `terms` with one new random term appended. A controller begins a new term when it becomes active.
  */
 export function withNewTerm(terms: readonly string[], randomBytes: (length: number) => Uint8Array): string[] {
-  return extended(terms, toHex(randomBytes(4)).slice(1).replace(RECOVERY, "0000001"));
+  return extended(terms, randomBytes(4).toHex().slice(1).replace(RECOVERY, "0000001"));
 }
 
 /**

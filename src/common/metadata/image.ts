@@ -250,3 +250,11 @@ export function isAlive(image: MetadataImage, id: NodeId): boolean {
 export function aliveBrokerIds(image: MetadataImage): NodeId[] {
   return [...image.brokers.keys()].filter((id) => isAlive(image, id));
 }
+
+/** Lookups in a metadata image, for the layers that do not know the image's type. */
+export function lookupsOf({ topics, configs }: MetadataImage) {
+  return {
+    topicName: (id: string) => topics.byId.get(id as Uuid)?.name,
+    configs: (resourceType: number, name: string) => configs.get(configResourceKey(resourceType, name)),
+  };
+}

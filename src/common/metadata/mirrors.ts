@@ -17,7 +17,7 @@ export function isMirrorResource({ type, name }: ConfigResource): boolean {
   return type === ConfigResourceType.BROKER && name === String(RESOURCE);
 }
 /** The topics that Kafka Streams purges after reading them. Foreign-key joins use the subscription topics. */
-const REPARTITION_TOPIC = /-(repartition|subscription-(registration|response)(-\d+)?-topic)$/i;
+export const REPARTITION_TOPIC = /-(repartition|subscription-(registration|response)(-\d+)?-topic)$/i;
 
 export interface MirrorImage {
   /** A mirror is "promoted" from the moment at which the promotion of all its topics begins. */

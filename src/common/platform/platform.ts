@@ -91,6 +91,6 @@ export interface Platform {
   readonly applyInThread?: (task: ByteFunction, bytes: Uint8Array<SharedArrayBuffer>) => Promise<string>;
   /** The AWS providers of the platform. Absent in the simulator. */
   readonly aws?: AwsProviders;
-  /** Loads the runtime's embedded database. If the runtime has none, the method is absent or resolves with null. */
-  databases?(): Promise<OpenDatabase | null>;
+  /** Opens an embedded database. Absent in the simulator. */
+  readonly openDatabase?: OpenDatabase;
 }

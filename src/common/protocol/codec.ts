@@ -6,8 +6,11 @@
 
 import { assert } from "../core/assert.ts";
 import { type ByteReader, type ByteWriter, MAX_STRING_BYTES } from "../core/bytes/bytes.ts";
+import { debugging } from "../core/debugging.ts";
 import { DecodeError } from "../core/errors.ts";
-import { ZERO_UUID } from "../core/bytes/uuid.ts";
+import { getInt64, getLong } from "../core/bytes/byte_reader.ts";
+import { setInt64 } from "../core/bytes/byte_writer.ts";
+import { uuidFromBytes, writeUuid, ZERO_UUID } from "../core/bytes/uuid.ts";
 import type { Decoded, Encodable, Field, Fields, Message } from "./schema.ts";
 import { inRange } from "./versions.ts";
 
@@ -15,7 +18,8 @@ import { inRange } from "./versions.ts";
 export interface Codec<M extends Message> {
   /**
    * Decodes a message. Throws `DecodeError` if the bytes are invalid. Decoded record batches are views of the reader's
-   * buffer, which may be reused. The caller may keep all other fields.
+   * buffer, which may be reused. The caller may keep all other fields. Requests share their empty arrays and default
+   * structures. Other messages do not, because they can reach the code of users.
    */
   decode(reader: ByteReader): Decoded<M>;
   encode(writer: ByteWriter, value: Encodable<M>): void;
@@ -69,33 +73,85 @@ export function isFlexible(message: Message, version: number): boolean {
   return inRange(version, message.flexible);
 }
 
-/** For each fixed-size type, the suffix of its read and write methods, such as "Int32" in `readInt32`. */
-const fixedMethods: Partial<Record<Field["type"], string>> = {
-  bool: "Bool",
-  int8: "Int8",
-  int16: "Int16",
-  uint16: "Uint16",
-  int32: "Int32",
-  uint32: "Uint32",
-  int64: "Int64",
-  long: "Long",
-  float64: "Float64",
-  uuid: "Uuid",
+/** A type of fixed size. Its code runs after `view` is set to the view of the reader `r` or the writer `w`. */
+interface FixedType {
+  readonly bytes: number;
+  get(at: string): string;
+  set(at: string, value: string): string;
+}
+
+function viewType(name: string, bytes: number): FixedType {
+  return {
+    bytes,
+    get: (at) => `view.get${name}(${at})`,
+    set: (at, value) => `view.set${name}(${at}, ${value});`,
+  };
+}
+
+function wideType(getter: string): FixedType {
+  return {
+    bytes: 8,
+    get: (at) => `${getter}(view, ${at})`,
+    set: (at, value) => `setInt64(view, ${at}, ${value});`,
+  };
+}
+
+const fixedTypes: Partial<Record<Field["type"], FixedType>> = {
+  bool: {
+    bytes: 1,
+    get: (at) => `view.getInt8(${at}) !== 0`,
+    set: (at, value) => `view.setInt8(${at}, ${value} ? 1 : 0);`,
+  },
+  int8: viewType("Int8", 1),
+  int16: viewType("Int16", 2),
+  uint16: viewType("Uint16", 2),
+  int32: viewType("Int32", 4),
+  uint32: viewType("Uint32", 4),
+  int64: wideType("getInt64"),
+  long: wideType("getLong"),
+  float64: viewType("Float64", 8),
+  uuid: {
+    bytes: 16,
+    get: (at) => `uuidFromBytes(r.bytes, ${at})`,
+    set: (at, value) => `writeUuid(${value}, w.buffer, ${at});`,
+  },
 };
 
-/** The minimum encoded size of each type. It is used to validate array lengths before anything is allocated. */
-const fixedBytes: Partial<Record<Field["type"], number>> = {
-  bool: 1,
-  int8: 1,
-  int16: 2,
-  uint16: 2,
-  int32: 4,
-  uint32: 4,
-  int64: 8,
-  long: 8,
-  float64: 8,
-  uuid: 16,
-};
+/** The statements that read or write a structure. Consecutive fields of fixed size share one check of the bounds. */
+class Statements {
+  readonly #method: "r.take" | "w.reserve";
+  readonly #lines: string[] = [];
+  #run: string[] = [];
+  #runBytes = 0;
+
+  constructor(method: "r.take" | "w.reserve") {
+    this.#method = method;
+  }
+
+  addFixed({ bytes }: FixedType, statementAt: (at: string) => string): this {
+    this.#run.push(statementAt(`at + ${this.#runBytes}`));
+    this.#runBytes += bytes;
+    return this;
+  }
+
+  add(statement: string): void {
+    this.#endRun();
+    this.#lines.push(statement);
+  }
+
+  #endRun(): void {
+    if (this.#runBytes === 0) return;
+    const start = `const at = ${this.#method}(${this.#runBytes}), view = ${this.#method[0]}.view;`;
+    this.#lines.push(`{ ${start} ${this.#run.join(" ")} }`);
+    this.#run = [];
+    this.#runBytes = 0;
+  }
+
+  text(): string {
+    this.#endRun();
+    return this.#lines.join("\n");
+  }
+}
 
 /**
  * The number of primitive array elements that are decoded between two yields. A yield costs much more than decoding one
@@ -124,7 +180,17 @@ function shortened(text: string | null): string | null {
 }
 
 /** The functions that compiled codecs call. */
-const helpers = { nullNotAllowed, nullGiven, copyOf, shortened };
+const helpers = {
+  nullNotAllowed,
+  nullGiven,
+  copyOf,
+  shortened,
+  getInt64,
+  getLong,
+  setInt64,
+  uuidFromBytes,
+  writeUuid,
+};
 
 class Compiler {
   readonly #message: Message;
@@ -132,6 +198,8 @@ class Compiler {
   readonly #source: string[] = [];
   readonly #isStepwise: boolean;
   #structs = 0;
+  /** The default values that all messages of this version share. */
+  readonly #constants: string[] = [];
 
   constructor(message: Message, version: number, isStepwise = false) {
     this.#message = message;
@@ -141,19 +209,26 @@ class Compiler {
 
   compile<Compiled>(): Compiled {
     const root = this.#struct(this.#message.fields, this.#message.name);
-    const text = `"use strict";\n${this.#source.join("\n")}\nreturn { decode: d${root}, encode: e${root} };`;
+    const protect = debugging.overwritesRequests ? "Object.freeze" : "";
+    const text = [
+      `"use strict";`,
+      ...this.#constants.map((value, index) => `const c${index} = ${protect}(${value});`),
+      ...this.#source,
+      `return { decode: d${root}, encode: e${root} };`,
+    ].join("\n");
     return new Function(...Object.keys(helpers), text)(...Object.values(helpers)) as Compiled;
   }
 
   /**
-   * Generates four functions for a structure: d<id> decodes it, e<id> encodes it, z<id> returns its default value, and
-   * q<id> tests for the default value.
+   * Generates the functions of a structure: d<id> decodes it, and e<id> encodes it. A structure that is the value of a
+   * field has a default, unlike a message or an element of an array: z<id> returns it, and q<id> tests for it.
    */
-  #struct(fields: Fields, path: string): number {
+  #struct(fields: Fields, path: string, hasDefault = false): number {
     const id = this.#structs++;
     const flexible = isFlexible(this.#message, this.#version);
-    const decode: string[] = [];
-    const encode: string[] = [];
+    const locals: string[] = [];
+    const decode = new Statements("r.take");
+    const encode = new Statements("w.reserve");
     const taggedDecode: string[] = [];
     const tagged: { tag: number; encode: string; isSet: string }[] = [];
     const literal: string[] = [];
@@ -167,15 +242,15 @@ class Compiler {
       const nested = present ? this.#nested(declared, where) : -1;
       const fallback = this.#default(declared, nested);
       literal.push(`${name}: ${local}`);
-      defaults.push(`${name}: ${fallback}`);
-      comparisons.push(this.#isDefault(declared, `v.${name}`, nested));
-      if (!present) {
-        decode.push(`const ${local} = ${fallback};`);
-        continue;
+      if (hasDefault) {
+        defaults.push(`${name}: ${fallback}`);
+        comparisons.push(this.#isDefault(declared, `v.${name}`, nested));
       }
-      const value = `v.${name} === undefined ? ${fallback} : v.${name}`;
+      locals.push(
+        `let ${local}${present && !this.#isTagged(declared) ? "" : ` = ${this.#decodedDefault(fallback)}`};`,
+      );
+      if (!present) continue;
       if (this.#isTagged(declared)) {
-        decode.push(`let ${local} = ${fallback};`);
         taggedDecode.push(
           `case ${declared.tag}: ${this.#read(declared, `${local} =`, where, nested)} break;`,
         );
@@ -186,22 +261,44 @@ class Compiler {
         });
         continue;
       }
-      decode.push(`let ${local}; ${this.#read(declared, `${local} =`, where, nested)}`);
-      encode.push(`{ const x = ${value}; ${this.#write(declared, "x", where, nested)} }`);
+      const fixed = fixedTypes[declared.type];
+      if (fixed === undefined) {
+        const write = this.#write(declared, "x", where, nested);
+        decode.add(this.#read(declared, `${local} =`, where, nested));
+        encode.add(`{ let x = v.${name}; if (x === undefined) x = ${this.#constant(fallback)}; ${write} }`);
+      } else {
+        decode.addFixed(fixed, (at) => `${local} = ${fixed.get(at)};`);
+        encode.addFixed(fixed, (at) => fixed.set(at, `(v.${name} ?? ${fallback})`));
+      }
     }
     if (flexible) {
-      decode.push(this.#decodeTagged(taggedDecode));
-      encode.push(this.#encodeTagged(tagged));
+      decode.add(this.#decodeTagged(taggedDecode));
+      if (tagged.length > 0) encode.add(this.#encodeTagged(tagged));
+      else encode.addFixed(fixedTypes.int8!, (at) => fixedTypes.int8!.set(at, "0"));
+    }
+    const decoding = `${locals.join(" ")}\n${decode.text()}\nreturn { ${literal.join(", ")} };`;
+    if (hasDefault) {
+      this.#source.push(
+        `function z${id}() { return { ${defaults.join(", ")} }; }`,
+        `function q${id}(v) { return ${comparisons.join(" && ") || "true"}; }`,
+      );
     }
     this.#source.push(
-      `function z${id}() { return { ${defaults.join(", ")} }; }`,
-      `function q${id}(v) { return ${comparisons.join(" && ") || "true"}; }`,
-      `function${this.#isReadInSteps(fields, id) ? "*" : ""} d${id}(r) { ${decode.join("\n")}\nreturn { ${
-        literal.join(", ")
-      } }; }`,
-      `function${this.#isWrittenInSteps(fields, id) ? "*" : ""} e${id}(w, v) { ${encode.join("\n")} }`,
+      `function${this.#isReadInSteps(fields, id) ? "*" : ""} d${id}(r) { ${decoding} }`,
+      `function${this.#isWrittenInSteps(fields, id) ? "*" : ""} e${id}(w, v) { ${encode.text()} }`,
     );
     return id;
+  }
+
+  /** Returns an expression that creates the object in `value` only once. */
+  #constant(value: string): string {
+    if (!/^[[{z]|^new /.test(value)) return value;
+    if (!this.#constants.includes(value)) this.#constants.push(value);
+    return `c${this.#constants.indexOf(value)}`;
+  }
+
+  #decodedDefault(value: string): string {
+    return this.#message.name.endsWith("Request") ? this.#constant(value) : value;
   }
 
   /** Whether a structure is decoded in steps, because it contains an array at any depth. */
@@ -233,7 +330,6 @@ class Compiler {
   }
 
   #encodeTagged(tagged: { tag: number; encode: string; isSet: string }[]): string {
-    if (tagged.length === 0) return "w.writeUvarint(0);";
     const inOrder = [...tagged].sort((a, b) => a.tag - b.tag);
     const flags = inOrder.map((one, index) => `const s${index} = ${one.isSet};`).join(" ");
     const count = inOrder.map((_, index) => `(s${index} ? 1 : 0)`).join(" + ");
@@ -249,7 +345,7 @@ class Compiler {
    */
   #nested(declared: Field, path: string): number {
     const inner = declared.type === "array" ? declared.element : declared;
-    return inner?.fields === undefined ? -1 : this.#struct(inner.fields, path);
+    return inner?.fields === undefined ? -1 : this.#struct(inner.fields, path, inner === declared);
   }
 
   #default(declared: Field, nested: number): string {
@@ -321,8 +417,10 @@ class Compiler {
   #read(declared: Field, target: string, path: string, nested: number): string {
     const nullable = inRange(this.#version, declared.nullable);
     const compact = this.#isFlexibleField(declared) ? "Compact" : "";
-    const fixed = fixedMethods[declared.type];
-    if (fixed !== undefined) return `${target} r.read${fixed}();`;
+    const fixed = fixedTypes[declared.type];
+    if (fixed !== undefined) {
+      return new Statements("r.take").addFixed(fixed, (at) => `${target} ${fixed.get(at)};`).text();
+    }
     switch (declared.type) {
       case "string":
         return `${target} r.read${compact}${nullable ? "Nullable" : ""}String();`;
@@ -348,6 +446,7 @@ class Compiler {
         const onNull = nullable ? `${target} null;` : `nullNotAllowed(${JSON.stringify(path)});`;
         return `{ const length = r.read${compact}ArrayLength(${this.#minBytes(element)});
           if (length < 0) { ${onNull} }
+          else if (length === 0) { ${target} ${this.#decodedDefault("[]")}; }
           else { const items = []; for (let i = 0; i < length; i++) { ${readElement} ${step} } ${target} items; } }`;
       }
     }
@@ -357,8 +456,10 @@ class Compiler {
   #write(declared: Field, value: string, path: string, nested: number): string {
     const nullable = inRange(this.#version, declared.nullable);
     const compact = this.#isFlexibleField(declared) ? "Compact" : "";
-    const fixed = fixedMethods[declared.type];
-    if (fixed !== undefined) return `w.write${fixed}(${value});`;
+    const fixed = fixedTypes[declared.type];
+    if (fixed !== undefined) {
+      return new Statements("w.reserve").addFixed(fixed, (at) => fixed.set(at, value)).text();
+    }
     const refuseNull = nullable ? "" : `if (${value} === null) nullGiven(${JSON.stringify(path)});`;
     switch (declared.type) {
       case "string": {
@@ -393,8 +494,8 @@ class Compiler {
   }
 
   #minBytes(declared: Field): number {
-    const fixed = fixedBytes[declared.type];
-    if (fixed !== undefined) return fixed;
+    const fixed = fixedTypes[declared.type];
+    if (fixed !== undefined) return fixed.bytes;
     const compact = this.#isFlexibleField(declared);
     switch (declared.type) {
       case "string":

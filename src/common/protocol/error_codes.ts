@@ -200,3 +200,9 @@ for (const [name, code] of Object.entries(ErrorCode)) {
 export function errorInfo(code: number): ErrorInfo {
   return byCode.get(code) ?? { code, name: `ERROR_${code}`, retriable: false };
 }
+
+/** The error code and message with which a request is rejected. */
+export interface RequestError {
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+}

@@ -1,10 +1,8 @@
-/**
- * The APIs that a fault rule can name, with the selectors that their requests have and the errors that a broker can
- * return for them. Both the tools and the broker validate a rule with this table.
- */
+/** Validates and describes the fault rules of a test broker, for both the tools and the broker. */
 
 import { isInternalTopic, isValidTopicName } from "../core/topic_names.ts";
 import type { ErrorName } from "./error_codes.ts";
+import { FAULT_TABLE } from "./fault_table.ts";
 import type { FaultRule } from "./own/test_controls.ts";
 
 type Selector = "topic" | "partition" | "group" | "transactionalId";
@@ -12,48 +10,11 @@ type Selector = "topic" | "partition" | "group" | "transactionalId";
 export interface FaultApi {
   readonly key: number;
   readonly selectors: readonly Selector[];
-  /** The errors that refuse a whole request. */
+  /** The errors that refuse a whole request. Every API can also return UNKNOWN_SERVER_ERROR. */
   readonly requestErrors: readonly ErrorName[];
   /** The errors that affect only the matching topics or partitions of a request. */
   readonly partitionErrors?: readonly ErrorName[];
 }
-
-const COORDINATOR = ["COORDINATOR_NOT_AVAILABLE", "NOT_COORDINATOR", "COORDINATOR_LOAD_IN_PROGRESS"] as const;
-const GROUP = [...COORDINATOR, "GROUP_AUTHORIZATION_FAILED"] as const;
-const CLASSIC_MEMBER = [
-  ...GROUP,
-  "REBALANCE_IN_PROGRESS",
-  "ILLEGAL_GENERATION",
-  "UNKNOWN_MEMBER_ID",
-  "FENCED_INSTANCE_ID",
-] as const;
-const HEARTBEAT = [
-  ...GROUP,
-  "UNKNOWN_MEMBER_ID",
-  "FENCED_MEMBER_EPOCH",
-  "GROUP_ID_NOT_FOUND",
-  "GROUP_MAX_SIZE_REACHED",
-  "TOPIC_AUTHORIZATION_FAILED",
-] as const;
-const STATIC_MEMBER = ["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"] as const;
-const TRANSACTION = [
-  ...COORDINATOR,
-  "CONCURRENT_TRANSACTIONS",
-  "INVALID_PRODUCER_EPOCH",
-  "INVALID_PRODUCER_ID_MAPPING",
-  "INVALID_TXN_STATE",
-  "PRODUCER_FENCED",
-  "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-] as const;
-const TOPIC = ["UNKNOWN_TOPIC_OR_PARTITION", "TOPIC_AUTHORIZATION_FAILED"] as const;
-const LEADER = [...TOPIC, "NOT_LEADER_OR_FOLLOWER", "KAFKA_STORAGE_ERROR"] as const;
-const LEADER_EPOCH = ["FENCED_LEADER_EPOCH", "UNKNOWN_LEADER_EPOCH"] as const;
-const COMMITTED_PARTITION = [...TOPIC, "UNKNOWN_TOPIC_ID", "OFFSET_METADATA_TOO_LARGE"] as const;
-const SHARE_SESSION = [
-  "GROUP_AUTHORIZATION_FAILED",
-  "SHARE_SESSION_NOT_FOUND",
-  "INVALID_SHARE_SESSION_EPOCH",
-] as const;
 
 /** The errors that a broker can return for a batch that it has stored. */
 const ERRORS_AFTER_APPEND: readonly ErrorName[] = [
@@ -63,209 +24,10 @@ const ERRORS_AFTER_APPEND: readonly ErrorName[] = [
   "KAFKA_STORAGE_ERROR",
 ];
 
-/** Every API can also return UNKNOWN_SERVER_ERROR. */
-const TABLE = {
-  "produce": {
-    key: 0,
-    selectors: ["topic", "partition", "transactionalId"],
-    requestErrors: ["TRANSACTIONAL_ID_AUTHORIZATION_FAILED"],
-    partitionErrors: [
-      ...LEADER,
-      "UNKNOWN_TOPIC_ID",
-      "LEADER_NOT_AVAILABLE",
-      "REQUEST_TIMED_OUT",
-      "NOT_ENOUGH_REPLICAS",
-      "NOT_ENOUGH_REPLICAS_AFTER_APPEND",
-      "CORRUPT_MESSAGE",
-      "INVALID_RECORD",
-      "INVALID_TIMESTAMP",
-      "INVALID_TOPIC_EXCEPTION",
-      "MESSAGE_TOO_LARGE",
-      "RECORD_LIST_TOO_LARGE",
-      "UNSUPPORTED_COMPRESSION_TYPE",
-      "OUT_OF_ORDER_SEQUENCE_NUMBER",
-      "UNKNOWN_PRODUCER_ID",
-      "INVALID_PRODUCER_EPOCH",
-      "INVALID_PRODUCER_ID_MAPPING",
-      "INVALID_TXN_STATE",
-      "CONCURRENT_TRANSACTIONS",
-      "TRANSACTION_ABORTABLE",
-      "UNKNOWN_SERVER_ERROR",
-    ],
-  },
-  "fetch": {
-    key: 1,
-    selectors: ["topic", "partition"],
-    requestErrors: ["FETCH_SESSION_ID_NOT_FOUND", "INVALID_FETCH_SESSION_EPOCH"],
-    partitionErrors: [
-      ...LEADER,
-      ...LEADER_EPOCH,
-      "UNKNOWN_TOPIC_ID",
-      "OFFSET_OUT_OF_RANGE",
-      "OFFSET_NOT_AVAILABLE",
-      "REPLICA_NOT_AVAILABLE",
-      "CORRUPT_MESSAGE",
-      "UNSUPPORTED_COMPRESSION_TYPE",
-      "UNKNOWN_SERVER_ERROR",
-    ],
-  },
-  "list-offsets": {
-    key: 2,
-    selectors: ["topic", "partition"],
-    requestErrors: [],
-    partitionErrors: [
-      ...LEADER,
-      ...LEADER_EPOCH,
-      "LEADER_NOT_AVAILABLE",
-      "OFFSET_NOT_AVAILABLE",
-      "REPLICA_NOT_AVAILABLE",
-      "REQUEST_TIMED_OUT",
-      "UNKNOWN_SERVER_ERROR",
-    ],
-  },
-  "metadata": {
-    key: 3,
-    selectors: ["topic"],
-    requestErrors: [],
-    partitionErrors: [
-      ...TOPIC,
-      "LEADER_NOT_AVAILABLE",
-      "INVALID_TOPIC_EXCEPTION",
-      "INVALID_REPLICATION_FACTOR",
-      "UNKNOWN_SERVER_ERROR",
-    ],
-  },
-  "offset-commit": {
-    key: 8,
-    selectors: ["group", "topic", "partition"],
-    requestErrors: [
-      ...CLASSIC_MEMBER,
-      "STALE_MEMBER_EPOCH",
-      "GROUP_ID_NOT_FOUND",
-    ],
-    partitionErrors: COMMITTED_PARTITION,
-  },
-  "offset-fetch": {
-    key: 9,
-    selectors: ["group"],
-    requestErrors: [...GROUP, "UNKNOWN_MEMBER_ID", "STALE_MEMBER_EPOCH"],
-    partitionErrors: ["UNSTABLE_OFFSET_COMMIT", "TOPIC_AUTHORIZATION_FAILED"],
-  },
-  "find-coordinator": {
-    key: 10,
-    selectors: ["group", "transactionalId"],
-    requestErrors: [
-      "COORDINATOR_NOT_AVAILABLE",
-      "GROUP_AUTHORIZATION_FAILED",
-      "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-    ],
-  },
-  "join-group": {
-    key: 11,
-    selectors: ["group"],
-    requestErrors: [
-      ...GROUP,
-      "REBALANCE_IN_PROGRESS",
-      "UNKNOWN_MEMBER_ID",
-      "FENCED_INSTANCE_ID",
-      "INCONSISTENT_GROUP_PROTOCOL",
-      "INVALID_SESSION_TIMEOUT",
-      "GROUP_MAX_SIZE_REACHED",
-    ],
-  },
-  "heartbeat": {
-    key: 12,
-    selectors: ["group"],
-    // A coordinator that is loading responds to a heartbeat without an error.
-    requestErrors: CLASSIC_MEMBER.filter((error) => error !== "COORDINATOR_LOAD_IN_PROGRESS"),
-  },
-  "leave-group": {
-    key: 13,
-    selectors: ["group"],
-    requestErrors: [...GROUP, "UNKNOWN_MEMBER_ID", "FENCED_INSTANCE_ID"],
-  },
-  "sync-group": {
-    key: 14,
-    selectors: ["group"],
-    requestErrors: [...CLASSIC_MEMBER, "INCONSISTENT_GROUP_PROTOCOL"],
-  },
-  "consumer-group-heartbeat": {
-    key: 68,
-    selectors: ["group"],
-    requestErrors: [...HEARTBEAT, ...STATIC_MEMBER, "UNSUPPORTED_ASSIGNOR", "INVALID_REGULAR_EXPRESSION"],
-  },
-  "streams-group-heartbeat": {
-    key: 88,
-    selectors: ["group"],
-    requestErrors: [...HEARTBEAT, ...STATIC_MEMBER, "STREAMS_INVALID_TOPOLOGY"],
-  },
-  "init-producer-id": {
-    key: 22,
-    selectors: ["transactionalId"],
-    requestErrors: [
-      ...COORDINATOR,
-      "CONCURRENT_TRANSACTIONS",
-      "INVALID_PRODUCER_EPOCH",
-      "INVALID_TRANSACTION_TIMEOUT",
-      "PRODUCER_FENCED",
-      "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-      "CLUSTER_AUTHORIZATION_FAILED",
-    ],
-  },
-  "add-partitions-to-txn": {
-    key: 24,
-    selectors: ["transactionalId", "topic"],
-    requestErrors: TRANSACTION,
-    partitionErrors: TOPIC,
-  },
-  "add-offsets-to-txn": {
-    key: 25,
-    selectors: ["transactionalId", "group"],
-    requestErrors: [...TRANSACTION, "GROUP_AUTHORIZATION_FAILED", "TRANSACTION_ABORTABLE"],
-  },
-  "txn-offset-commit": {
-    key: 28,
-    selectors: ["transactionalId", "group", "topic", "partition"],
-    requestErrors: [
-      ...GROUP,
-      "ILLEGAL_GENERATION",
-      "UNKNOWN_MEMBER_ID",
-      "FENCED_INSTANCE_ID",
-      "STALE_MEMBER_EPOCH",
-      "GROUP_ID_NOT_FOUND",
-      "INVALID_PRODUCER_EPOCH",
-      "INVALID_PRODUCER_ID_MAPPING",
-      "INVALID_TXN_STATE",
-      "PRODUCER_FENCED",
-      "TRANSACTION_ABORTABLE",
-      "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-    ],
-    partitionErrors: COMMITTED_PARTITION,
-  },
-  "end-txn": {
-    key: 26,
-    selectors: ["transactionalId"],
-    requestErrors: [...TRANSACTION, "TRANSACTION_ABORTABLE"],
-  },
-  "share-group-heartbeat": { key: 76, selectors: ["group"], requestErrors: HEARTBEAT },
-  "share-fetch": {
-    key: 78,
-    selectors: ["group", "topic", "partition"],
-    requestErrors: [...SHARE_SESSION, "SHARE_SESSION_LIMIT_REACHED"],
-    partitionErrors: [...LEADER, "UNKNOWN_TOPIC_ID", "CORRUPT_MESSAGE", "UNKNOWN_SERVER_ERROR"],
-  },
-  "share-acknowledge": {
-    key: 79,
-    selectors: ["group", "topic", "partition"],
-    requestErrors: SHARE_SESSION,
-    partitionErrors: [...LEADER, "UNKNOWN_TOPIC_ID", "INVALID_RECORD_STATE", "UNKNOWN_SERVER_ERROR"],
-  },
-} as const satisfies Record<string, FaultApi>;
+export type FaultApiName = keyof typeof FAULT_TABLE;
 
-export type FaultApiName = keyof typeof TABLE;
-
-export const FAULT_API_NAMES = Object.keys(TABLE) as FaultApiName[];
-export const FAULT_APIS: ReadonlyMap<string, FaultApi> = new Map(Object.entries(TABLE));
+export const FAULT_API_NAMES = Object.keys(FAULT_TABLE) as FaultApiName[];
+export const FAULT_APIS: ReadonlyMap<string, FaultApi> = new Map(Object.entries(FAULT_TABLE));
 
 /** A client that waits longer than this has no timeout at all. */
 export const MAX_FAULT_DELAY_MS = 3_600_000;

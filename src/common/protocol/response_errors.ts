@@ -35,8 +35,10 @@ function textOf(fields: Fields, depth: number): string {
     if (isErrorCodeField(name, field)) return `if (${value}) visit(${value});`;
     const nested = textOf(field.fields ?? field.element?.fields ?? {}, depth + 1);
     if (nested === "") return "";
-    const inner = field.type === "array" ? value : `[${value}]`;
-    return `if (${value}) for (const v${depth + 1} of ${inner}) { ${nested} }`;
+    const inner = `const v${depth + 1}`;
+    return field.type === "array"
+      ? `if (${value}) for (let i = 0; i < ${value}.length; i++) { ${inner} = ${value}[i]; ${nested} }`
+      : `if (${value}) { ${inner} = ${value}; ${nested} }`;
   });
   return statements.join("");
 }

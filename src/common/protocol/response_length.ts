@@ -34,7 +34,8 @@ function textOf(fields: Fields, depth: number): string {
     if (!isCounted(field, depth)) return "";
     const list = `v${depth}.${name}`;
     const nested = textOf(field.element!.fields ?? {}, depth + 1);
-    const rest = nested === "" ? "" : `for (const v${depth + 1} of ${list}) { ${nested} }`;
+    const rest = nested &&
+      `for (let i = 0; i < ${list}.length; i++) { const v${depth + 1} = ${list}[i]; ${nested} }`;
     return `if (${list}) { n += ${list}.length; if (n > ${LONG_RESPONSE_ITEMS}) return true; ${rest} }`;
   });
   return statements.join("");

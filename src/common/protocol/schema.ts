@@ -217,9 +217,9 @@ export function struct<const S extends Fields, const O extends FieldOptions = Re
   versions: Versions,
   fields: S,
   options?: O,
-): Field<StructOut<S> | OrNull<O>, StructIn<S> | OrNull<O>, IsOptional<O>> {
+): Field<Readonly<StructOut<S>> | OrNull<O>, StructIn<S> | OrNull<O>, IsOptional<O>> {
   return field("struct", versions, options ?? {}, { fields }) as Field<
-    StructOut<S> | OrNull<O>,
+    Readonly<StructOut<S>> | OrNull<O>,
     StructIn<S> | OrNull<O>,
     IsOptional<O>
   >;
@@ -230,10 +230,10 @@ export function array<const S extends Fields, const O extends FieldOptions = Rec
   versions: Versions,
   fields: S,
   options?: O,
-): Field<StructOut<S>[] | OrNull<O>, readonly StructIn<S>[] | OrNull<O>, IsOptional<O>> {
+): Field<readonly StructOut<S>[] | OrNull<O>, readonly StructIn<S>[] | OrNull<O>, IsOptional<O>> {
   const element = field("struct", "0+", {}, { fields });
   return field("array", versions, options ?? {}, { element }) as Field<
-    StructOut<S>[] | OrNull<O>,
+    readonly StructOut<S>[] | OrNull<O>,
     readonly StructIn<S>[] | OrNull<O>,
     IsOptional<O>
   >;
@@ -244,10 +244,10 @@ export function arrayOf<Out, In, const O extends FieldOptions = Record<never, ne
   of: Declare<Out, In>,
   versions: Versions,
   options?: O,
-): Field<Out[] | OrNull<O>, readonly In[] | OrNull<O>, IsOptional<O>> {
+): Field<readonly Out[] | OrNull<O>, readonly In[] | OrNull<O>, IsOptional<O>> {
   const element = of("0+") as Field;
   return field("array", versions, options ?? {}, { element }) as Field<
-    Out[] | OrNull<O>,
+    readonly Out[] | OrNull<O>,
     readonly In[] | OrNull<O>,
     IsOptional<O>
   >;

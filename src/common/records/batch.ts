@@ -104,6 +104,8 @@ export interface VerifyOptions {
   readonly checkCrc?: boolean;
 }
 
+const FULL_CHECK: VerifyOptions = {};
+
 /** Reads an int32 at `at` of `bytes`. */
 function int32(bytes: Uint8Array, at: number): number {
   return (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
@@ -176,7 +178,7 @@ export function checkFrame(bytes: Uint8Array, at: number, end: number = bytes.le
  * Validates the batch at `at` of `bytes`; null when it is valid. The checksum covers the records, but they are not
  * parsed.
  */
-export function verifyBatch(bytes: Uint8Array, at: number, options: VerifyOptions = {}): BatchFault | null {
+export function verifyBatch(bytes: Uint8Array, at: number, options = FULL_CHECK): BatchFault | null {
   const end = options.end ?? bytes.length;
   const { maxBytes } = options;
   if (maxBytes !== undefined && end - at >= LOG_OVERHEAD_BYTES && batchBytes(bytes, at) > maxBytes) {

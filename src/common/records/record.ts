@@ -1,10 +1,11 @@
 /** The records of a batch (KIP-98), read without copying. */
 
 import { ByteReader } from "../core/bytes/bytes.ts";
-import { DecodeError } from "../core/errors.ts";
 import { addLongs, type Long } from "../core/bytes/long.ts";
-import type { BatchView } from "./batch.ts";
+import { isSameList } from "../core/collections/lists.ts";
+import { DecodeError } from "../core/errors.ts";
 import { type CompressionName, compressionName, decompress } from "./compression/codec.ts";
+import type { BatchView } from "./batch.ts";
 import { batchOfMessage } from "./message_set.ts";
 import { VarintReader } from "./varint_reader.ts";
 
@@ -46,7 +47,7 @@ export function compressionOf({ compressionId, baseOffset }: BatchView): Compres
   );
 }
 
-export interface RecordsOptions {
+interface RecordsOptions {
   /** The limit for the decompressed size of the records. Defaults to {@link MAX_DECOMPRESSED_BYTES}. */
   readonly maxBytes?: number;
   /** The decompressed records, if the caller already has them. */
@@ -266,4 +267,13 @@ export class RecordCursor {
 export function* recordsOf(batch: BatchView, options: RecordsOptions = {}): Generator<KafkaRecord> {
   const cursor = new RecordCursor(batch, options);
   while (cursor.next()) yield cursor.record();
+}
+
+/** Whether two cursors are at records with the same timestamp, key, value and headers. */
+export function isSameRecord(one: RecordCursor, other: RecordCursor): boolean {
+  return one.timestamp === other.timestamp &&
+    isSameList(
+      one.payload.subarray(one.bodyAt, one.endAt),
+      other.payload.subarray(other.bodyAt, other.endAt),
+    );
 }

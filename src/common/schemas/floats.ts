@@ -53,3 +53,8 @@ export function roundingOf(given: unknown, type: "float" | "double"): Rounding |
     ? { text, isRefused: false }
     : { text: `${text}; round it first, or give the field an exact type`, isRefused: true };
 }
+
+/** Whether a value is one of the strings for non-finite numbers, which JSON cannot represent. */
+export function isNotFinite(value: unknown): boolean {
+  return value === "NaN" || value === "Infinity" || value === "-Infinity";
+}

@@ -7,13 +7,15 @@ import { ByteReader } from "../core/bytes/byte_reader.ts";
 import { ByteWriter, concatenate } from "../core/bytes/byte_writer.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
-import { decodeUtf8, encodeUtf8, textOf } from "../core/bytes/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../core/bytes/utf8.ts";
 import { visible } from "../core/text/visible.ts";
 import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
+import { textIn } from "./typed.ts";
 import { exactValueOf } from "./json/values.ts";
 
 const QUOTE = 0x22;
+const COMMA = 0x2c;
 const POINT = 0x2e;
 
 /** A warning about data that could still be decoded. */
@@ -29,13 +31,15 @@ export interface Loss {
   readonly text: string;
 }
 
-/** JSON text that is written many times, such as a field's name. It is copied four bytes at a time. */
+/** The JSON text before the value of a field: a comma, its name and a colon. It is copied four bytes at a time. */
 export class Label {
+  readonly name: string;
   readonly length: number;
   readonly words: Int32Array;
 
-  constructor(text: string) {
-    const bytes = encodeUtf8(visible(text));
+  constructor(name: string) {
+    this.name = name;
+    const bytes = encodeUtf8(visible(`,${JSON.stringify(name)}:`));
     const reader = new ByteReader(concatenate([bytes, new Uint8Array(3)]));
     this.length = bytes.length;
     this.words = Int32Array.from({ length: Math.ceil(bytes.length / 4) }, () => reader.readInt32());
@@ -105,15 +109,53 @@ export class JsonOutput extends ByteWriter {
     this.position += text.length;
   }
 
-  label({ length, words }: Label): void {
+  /** Begins a field of an object. `path.leave` ends the field, and {@link enclose} the object. */
+  member({ name, length, words }: Label): void {
     const { position } = this;
     this.ensure(length + 3);
     for (let at = 0; at < words.length; at++) this.setInt32(position + 4 * at, words[at]!);
     this.position = position + length;
+    this.enter(name);
   }
 
-  /** Writes UTF-8 bytes as a JSON string. Invalid UTF-8 becomes replacement characters and causes a warning. */
-  string(bytes: Uint8Array, from: number, to: number, isBreach = true): void {
+  /** Puts brackets around the members written since `start`. The opening bracket replaces the first comma. */
+  enclose(start: number, brackets: "{}" | "[]"): void {
+    if (this.position === start) return this.json(brackets);
+    this.buffer[start] = brackets.charCodeAt(0);
+    this.writeUint8(brackets.charCodeAt(1));
+  }
+
+  array(items: readonly unknown[], print: (item: unknown, output: JsonOutput) => void): void {
+    const start = this.position;
+    for (let index = 0; index < items.length; index++) {
+      this.writeUint8(COMMA);
+      this.enter(index);
+      print(items[index], this);
+      this.path.leave();
+    }
+    this.enclose(start, "[]");
+  }
+
+  object(entries: ReadonlyMap<unknown, unknown>, print: (value: unknown, output: JsonOutput) => void): void {
+    const start = this.position;
+    for (const [key, value] of entries) {
+      this.json(`,${JSON.stringify(String(key))}:`);
+      this.enter(String(key));
+      print(value, this);
+      this.path.leave();
+    }
+    this.enclose(start, "{}");
+  }
+
+  string(text: string): void {
+    if (/[^ !#-[\]-~]/.test(text)) return this.json(JSON.stringify(text));
+    this.writeUint8(QUOTE);
+    this.json(text);
+    this.writeUint8(QUOTE);
+  }
+
+  /** Writes UTF-8 bytes as a JSON string. Invalid UTF-8 becomes replacement characters and causes a remark. */
+  utf8(bytes: Uint8Array, from: number, to: number): void {
     this.ensure(to - from + 2);
     const { buffer } = this;
     let end = this.position;
@@ -121,9 +163,7 @@ export class JsonOutput extends ByteWriter {
     for (let at = from; at < to; at++) {
       const byte = bytes[at]!;
       if (byte < 0x20 || byte > 0x7e || byte === QUOTE || byte === 0x5c) {
-        const text = textOf(bytes.subarray(from, to));
-        if (text === null) this.remark("the text is not UTF-8", { isBreach });
-        return this.json(JSON.stringify(text ?? decodeUtf8(bytes, from, to)));
+        return this.string(textIn(bytes, from, to, { onBreach: (reason) => this.remark(reason) }));
       }
       buffer[end++] = byte;
     }
@@ -147,7 +187,8 @@ export class JsonOutput extends ByteWriter {
   }
 
   long(value: Long): void {
-    if (typeof value === "number" && value >= 0 && value < 2 ** 31) return this.#digits(value | 0);
+    const number = Number(value);
+    if (number >= 0 && number < 2 ** 31) return this.#digits(number | 0);
     this.json(`${value}`);
   }
 

@@ -1,6 +1,7 @@
 /** Tracks the current field or item during encoding and decoding, for error messages. */
 
 import { MAX_NESTING } from "../core/text/exact_json.ts";
+import { quoted } from "./json/text.ts";
 import { SchemaError } from "./schema.ts";
 
 /** The maximum number of path segments in an error message. */
@@ -30,6 +31,10 @@ export class Path {
       "",
     );
     return place === "" ? reason : `${place.replace(/^\./, "")}: ${reason}`;
+  }
+
+  refuse(wanted: string, value: unknown): never {
+    return this.fail(`expected ${wanted}, not ${quoted(value)}`);
   }
 
   fail(reason: string): never {

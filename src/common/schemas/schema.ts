@@ -1,6 +1,8 @@
 /** The common interface of Avro, JSON and Protobuf schemas, used by the registry, the tools and the broker. */
 
 import type { ByteReader } from "../core/bytes/byte_reader.ts";
+import { messageOf } from "../core/errors.ts";
+import { lacksMember, parseExact, repeatedName } from "../core/text/exact_json.ts";
 import type { CellTypes } from "./cell_types.ts";
 import type { JsonOutput } from "./json_output.ts";
 import type { EditTags } from "./tags.ts";
@@ -25,6 +27,20 @@ export function totalLength(text: string, references: ReadonlyMap<string, string
 /** A schema is invalid, or data do not match their schema. The message says what is wrong and what was expected. */
 export class SchemaError extends Error {
   override readonly name = "SchemaError";
+}
+
+/** Parses the JSON text of a key or value that is to be encoded. */
+export function parsedJson(json: string): unknown {
+  let value: unknown;
+  try {
+    value = parseExact(json);
+  } catch (error) {
+    throw new SchemaError(`The value is not JSON: ${messageOf(error)}`);
+  }
+  if (!lacksMember(json, value)) return value;
+  throw new SchemaError(
+    `The value has the name ${JSON.stringify(repeatedName(json, Infinity))} twice in one object`,
+  );
 }
 
 /** Why data that was written with one schema cannot be read with another one. */

@@ -4,10 +4,25 @@
  * mapping.
  */
 
+import { decodeUtf8, textOf } from "../core/bytes/utf8.ts";
 import { WrittenNumber } from "../core/text/exact_json.ts";
 
 /** Returns the name of a value's built-in type. Also works for objects from another JavaScript realm, as in Jest. */
 export const typeOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
+
+/** Decodes the text of a field. If it is not UTF-8, tells `reader`, and returns it with replacement characters. */
+export function textIn(
+  bytes: Uint8Array,
+  from: number,
+  to: number,
+  reader: { onBreach(reason: string): void },
+): string {
+  const text = decodeUtf8(bytes, from, to);
+  if (text.includes("\uFFFD") && textOf(bytes.subarray(from, to)) === null) {
+    reader.onBreach("the text is not UTF-8");
+  }
+  return text;
+}
 
 /** The warning for bytes that a typed sink writes as text. */
 export const AS_BASE64 = "a Uint8Array is written as Base64 text";

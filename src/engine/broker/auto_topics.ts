@@ -8,6 +8,7 @@ import type { BrokerConfig } from "../../common/config/broker_config.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import type { MetadataChange } from "../../common/metadata/change.ts";
 import { isAlive, type MetadataImage } from "../../common/metadata/image.ts";
+import { isCordoned } from "../../common/metadata/directories.ts";
 import { replicaPlaces } from "../../common/metadata/machines.ts";
 import type { Platform } from "../../common/platform/platform.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
@@ -29,11 +30,11 @@ export interface TopicToCreate {
 
 /**
  * Returns the replication factor for a coordinator's topic: the configured value, but at most the number of live
- * brokers. With several brokers per machine (`broker.cores`), machines are counted instead. Without this limit, a
- * cluster with too few brokers could never create the topic, and clients would hang.
+ * brokers that are not drained. With several brokers per machine (`broker.cores`), machines are counted instead. Without
+ * this limit, a cluster with too few brokers could never create the topic, and clients would hang.
  */
 export function possibleReplicas(configured: number, { image }: MetadataCache, config: BrokerConfig): number {
-  const alive = [...image.brokers.values()].filter(({ id }) => isAlive(image, id));
+  const alive = [...image.brokers.values()].filter((one) => isAlive(image, one.id) && !isCordoned(one));
   return Math.max(1, Math.min(configured, replicaPlaces(alive, config.values)));
 }
 

@@ -5,69 +5,72 @@
 
 import type { BrokerConfig } from "../../common/config/broker_config.ts";
 import { decidingConfigs } from "../../common/config/changes/losses.ts";
+import { patienceMsOf } from "../../common/core/failure_detection.ts";
+import type { NodeId, Uuid } from "../../common/core/ids.ts";
 import type { Logger } from "../../common/core/logger.ts";
 import { runSteps } from "../../common/core/work/runner.ts";
-import type { NodeId, Uuid } from "../../common/core/ids.ts";
+import { Timeouts } from "../../common/core/work/timeouts.ts";
 import type { LogManager } from "../log/log_manager.ts";
 import type { MetadataChange } from "../../common/metadata/change.ts";
-import { SlowDisks } from "./disks/slow_disks.ts";
 import { LOST_DIRECTORY } from "../../common/metadata/directories.ts";
-import { type EndpointImage, isAlive, type MetadataImage } from "../../common/metadata/image.ts";
+import { type EndpointImage, isAlive, lookupsOf, type MetadataImage } from "../../common/metadata/image.ts";
 import type { Address, Network } from "../../common/platform/network/network.ts";
 import type { Platform } from "../../common/platform/platform.ts";
+import type { PauseClock } from "../../common/platform/time/pauses.ts";
 import type { RegisteredSchemas } from "../../common/schemas/registered.ts";
-import { ClientQuotas } from "../server/limits/client_quotas.ts";
+import type { ClientLogin } from "../../common/security/sasl/client_login.ts";
 import { Access } from "../server/access/access.ts";
 import { AuditLog } from "../server/access/audit_log.ts";
-import { lookupsOf } from "../../common/metadata/lookups.ts";
-import type { SupportedFeature } from "../server/shared_apis/api_versions.ts";
+import { handlerOf } from "../server/declaration.ts";
 import type { Handler } from "../server/handlers.ts";
+import { ClientQuotas } from "../server/limits/client_quotas.ts";
+import type { SupportedFeature } from "../server/shared_apis/api_versions.ts";
 import { AutoTopics } from "./auto_topics.ts";
 import { peerAddress } from "./broker_address.ts";
 import type { BrokerContext } from "./context.ts";
 import { ControllerChannel } from "./controller_link/controller_channel.ts";
+import { BrokerLifecycle, type LifecycleOptions } from "./controller_link/lifecycle.ts";
+import { Redirection } from "./controller_link/redirection.ts";
+import { DirectoryAssignments } from "./disks/directory_assignments.ts";
 import { DiskGuard } from "./disks/disk_guard.ts";
+import { LogMoves } from "./disks/log_moves.ts";
+import { SlowDisks } from "./disks/slow_disks.ts";
 import { withFaultRules } from "./faults/fault_injector.ts";
 import { FaultRules } from "./faults/fault_rules.ts";
 import { FetchSessions } from "./fetch/session.ts";
 import { GroupCoordinator } from "./groups/group_coordinator.ts";
-import { produceHandler } from "./handlers/00_produce.ts";
-import { listOffsetsHandler } from "./handlers/02_list_offsets.ts";
-import { shareGroupDescribeHandler } from "./handlers/77_share_group_describe.ts";
+import { produceApi } from "./handlers/00_produce.ts";
+import { listOffsetsApi } from "./handlers/02_list_offsets.ts";
 import { addPartitionsOfBroker } from "./handlers/24_add_partitions_to_txn.ts";
 import { writeTxnMarkers } from "./handlers/27_write_txn_markers.ts";
-import type { ClientLogin } from "../../common/security/sasl/client_login.ts";
-import { brokerHandlers } from "./handlers/index.ts";
-import { DirectoryAssignments } from "./disks/directory_assignments.ts";
-import { BrokerLifecycle, type LifecycleOptions } from "./controller_link/lifecycle.ts";
-import { Redirection } from "./controller_link/redirection.ts";
-import { BrokerMetrics } from "./metrics/broker_metrics.ts";
-import { isCordoned } from "./replica/log_configs.ts";
-import { LogMoves } from "./disks/log_moves.ts";
-import { PartitionRates } from "./metrics/partition_rates.ts";
+import { shareGroupDescribeApi } from "./handlers/77_share_group_describe.ts";
+import { forwardedHandlers } from "./handlers/forwarded.ts";
+import { BROKER_APIS } from "./handlers/index.ts";
 import { MetadataCache } from "./metadata/metadata_cache.ts";
 import { MetadataPublisher } from "./metadata/metadata_publisher.ts";
-import type { Partition } from "./replica/partition.ts";
+import { TopicDescriptions } from "./metadata/topic_descriptions.ts";
+import { BrokerMetrics } from "./metrics/broker_metrics.ts";
+import { PartitionRates } from "./metrics/partition_rates.ts";
+import { type LoadMirroring, MirrorHost } from "./mirror_host.ts";
 import { type Part, Parts } from "./parts.ts";
 import { Peers } from "./peers.ts";
+import { SchemaChecks } from "./produce/schema_checks.ts";
 import { ProducerIds } from "./producer_ids.ts";
 import { CorruptReplicas } from "./repair/corrupt_replicas.ts";
 import { untilUnneeded } from "./repair/moved_away.ts";
 import { OtherReplicas } from "./repair/other_replicas.ts";
 import { RestoredRecords } from "./repair/restored_records.ts";
+import { KeptTopics } from "./replica/kept_topics.ts";
+import { isCordoned } from "./replica/log_configs.ts";
+import type { Partition } from "./replica/partition.ts";
 import { ReplicaManager, type UnopenedReplica } from "./replica/replica_manager.ts";
 import { HANDOVER_MS } from "./replica/role.ts";
-import { patienceMsOf } from "../../common/core/failure_detection.ts";
-import type { PauseClock } from "../../common/platform/time/pauses.ts";
 import { Replication } from "./replication/replication.ts";
-import { SchemaChecks } from "./produce/schema_checks.ts";
 import { type SharePeers, Shares } from "./shares/shares.ts";
-import type { Tiering, TieringServices } from "./tiering/tiering.ts";
-import { TopicDescriptions } from "./metadata/topic_descriptions.ts";
-import { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
-import { Telemetry } from "./telemetry/telemetry.ts";
-import { type LoadMirroring, MirrorHost } from "./mirror_host.ts";
 import { UnfinishedJobs } from "./shares/unfinished_jobs.ts";
+import { Telemetry } from "./telemetry/telemetry.ts";
+import type { Tiering, TieringServices } from "./tiering/tiering.ts";
+import { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 
 export interface BrokerOptions {
   readonly nodeId: NodeId;
@@ -76,6 +79,7 @@ export interface BrokerOptions {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly logs: LogManager;
+  readonly apis: BrokerContext["apis"];
   /**
    * The networks that connect to the controllers and to the other brokers. The controller network is in memory if this
    * node is both broker and controller.
@@ -269,25 +273,49 @@ export class Broker {
       hasLostReplica: () => this.#replication.hasLostReplica(),
       connections: options.connections,
     });
-    const { nodeId, hasLease } = this.#context;
+    const { nodeId, hasLease, keptTopics } = this.#context;
     const tellController = () => this.#lifecycle?.tell();
-    const services = { nodeId, config, logger, platform, replicas, metadata, hasLease, tellController };
+    const services = {
+      nodeId,
+      config,
+      logger,
+      platform,
+      replicas,
+      metadata,
+      keptTopics,
+      hasLease,
+      tellController,
+    };
     this.#parts.list = this.#listParts(allPeers, options.tiering?.(services));
-    const handlers = brokerHandlers(this.#context)
-      .map((one) => this.#redirection.guard(this.#context.quotas.measured(one, this.#context.access)));
-    this.handlers = config.get("test.controls.enable")
-      ? withFaultRules(this.#context, handlers, { dryRun: produceHandler(this.#context), peers: faultPeers })
-      : handlers;
+    this.handlers = this.#createHandlers(faultPeers);
     this.metrics = new BrokerMetrics(this.#context, () => this.#replication.fetchers.stalls);
+  }
+
+  /** The handlers of all APIs except ApiVersions, which the server creates from this list. */
+  #createHandlers(faultPeers: Peers): readonly Handler[] {
+    const context = this.#context;
+    const { audit, quotas, access, config } = context;
+    const own = BROKER_APIS.filter((one) => one.isEnabled?.(context) ?? true)
+      .map((one) => audit.watched(handlerOf(one, context), one.audit));
+    // The controller logs the changes of forwarded requests.
+    const handlers = [...own, ...forwardedHandlers(context)]
+      .map((one) => this.#redirection.guard(quotas.measured(one, access)));
+    if (!config.get("test.controls.enable")) return handlers;
+    return withFaultRules(context, handlers, {
+      dryRun: handlerOf(produceApi, context),
+      peers: faultPeers,
+      faultsOf: (api) => BROKER_APIS.find((one) => one.api === api)?.faults,
+    });
   }
 
   /** Lists the broker's components. They receive events in this order, and stop in reverse order. */
   #listParts(allPeers: readonly Peers[], tiering: Tiering | undefined): Part[] {
     const { replicas, groups, transactions, autoTopics, metadata, logMoves, rates, diskGuard } =
       this.#context;
-    const { shares, faults, config } = this.#context;
+    const { shares, faults, config, timeouts } = this.#context;
     const { isr, fetchers } = this.#replication;
     return [
+      timeouts,
       { stop: () => this.#heartbeats.close() },
       { stop: () => replicas.close() },
       groups.shards,
@@ -328,6 +356,7 @@ export class Broker {
       this.#restored,
       tiering ?? {},
       this.#context.mirrors,
+      this.#context.keptTopics,
       // Some logs are opened only after startup. Such a log may have an unfinished move to another log directory, so
       // the moves are restarted whenever one of these logs is opened.
       { onOpenedLate: () => logMoves.start(), stop: () => logMoves.stop() },
@@ -367,11 +396,13 @@ export class Broker {
     const autoTopics = new AutoTopics({ config, channel, metadata, logger, timers, clock });
     const producerIds = new ProducerIds(channel, () => this.#self);
     const access = new Access(config, { logger, clock });
+    const groups = new GroupCoordinator({ config, logger, ...platform, metadata, replicas, autoTopics });
     const context: BrokerContext = {
       nodeId,
       platform,
       config,
       logger,
+      apis: options.apis,
       access,
       audit: new AuditLog(access, { logger, metadata: () => lookupsOf(metadata.image) }),
       quotas: new ClientQuotas(config, platform, logger),
@@ -385,7 +416,8 @@ export class Broker {
       logMoves: new LogMoves({ disk: platform.disk, config, logger, clock, logs, replicas, diskGuard }),
       autoTopics,
       diskGuard,
-      groups: new GroupCoordinator({ config, logger, ...platform, metadata, replicas, autoTopics }),
+      groups,
+      keptTopics: new KeptTopics({ config, logger, platform, metadata, replicas, groups, diskGuard }),
       telemetry: new Telemetry({ config, logger, metadata, clock, random: platform.random }),
       mirrors: new MirrorHost(
         { nodeId, platform, config, logger, metadata, replicas, diskGuard, channel },
@@ -416,6 +448,7 @@ export class Broker {
       connections: options.connections,
       schemaChecks: new SchemaChecks(options.schemas, platform),
       descriptions: new TopicDescriptions(metadata),
+      timeouts: new Timeouts(platform),
       fetchSessions: new FetchSessions(
         platform.random,
         () => config.get("max.incremental.fetch.session.cache.slots"),
@@ -427,9 +460,9 @@ export class Broker {
       nodeUsers: options.nodeUsers ?? (() => []),
     };
     const shares: Shares = new Shares(context, sharePeers, {
-      produce: () => produceHandler(context),
-      listOffsets: () => listOffsetsHandler(context),
-      describeGroup: () => shareGroupDescribeHandler(context),
+      produce: () => handlerOf(produceApi, context),
+      listOffsets: () => handlerOf(listOffsetsApi, context),
+      describeGroup: () => handlerOf(shareGroupDescribeApi, context),
     });
     const jobs = new UnfinishedJobs({ config, metadata, shares });
     this.#options.logs.context.expiry.heldFrom = (log) => jobs.firstOffset(log);

@@ -4,41 +4,48 @@
  */
 
 import type { BrokerConfig } from "../../common/config/broker_config.ts";
-import type { Logger } from "../../common/core/logger.ts";
 import type { NodeId } from "../../common/core/ids.ts";
+import type { Logger } from "../../common/core/logger.ts";
+import type { Timeouts } from "../../common/core/work/timeouts.ts";
+import type { NodeFinding } from "../../common/metrics/samples.ts";
 import type { Address } from "../../common/platform/network/network.ts";
 import type { Platform } from "../../common/platform/platform.ts";
-import type { ClientQuotas } from "../server/limits/client_quotas.ts";
+import type { NodeUser } from "../../common/protocol/own/list_connections.ts";
+import type { RegisteredSchemas } from "../../common/schemas/registered.ts";
 import type { Access } from "../server/access/access.ts";
 import type { AuditLog } from "../server/access/audit_log.ts";
 import type { ServerConnection } from "../server/connection/connection.ts";
+import type { ApiCatalog } from "../server/declaration.ts";
+import type { ClientQuotas } from "../server/limits/client_quotas.ts";
 import type { AutoTopics } from "./auto_topics.ts";
 import type { ControllerChannel } from "./controller_link/controller_channel.ts";
 import type { DiskGuard } from "./disks/disk_guard.ts";
+import type { LogMoves } from "./disks/log_moves.ts";
 import type { FaultRules } from "./faults/fault_rules.ts";
 import type { FetchSessions } from "./fetch/session.ts";
 import type { GroupCoordinator } from "./groups/group_coordinator.ts";
-import type { LogMoves } from "./disks/log_moves.ts";
-import type { PartitionRates } from "./metrics/partition_rates.ts";
 import type { MetadataCache } from "./metadata/metadata_cache.ts";
+import type { TopicDescriptions } from "./metadata/topic_descriptions.ts";
+import type { PartitionRates } from "./metrics/partition_rates.ts";
+import type { MirrorHost } from "./mirror_host.ts";
+import type { SchemaChecks } from "./produce/schema_checks.ts";
 import type { ProducerIds } from "./producer_ids.ts";
 import type { CorruptReplicas } from "./repair/corrupt_replicas.ts";
+import type { KeptTopics } from "./replica/kept_topics.ts";
 import type { ReplicaManager } from "./replica/replica_manager.ts";
-import type { RegisteredSchemas } from "../../common/schemas/registered.ts";
-import type { SchemaChecks } from "./produce/schema_checks.ts";
 import type { Shares } from "./shares/shares.ts";
-import type { TopicDescriptions } from "./metadata/topic_descriptions.ts";
-import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 import type { Telemetry } from "./telemetry/telemetry.ts";
-import type { MirrorHost } from "./mirror_host.ts";
-import type { NodeUser } from "../../common/protocol/own/list_connections.ts";
-import type { NodeFinding } from "../../common/metrics/samples.ts";
+import type { TransactionCoordinator } from "./transactions/transaction_coordinator.ts";
 
 export interface BrokerContext {
   readonly nodeId: NodeId;
   readonly platform: Platform;
+  /** The timeouts of waiting requests. */
+  readonly timeouts: Timeouts;
   readonly config: BrokerConfig;
   readonly logger: Logger;
+  /** The APIs of brokers, and those that they forward to the controller. */
+  readonly apis: ApiCatalog;
   /** The permissions of clients. */
   readonly access: Access;
   readonly audit: AuditLog;
@@ -59,6 +66,7 @@ export interface BrokerContext {
   readonly shares: Shares;
   readonly telemetry: Telemetry;
   readonly mirrors: MirrorHost;
+  readonly keptTopics: KeptTopics;
   readonly diskGuard: DiskGuard;
   readonly producerIds: ProducerIds;
   readonly transactions: TransactionCoordinator;

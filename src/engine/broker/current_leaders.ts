@@ -23,6 +23,8 @@ interface NodeEndpoint {
   readonly rack: string | null;
 }
 
+const NO_ENDPOINTS: readonly NodeEndpoint[] = [];
+
 /** Collects the current partition leaders that one response reports to the client (KIP-951). */
 export class CurrentLeaders {
   readonly #broker: AddressParts;
@@ -55,10 +57,13 @@ export class CurrentLeaders {
   }
 
   /** Returns the addresses of the leaders that this response names. */
-  endpoints(): NodeEndpoint[] {
-    if (this.#told === null) return [];
+  endpoints(): readonly NodeEndpoint[] {
+    return this.#told === null ? NO_ENDPOINTS : this.#endpointsOf(this.#told);
+  }
+
+  #endpointsOf(ids: ReadonlySet<NodeId>): NodeEndpoint[] {
     const { image } = this.#broker.metadata;
-    return [...this.#told].filter((id) => isAlive(image, id)).map((nodeId) => {
+    return [...ids].filter((id) => isAlive(image, id)).map((nodeId) => {
       const { host, port } = brokerAddress(this.#broker, nodeId, this.#context);
       return { nodeId, host, port, rack: image.brokers.get(nodeId)?.rack ?? null };
     });

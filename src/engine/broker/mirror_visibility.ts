@@ -4,7 +4,11 @@
  * cluster, like the mirror's settings.
  */
 
-import { CAUSE_SEPARATOR, type MirrorDescription, type MirrorNotice } from "../../common/protocol/own/mirrors.ts";
+import {
+  CAUSE_SEPARATOR,
+  type MirrorDescription,
+  type MirrorNotice,
+} from "../../common/protocol/own/mirrors.ts";
 import {
   ClusterPermission,
   GroupPermission,

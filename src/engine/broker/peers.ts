@@ -1,6 +1,7 @@
 /** Connects a broker to the others: one connection to each, opened when it is first needed. */
 
-import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
+import type { ClientConnectionOptions } from "../../client/connection/connection.ts";
+import { NodeLink } from "../../client/connection/node_link.ts";
 import type { NodeId } from "../../common/core/ids.ts";
 import { isSameAddress } from "../../common/platform/network/address.ts";
 import { type Address, NetworkError } from "../../common/platform/network/network.ts";
@@ -20,19 +21,16 @@ export interface PeersParts {
   readonly maxIdleMs: () => number;
 }
 
-interface Link {
-  readonly address: Address;
+interface Peer {
+  readonly link: NodeLink;
   readonly epoch: number;
-  readonly opening: Promise<ClientConnection>;
-  /** The connection, once it is open. */
-  open: ClientConnection | null;
   /** When the last request was sent, on the monotonic clock. */
   usedMs: number;
 }
 
 export class Peers {
   readonly #parts: PeersParts;
-  readonly #links = new Map<NodeId, Link>();
+  readonly #peers = new Map<NodeId, Peer>();
   #closed = false;
 
   constructor(parts: PeersParts) {
@@ -49,7 +47,7 @@ export class Peers {
   ): Promise<Decoded<A["response"]>> {
     const link = this.#linkTo(id);
     try {
-      return await (link.open ??= await link.opening).send(api, request);
+      return await (link.connection ?? await link.opening).send(api, request);
     } catch (error) {
       if (error instanceof NetworkError) this.#drop(id, link);
       throw error;
@@ -64,40 +62,40 @@ export class Peers {
   onBrokers(ids: Iterable<NodeId>): void {
     const { address: addressOf, epoch: epochOf, isAlive } = this.#parts;
     for (const id of ids) {
-      const link = this.#links.get(id);
+      const peer = this.#peers.get(id);
+      if (peer === undefined) continue;
+      const { link, epoch } = peer;
       const address = addressOf(id);
-      if (link === undefined) continue;
-      const isThere = address !== null && isSameAddress(address, link.address) && epochOf(id) === link.epoch;
+      const isThere = address !== null && isSameAddress(address, link.address) && epochOf(id) === epoch;
       if (!isThere || !isAlive(id)) this.#drop(id, link);
     }
   }
 
-  /** See {@link ClientConnection.retireIfSilent}. */
+  /** See {@link NodeLink.retireIfSilent}. */
   replaceIfSilent(id: NodeId, sinceMs: number, graceMs: number): void {
-    if (this.#links.get(id)?.open?.retireIfSilent(sinceMs, graceMs)) this.#links.delete(id);
+    if (this.#peers.get(id)?.link.retireIfSilent(sinceMs, graceMs)) this.#peers.delete(id);
   }
 
   close(): void {
     this.#closed = true;
-    for (const [id, link] of this.#links) this.#drop(id, link);
+    for (const [id, { link }] of this.#peers) this.#drop(id, link);
   }
 
-  #linkTo(id: NodeId): Link {
+  #linkTo(id: NodeId): NodeLink {
     if (this.#closed) throw new NetworkError("closed", "the broker is stopping");
-    const known = this.#links.get(id);
+    const known = this.#peers.get(id);
     const nowMs = this.#parts.clock.monotonicMs();
     if (known !== undefined && this.#isUsable(known, nowMs)) {
       known.usedMs = nowMs;
-      return known;
+      return known.link;
     }
-    known?.open?.retire(new NetworkError("closed", "the connection was idle"));
-    this.#links.delete(id);
+    known?.link.connection?.retire(new NetworkError("closed", "the connection was idle"));
+    this.#peers.delete(id);
     const address = this.#parts.address(id);
     if (address === null) throw new NetworkError("unresolved", `unknown broker ${id}`);
     const { connection, epoch } = this.#parts;
-    const opening = ClientConnection.open(address, connection);
-    const link = { address, epoch: epoch(id), opening, open: null, usedMs: nowMs };
-    this.#links.set(id, link);
+    const link = new NodeLink(address, connection);
+    this.#peers.set(id, { link, epoch: epoch(id), usedMs: nowMs });
     return link;
   }
 
@@ -105,13 +103,13 @@ export class Peers {
    * A link is replaced after half of the idle timeout. A later request could be on its way just when the other side
    * closes the connection, and not every request may be sent twice.
    */
-  #isUsable({ open, usedMs }: Link, nowMs: number): boolean {
+  #isUsable({ link: { connection }, usedMs }: Peer, nowMs: number): boolean {
     const maxIdleMs = this.#parts.maxIdleMs();
-    return open === null || !open.closed && (maxIdleMs <= 0 || nowMs - usedMs < maxIdleMs / 2);
+    return connection === null || !connection.closed && (maxIdleMs <= 0 || nowMs - usedMs < maxIdleMs / 2);
   }
 
-  #drop(id: NodeId, link: Link): void {
-    if (this.#links.get(id) === link) this.#links.delete(id);
-    link.opening.then((connection) => connection.close(), () => {});
+  #drop(id: NodeId, link: NodeLink): void {
+    if (this.#peers.get(id)?.link === link) this.#peers.delete(id);
+    link.close();
   }
 }

@@ -9,7 +9,12 @@ import type { BrokerConfig } from "../../common/config/broker_config.ts";
 import type { TransactionSummary } from "../coordinator/transaction/transaction_shard.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import type { Logger } from "../../common/core/logger.ts";
-import { applicationsAmong, INTERNAL_TOPICS, isInternalTopic, SCHEMAS_TOPIC } from "../../common/core/topic_names.ts";
+import {
+  applicationsAmong,
+  INTERNAL_TOPICS,
+  isInternalTopic,
+  SCHEMAS_TOPIC,
+} from "../../common/core/topic_names.ts";
 import { isAlive, type TopicImage } from "../../common/metadata/image.ts";
 import { NetworkError } from "../../common/platform/network/network.ts";
 import type { Platform } from "../../common/platform/platform.ts";

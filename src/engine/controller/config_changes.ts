@@ -16,7 +16,11 @@ import {
   validateGroupSettings,
   validateTopicSettings,
 } from "../../common/config/changes/alter.ts";
+import { isSensitiveBrokerConfig } from "../../common/config/changes/describe.ts";
+import { policiesProblem } from "../../common/config/changes/topic_policy.ts";
+import { epochAfterRestore, RestoreConfig } from "../../common/core/backups.ts";
 import { fitsString, MAX_STRING_BYTES } from "../../common/core/bytes/bytes.ts";
+import { DeadLetterConfig } from "../../common/core/dead_letters.ts";
 import type { NodeId } from "../../common/core/ids.ts";
 import { topicNameProblem } from "../../common/core/topic_names.ts";
 import {
@@ -31,14 +35,7 @@ import {
   type TopicImage,
 } from "../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../common/metadata/record_codec.ts";
-import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import { DeadLetterConfig } from "../../common/core/dead_letters.ts";
-import { ClusterPermission, TopicPermission } from "../../common/security/acl/permissions.ts";
-import { configsError } from "../server/access/config_access.ts";
-import type { RequestContext } from "../server/handlers.ts";
-import type { ClusterView } from "./partitions/cluster_view.ts";
-import type { ControllerContext, PlanPoint } from "./context.ts";
-import { errorOf, isRefusal, type Refusal, refuse } from "./outcome.ts";
+import { partitionRecord } from "../../common/metadata/replay/image_snapshot.ts";
 import {
   hasAutomaticMinIsr,
   hasMark,
@@ -46,13 +43,21 @@ import {
   MIN_ISR,
   namedTopicConfigs,
 } from "../../common/metadata/replication_marks.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import type { Api } from "../../common/protocol/schema.ts";
+import { ClusterPermission, TopicPermission } from "../../common/security/acl/permissions.ts";
+import { type Audit, succeeded } from "../server/access/audit_log.ts";
+import { configsError } from "../server/access/config_access.ts";
+import type { RequestContext } from "../server/handlers.ts";
+import type { ControllerContext, PlanPoint } from "./context.ts";
+import { errorOf, isRefusal, type Refusal, refuse } from "./outcome.ts";
+import type { ClusterView } from "./partitions/cluster_view.ts";
 import {
   type ClusterSettings,
   settledReplicas,
   withAutomaticMinIsr,
 } from "./partitions/replication_defaults.ts";
 import { TopicPolicies } from "./partitions/topic_policies.ts";
-import { policiesProblem } from "../../common/config/changes/topic_policy.ts";
 
 interface AlteredConfigs extends RequestedResource {
   readonly configs: readonly { readonly name: string; readonly configOperation?: number }[];
@@ -90,7 +95,7 @@ export async function alterConfigsOf<R extends AlteredConfigs>(
         ? REPEATED
         : unauthorized(controller, context, resource) ??
           changesOf(
-            { ...at, policies },
+            { ...at, policies, wallMs: controller.platform.clock.wallMs() },
             resource,
             withDeadLetterAuthorization(controller, { context, image: at.image }, alter),
           );
@@ -168,7 +173,10 @@ function withDeadLetterAuthorization<R extends AlteredConfigs>(
 }
 
 function changesOf<R extends AlteredConfigs>(
-  { image, view, policies }: PlanPoint & { readonly policies: TopicPolicies },
+  { image, view, policies, wallMs }: PlanPoint & {
+    readonly policies: TopicPolicies;
+    readonly wallMs: number;
+  },
   resource: R,
   alter: Alter<R>,
 ): MetadataRecordDraft[] | Refusal {
@@ -190,8 +198,14 @@ function changesOf<R extends AlteredConfigs>(
   // The cast is safe, because validation has rejected null values.
   const configs = after as ReadonlyMap<string, string>;
   if (kind === "topic") {
+    const topic = image.topics.byName.get(named.name)!;
+    const endsRestore = before.get(RestoreConfig.isRunning) === "true" &&
+      !configs.has(RestoreConfig.isRunning);
     return policies.admit(named.name, { configs }) ??
-      topicSettingRecords(view, image.topics.byName.get(named.name)!, { configs });
+      [
+        ...endsRestore ? newEpochRecords(topic, wallMs) : [],
+        ...topicSettingRecords(view, topic, { configs }),
+      ];
   }
   const records = settingRecords(named, before, configs, view);
   if (kind !== "broker" || named.name !== "") return records;
@@ -202,6 +216,17 @@ function changesOf<R extends AlteredConfigs>(
         name === MIN_ISR && configOperation !== undefined
       ));
   return [...records, ...changedDefaultsRecords(view, { configs, namesMinIsr })];
+}
+
+/** A PartitionChangeRecord could raise a leader epoch only by one. */
+function newEpochRecords(topic: TopicImage, wallMs: number): MetadataRecordDraft[] {
+  return topic.partitions.map((partition, index) =>
+    partitionRecord(topic, index, {
+      ...partition,
+      leaderEpoch: epochAfterRestore(partition.leaderEpoch, wallMs),
+      partitionEpoch: partition.partitionEpoch + 1,
+    })
+  );
 }
 
 /** Returns the records that add or remove the automatic `min.insync.replicas` of topics under new cluster settings. */
@@ -449,3 +474,50 @@ function clearElrRecords(
     )
   );
 }
+
+interface AuditedResource {
+  readonly resourceType: number;
+  readonly resourceName: string;
+  readonly configs: readonly {
+    readonly name: string;
+    readonly value: string | null;
+    readonly configOperation?: number;
+  }[];
+}
+
+const AUDITED_TYPES: Readonly<Record<number, string>> = {
+  [ConfigResourceType.TOPIC]: "topic",
+  [ConfigResourceType.BROKER]: "broker",
+  [ConfigResourceType.BROKER_LOGGER]: "broker-logger",
+  [ConfigResourceType.CLIENT_METRICS]: "client-metrics",
+  [ConfigResourceType.GROUP]: "group",
+};
+const AUDITED_OPERATIONS = ["", "default", "append ", "subtract "];
+
+/** The audit of both APIs that change configs. */
+export const CONFIG_AUDIT: Audit<
+  Api,
+  { readonly resources: readonly AuditedResource[] },
+  { readonly responses: readonly { readonly errorCode: number }[] }
+> = {
+  resources: ({ resources }, { responses }) =>
+    succeeded(responses, (_, index) => {
+      const { resourceType, resourceName, configs } = resources[index]!;
+      const names = configs.map(({ name }) => name).join("+");
+      return `${AUDITED_TYPES[resourceType] ?? resourceType}:${resourceName}:${names}`;
+    }),
+  values: ({ resources }, { responses }, before) =>
+    resources.flatMap(({ resourceType, resourceName, configs }, index) => {
+      if (responses[index]!.errorCode !== ErrorCode.NONE) return [];
+      const old = before.configs(resourceType, resourceName);
+      return configs.map(({ name, value, configOperation = 0 }) => {
+        // An unknown config of a broker may be a password.
+        if (resourceType === ConfigResourceType.BROKER && isSensitiveBrokerConfig(name)) {
+          return `${name}: secret`;
+        }
+        return `${name}: ${old?.get(name) ?? "default"} -> ${AUDITED_OPERATIONS[configOperation]}${
+          value ?? ""
+        }`;
+      });
+    }),
+};

@@ -7,29 +7,32 @@
  * On the first activation in a new cluster, it writes the initial feature levels and users.
  */
 
-import type { NodeId } from "../../common/core/ids.ts";
 import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
+import type { NodeId } from "../../common/core/ids.ts";
 import { ignoresCase } from "../log/files/letter_case.ts";
 import { METADATA_VERSION } from "../../common/metadata/features.ts";
-import type { MetadataImage } from "../../common/metadata/image.ts";
-import type { Handler } from "../server/handlers.ts";
-import { bootstrapRecords } from "./bootstrap.ts";
-import { firstUserRecords, tellLateUsers } from "./first_users.ts";
-import { ControllerContext, NOTHING } from "./context.ts";
-import { ControllerRegistrar } from "./controller_registrar.ts";
-import { controllerHandlers } from "./handlers/index.ts";
+import { lookupsOf, type MetadataImage } from "../../common/metadata/image.ts";
 import { type Leadership, MetadataQuorum } from "../quorum/metadata_quorum.ts";
 import type { QuorumOptions } from "../quorum/options.ts";
-import { Upkeep } from "./upkeep/upkeep.ts";
+import { AuditLog } from "../server/access/audit_log.ts";
+import { handlerOf } from "../server/declaration.ts";
+import type { Handler } from "../server/handlers.ts";
+import { bootstrapRecords } from "./bootstrap.ts";
 import type { GossipEvidence } from "./brokers/failure_detector.ts";
+import { ControllerContext, NOTHING } from "./context.ts";
+import { ControllerRegistrar } from "./controller_registrar.ts";
+import { firstUserRecords, tellLateUsers } from "./first_users.ts";
+import { envelopeHandler } from "./handlers/58_envelope.ts";
+import { CONTROLLER_APIS } from "./handlers/index.ts";
+import { Upkeep } from "./upkeep/upkeep.ts";
 
 const DEFAULT_SHUTDOWN_MS = 5000;
 
 export class Controller {
   /** The request handlers of the controller listener, except ApiVersions. */
   readonly handlers: readonly Handler[];
+  readonly quorum: MetadataQuorum;
   readonly #options: QuorumOptions;
-  readonly #quorum: MetadataQuorum;
   readonly #context: ControllerContext;
   /** The most recent quorum leader other than this node. */
   #formerLeader: NodeId | null = null;
@@ -39,7 +42,7 @@ export class Controller {
 
   private constructor(options: QuorumOptions, quorum: MetadataQuorum) {
     this.#options = options;
-    this.#quorum = quorum;
+    this.quorum = quorum;
     const { config, platform: { disk } } = options;
     const directories = [options.directory, ...config.get("log.dirs") ?? []];
     const isCaseInsensitive = directories.some((directory) => ignoresCase(disk, directory));
@@ -48,7 +51,7 @@ export class Controller {
     const incarnationId = options.incarnationId ??
       uuidFromRandom((length) => options.platform.random.bytes(length));
     this.#registrar = new ControllerRegistrar(options, this.#context, incarnationId);
-    this.handlers = controllerHandlers(this.#context);
+    this.handlers = createHandlers(this.#context);
     let wasActive = false;
     quorum.onLeadership((leadership) => {
       if (leadership.isActive && !wasActive) this.#activate(leadership);
@@ -82,7 +85,7 @@ export class Controller {
 
   /** Joins the quorum. If this node is the only voter, it becomes the active controller within milliseconds. */
   start(): void {
-    this.#quorum.start();
+    this.quorum.start();
   }
 
   /**
@@ -93,19 +96,19 @@ export class Controller {
     this.#isStopping = true;
     this.#registrar.close();
     this.#deactivate();
-    await this.#quorum.shutdown(timeoutMs);
+    await this.quorum.shutdown(timeoutMs);
   }
 
   /** Stops without a clean shutdown, to simulate a crash in tests. */
   abandon(): void {
     this.#registrar.close();
     this.#deactivate();
-    this.#quorum.abandon();
+    this.quorum.abandon();
   }
 
   /** Whether this node is the active controller. */
   get isActive(): boolean {
-    return this.#quorum.leadership.isActive;
+    return this.quorum.leadership.isActive;
   }
 
   /** How many times the controller mutation quota has throttled a client. */
@@ -115,12 +118,7 @@ export class Controller {
 
   /** The newest committed image. */
   get image(): MetadataImage {
-    return this.#quorum.image;
-  }
-
-  /** The metadata quorum, exposed so that metrics can read its log and replication progress. */
-  get quorum(): MetadataQuorum {
-    return this.#quorum;
+    return this.quorum.image;
   }
 
   useGossip(gossip: GossipEvidence): void {
@@ -136,7 +134,7 @@ export class Controller {
     const { logger, platform, directory, config } = this.#options;
     logger.info("this node is the active controller", { epoch: leaderEpoch });
     this.#context.heartbeats.reset(this.image.brokers.values());
-    if (this.#quorum.isInTransaction) {
+    if (this.quorum.isInTransaction) {
       // Aborts the open metadata transaction, because the controller that began it is no longer active.
       void this.#context.write(() => ({
         records: [{ type: "AbortTransactionRecord", data: {} }],
@@ -163,4 +161,12 @@ export class Controller {
     this.#context.detector.stop();
     this.#upkeep.stop();
   }
+}
+
+/** Envelope dispatches forwarded requests to the same handlers, so their changes are logged too. */
+function createHandlers(context: ControllerContext): readonly Handler[] {
+  const { access, logger, quorum } = context;
+  const audit = new AuditLog(access, { logger, metadata: () => lookupsOf(quorum.image) });
+  const handlers = CONTROLLER_APIS.map((one) => audit.watched(handlerOf(one, context), one.audit));
+  return [...handlers, envelopeHandler(context, handlers)];
 }

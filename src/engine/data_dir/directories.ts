@@ -13,6 +13,7 @@ import { type DirectoryLock, type Disk, DiskError } from "../../common/platform/
 import type { Platform } from "../../common/platform/platform.ts";
 import { readNotes, setCorruptNotesAside } from "./node_notes.ts";
 import { partitionIn } from "../log/files/directory_entries.ts";
+import { mustBeComplete } from "./filling_mark.ts";
 import { METADATA_LOG } from "../quorum/files/metadata_log.ts";
 
 interface DirectoryServices {
@@ -51,6 +52,7 @@ export function nodeDirectories(config: BrokerConfig, { disk, logger }: Director
   }
   const wanted = config.get("metadata.log.dir") ?? logs[0]!;
   const metadata = logs.find((path) => isSamePath(path, wanted)) ?? wanted;
+  for (const path of [metadata, ...logs]) mustBeComplete(disk, path);
   const missing = new Map<string, Uuid>();
   setCorruptNotesAside(disk, metadata, logger);
   for (const [path, id] of readNotes(disk, metadata).logDirs ?? []) {

@@ -8,7 +8,7 @@ import type { Platform } from "../../common/platform/platform.ts";
 import { readMetaProperties } from "../quorum/files/meta_properties.ts";
 import { METADATA_LOG, MetadataLog } from "../quorum/files/metadata_log.ts";
 import { loadNewestImage } from "../quorum/snapshots/snapshot_image.ts";
-import { imageOfLog } from "../quorum/whole_log.ts";
+import { imageOfLog } from "../quorum/commit_log.ts";
 
 export type Machine = Pick<Platform, "disk" | "clock" | "timers" | "random">;
 

@@ -9,7 +9,11 @@ import type { Uuid } from "../../common/core/ids.ts";
 import { DiskError } from "../../common/platform/disk.ts";
 import { CompactionRunner, type CompactionRunnerSettings } from "./compaction/compaction_runner.ts";
 import { Scrubber } from "./corruption/scrubber.ts";
-import { parsePartitionDirectoryName, partitionDirectoryName } from "./files/file_names.ts";
+import {
+  parsePartitionDirectoryName,
+  partitionDirectoryName,
+  type TopicPartition,
+} from "./files/file_names.ts";
 import type { LogConfig } from "./log_config.ts";
 import { createLogContext, type LogContext, type LogContextOptions } from "./log_context.ts";
 import { LogDirectory } from "./log_directory.ts";
@@ -371,12 +375,18 @@ export class LogManager {
    * created again. The renamed directory is removed after `file.delete.delay.ms`. Does nothing if there is no such log.
    * Throws DiskError.
    */
-  delete(topic: string, partition: number): void {
+  delete(topic: string, partition: number, { keptAs }: { readonly keptAs?: string | undefined } = {}): void {
     if (this.unchecked.delete(partitionDirectoryName(topic, partition))) return;
     const log = this.get(topic, partition);
     if (log === undefined) return;
     this.futures.forget(log.name);
-    this.#logs.remove(log);
+    if (keptAs === undefined) this.#logs.remove(log);
+    else this.#logs.keep(log, keptAs);
+  }
+
+  /** Removes the files of a log that was deleted with `keptAs`. Throws DiskError. */
+  removeKept(directory: LogDirectory, partition: TopicPartition, keptAs: string): void {
+    this.#logs.removeKept(directory, partition, keptAs);
   }
 
   /**

@@ -218,7 +218,7 @@ export class LogTruncation {
     const keepsRecords = logStartOffset === undefined && this.#log.integrity.stale === null;
     if (keepsRecords) state.compaction.onTruncated(endOffset);
     else state.compaction.forgetFrom(endOffset);
-    this.#parts.integrity.onTruncated(endOffset, expectedEnd);
+    this.#parts.integrity.step({ type: "truncated", offset: endOffset, expectedEnd });
     // Waits for a running flush to end. That flush could otherwise write files that still describe the truncated
     // records.
     await flusher.idle();

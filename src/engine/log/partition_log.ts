@@ -27,31 +27,27 @@
  */
 
 import { assert } from "../../common/core/assert.ts";
+import type { Long } from "../../common/core/bytes/long.ts";
 import type { Uuid } from "../../common/core/ids.ts";
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from "../../common/core/topic_names.ts";
 import { LimitedRuns } from "../../common/core/work/limited_runs.ts";
-import type { Long } from "../../common/core/bytes/long.ts";
 import { runSteps } from "../../common/core/work/runner.ts";
 import type { Steps } from "../../common/core/work/steps.ts";
 import { DiskError } from "../../common/platform/disk.ts";
 import type { AppendOptions, AppendRefused, AppendResult } from "./append/append_result.ts";
-import { type BatchSource, CompactionBounds, type SavedBounds } from "./compaction/compaction_bounds.ts";
-import type { KnownIntegrity } from "./corruption/integrity.ts";
-import { rangeText } from "./offset_range.ts";
-import { Inventory } from "./corruption/inventory.ts";
-import { LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA } from "./files/file_names.ts";
-import type { EpochEntry, KnownEpochs } from "./files/leader_epoch_cache.ts";
 import { LogAppender, refuseFailure } from "./append/log_appender.ts";
+import { type BatchSource, CompactionBounds, type SavedBounds } from "./compaction/compaction_bounds.ts";
 import { LogCleaning } from "./compaction/log_cleaning.ts";
-import { LogRepair } from "./log_repair.ts";
-import { closeCleanly } from "./log_close.ts";
-import type { LogConfig } from "./log_config.ts";
-import type { LogContext } from "./log_context.ts";
-import { type FlushState, LogFlusher } from "./log_flusher.ts";
-import { type LoadedLog, type LogHooks, type LogParts, NO_HOOKS } from "./log_parts.ts";
-import type { SegmentList } from "./segments/log_segments.ts";
-import { LogState } from "./log_state.ts";
-import { LogTruncation } from "./log_truncation.ts";
+import type { KnownIntegrity } from "./corruption/integrity.ts";
+import { Inventory } from "./corruption/inventory.ts";
+import { LogRepair } from "./corruption/log_repair.ts";
+import {
+  LEADER_EPOCH_CHECKPOINT,
+  offsetPath,
+  PARTITION_METADATA,
+  SNAPSHOT_SUFFIX,
+} from "./files/file_names.ts";
+import type { EpochEntry, KnownEpochs } from "./files/leader_epoch_cache.ts";
 import { saveOwner } from "./files/owner_file.ts";
 import { encodePartitionMetadata } from "./files/partition_metadata.ts";
 import { baseName, join } from "./files/paths.ts";
@@ -59,7 +55,14 @@ import type { KnownProducers, VerificationGuard, VerificationOptions } from "./p
 import type { LogRead, ReadOptions } from "./read/log_read.ts";
 import { readLog } from "./read/log_reader.ts";
 import { LogTail, type RecentRecords } from "./read/tail_cache.ts";
+import type { SegmentList } from "./segments/log_segments.ts";
 import type { Segment } from "./segments/segment.ts";
+import type { LogConfig } from "./log_config.ts";
+import type { LogContext } from "./log_context.ts";
+import { type FlushState, LogFlusher } from "./log_flusher.ts";
+import { type LoadedLog, type LogHooks, type LogParts, LogState, NO_HOOKS } from "./log_parts.ts";
+import { LogTruncation } from "./log_truncation.ts";
+import { rangeText } from "./offset_range.ts";
 
 /**
  * A new coordinator reads its whole log, and the active segment is never compacted. Small segments keep that time in
@@ -496,10 +499,7 @@ export class PartitionLog {
     flusher.onFileCreated({ newDirectory: true });
     this.highWatermark = log.highWatermark;
     this.raiseLogStartOffset(log.logStartOffset);
-    // The move repairs nothing: the newest records may still be missing (unless `isEndProven`), and the `stale` offset
-    // range must still be replaced with the leader's batches.
-    const { expectedEnd, formerEpochs, isEndProven, isRecopying, stale } = log.integrity;
-    Object.assign(integrity, { expectedEnd, formerEpochs, isEndProven, isRecopying, stale });
+    integrity.step({ type: "moved", from: log.integrity.health });
     this.takePlaceOf(log);
     this.isFuture = false;
   }
@@ -576,7 +576,7 @@ export class PartitionLog {
       }`;
       this.context.report({ kind: "repaired", log: this.name, message });
     }
-    this.#parts.integrity.onDeleted(target);
+    this.#parts.integrity.step({ type: "deleted", offset: target });
     void this.removeDeletedSegments(options.deleteDelayMs);
   }
 
@@ -671,5 +671,45 @@ export class PartitionLog {
     this.#parts.flusher.stop();
     this.#parts.tail.clear();
     this.#parts.segments.close();
+  }
+}
+
+/**
+ * Flushes everything and writes the indexes, the producer snapshot and the epochs. Returns false if the next start must
+ * recover the log. A disk error also takes the log offline.
+ */
+async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<boolean> {
+  try {
+    if (!await log.flush()) return false;
+    const { epochs, flusher, producers } = parts;
+    await flusher.idle();
+    // The close is not clean if the flusher could not write the indexes and producer snapshots of all closed segments,
+    // for example on a full disk. The next start rebuilds these files.
+    if (flusher.isBehind) return false;
+    await flusher.syncDirectories();
+    const { active, directory, context, logEndOffset, topicId } = log;
+    // Writes the topic id if its file is missing, which can happen for a new log.
+    if (topicId !== null && !context.disk.exists(join(directory, PARTITION_METADATA))) {
+      await log.saveTopicId(topicId);
+    }
+    if (epochs.isUnsaved(logEndOffset)) {
+      await context.disk.writeFileAtomic(join(directory, LEADER_EPOCH_CHECKPOINT), epochs.encode());
+    }
+    await parts.inventory.close();
+    if (log.clean) return true;
+    active.closeTimeIndex();
+    await active.saveIndexes({ sync: true });
+    // Writes no snapshot for a corrupt log, because the producer state may lack information from the corrupt batches.
+    if (log.repair.damage === null) {
+      await context.disk.writeFileAtomic(
+        offsetPath(directory, logEndOffset, SNAPSHOT_SUFFIX),
+        producers.encode(),
+      );
+    }
+    return log.offline === null;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    log.fail(error);
+    return false;
   }
 }

@@ -7,17 +7,23 @@
 
 import { assert } from "../../common/core/assert.ts";
 import { Deque } from "../../common/core/collections/deque.ts";
+import { DecodeError } from "../../common/core/errors.ts";
 import type { LeaderEpoch, Offset } from "../../common/core/ids.ts";
 import { runSteps } from "../../common/core/work/runner.ts";
 import { type Steps, waitFor } from "../../common/core/work/steps.ts";
-import type { ImageLoader, ImageUpdate, MetadataBatch } from "../../common/metadata/replay/image_loader.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
 import { decodeMetadataRecord, type MetadataRecord } from "../../common/metadata/record_codec.ts";
+import {
+  ImageLoader,
+  type ImageUpdate,
+  type MetadataBatch,
+} from "../../common/metadata/replay/image_loader.ts";
 import type { Platform } from "../../common/platform/platform.ts";
 import { batches, type BatchView } from "../../common/records/batch.ts";
 import { recordsOf } from "../../common/records/record.ts";
+import type { PreparedBatch } from "./appends.ts";
 import { type ControlSummary, emptyControlSummary, summarizeControlBatch } from "./files/control_records.ts";
 import type { MetadataLog } from "./files/metadata_log.ts";
-import type { PreparedBatch } from "./prepared_records.ts";
 
 export interface CommittedBatch extends MetadataBatch {
   /** The batch that {@link CommitLog.appended} cached. Null for a batch that was read from the log. */
@@ -178,4 +184,46 @@ function* replay(
     sizeBytes: batch.sizeBytes,
   };
   return [committed, yield* loader.steps(committed)];
+}
+
+/**
+ * Builds a metadata image from the whole metadata log, including records that may not be committed yet. It serves
+ * callers that cannot wait for a quorum: a node that is starting, and tools that read a stopped node's directory.
+ *
+ * Returns the image that results from applying all log records after the image `from`. Rejects if the log cannot be
+ * read.
+ */
+export function imageOfLog(
+  log: MetadataLog,
+  from: MetadataImage,
+  platform: Pick<Platform, "clock" | "timers">,
+): Promise<MetadataImage> {
+  const startOffset = from.offset + 1 as Offset;
+  const endOffset = log.endOffset;
+  if (endOffset <= startOffset) return Promise.resolve(from);
+  const loader = new ImageLoader(from);
+  const read: MetadataLog["read"] = async (offset, options) => {
+    const bytes = await log.read(offset, options);
+    // An empty read means that the log was truncated meanwhile. This can happen because uncommitted records are read
+    // too.
+    if (bytes.length === 0) {
+      throw new DecodeError(`cannot read metadata log at ${offset}: it was truncated during the read`);
+    }
+    return bytes;
+  };
+  return new Promise((resolve, reject) => {
+    const reader = new CommitLog({
+      log: { read },
+      platform,
+      startOffset,
+      loader,
+      onBatch: (batch) => {
+        if (batch.lastOffset < endOffset - 1) return;
+        reader.close();
+        resolve(loader.image);
+      },
+      onFailure: reject,
+    });
+    reader.commit(endOffset);
+  });
 }

@@ -14,8 +14,7 @@ import { NetworkError, type NetworkErrorCode } from "../../common/platform/netwo
 import type { Platform, Timer } from "../../common/platform/platform.ts";
 import type { PausedMs } from "../../common/platform/time/pauses.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import type { Effect, EffectOf } from "../raft/effects.ts";
-import type { RaftEvent } from "../raft/events.ts";
+import type { Effect, EffectOf, RaftEvent } from "../raft/step.ts";
 import type {
   FetchSnapshotReply,
   RaftReply,
@@ -30,11 +29,10 @@ import { encodeControlRecord } from "./files/control_records.ts";
 import { ElectionLog } from "./election_log.ts";
 import { checkFetched, type FetchedBatches, type MetadataLog } from "./files/metadata_log.ts";
 import type { QuorumStateFile } from "./files/quorum_state_file.ts";
-import type { SnapshotDownload } from "./snapshots/snapshot_download.ts";
-import type { SnapshotContent } from "./snapshots/snapshot_files.ts";
+import type { SnapshotContent, SnapshotDownload } from "./snapshots/snapshot_files.ts";
 import { lostCommitsError, OtherHistoryError } from "./files/commit_mark.ts";
 import { HistoryCheck } from "./peers/history_check.ts";
-import type { PeerResponse } from "./peers/wire.ts";
+import type { PeerResponse } from "./peers/peer_requests.ts";
 
 /**
  * The network errors that suggest the peer's process has exited. The connection was either refused, or closed while a

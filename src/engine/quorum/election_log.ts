@@ -6,8 +6,7 @@
 
 import { type LeaderEpoch, NO_NODE, type NodeId } from "../../common/core/ids.ts";
 import type { Logger } from "../../common/core/logger.ts";
-import type { Effect, EffectOf } from "../raft/effects.ts";
-import type { RaftEvent } from "../raft/events.ts";
+import type { Effect, EffectOf, RaftEvent } from "../raft/step.ts";
 import type { VoteRequest } from "../raft/messages.ts";
 import type { Raft } from "../raft/raft.ts";
 import type { Role } from "../raft/types.ts";

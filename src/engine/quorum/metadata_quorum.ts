@@ -20,7 +20,7 @@ import { PauseClock } from "../../common/platform/time/pauses.ts";
 import type { RaftRequest, UpgradeKRaftVersionRequest } from "../raft/messages.ts";
 import type { Endpoint, OffsetAndEpoch, QuorumDescription, Role, Voter } from "../raft/types.ts";
 import { type AppendRefusal, Appends, type MakeRecords } from "./appends.ts";
-import { CommitLog, type CommittedBatch } from "./commit_log.ts";
+import { CommitLog, type CommittedBatch, imageOfLog } from "./commit_log.ts";
 import { checkCommitted, checkTruncation, CommitMark } from "./files/commit_mark.ts";
 import { type CompletedReply, Driver, type DriverListener, type DriverOptions } from "./driver.ts";
 import type { MetadataLog } from "./files/metadata_log.ts";
@@ -29,11 +29,9 @@ import type { QuorumOptions } from "./options.ts";
 import { PeerRequests } from "./peers/peer_requests.ts";
 import { QuorumStateFile } from "./files/quorum_state_file.ts";
 import { raftConfigOf } from "./raft_config.ts";
-import { SnapshotDownload } from "./snapshots/snapshot_download.ts";
-import type { SnapshotContent } from "./snapshots/snapshot_files.ts";
+import { type SnapshotContent, SnapshotDownload } from "./snapshots/snapshot_files.ts";
 import { imageOfSnapshot, loadNewestImage } from "./snapshots/snapshot_image.ts";
 import { Snapshotter } from "./snapshots/snapshotter.ts";
-import { imageOfLog } from "./whole_log.ts";
 
 /** Receives every committed metadata image, in order, together with the changes since the previous image. */
 export type ImageListener = (image: MetadataImage, change: MetadataChange) => void;

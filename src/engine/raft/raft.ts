@@ -35,19 +35,19 @@
  * The owner of the metadata applies only records below the high watermark. After `leaderReady`, it first applies the
  * log up to the high watermark of that step. It then acts as the active controller until the next `leaderChanged`.
  *
- * Inputs and outputs are in types.ts, messages.ts, events.ts and effects.ts. The state is in replica.ts. The rules are
- * in transitions.ts, election.ts, follower.ts, leader.ts, membership.ts and log_changes.ts.
+ * Inputs and outputs are in types.ts, messages.ts and step.ts. The state is in replica.ts. The rules of the roles are
+ * in transitions.ts, election.ts, follower.ts, leader.ts and membership.ts.
  */
 
 import { assert, unreachable } from "../../common/core/assert.ts";
 import { DETECTION } from "../../common/core/failure_detection.ts";
-import { type LeaderEpoch, NO_NODE, type NodeId, type Offset } from "../../common/core/ids.ts";
-import type { Effects } from "./effects.ts";
+import { type LeaderEpoch, NO_NODE, type NodeId, type Offset, offset } from "../../common/core/ids.ts";
+import type { Effects, EventOf, RaftEvent } from "./step.ts";
+import { BROKER_NOT_AVAILABLE, NONE, NOT_LEADER_OR_FOLLOWER } from "./messages.ts";
 import { electionDeadlineMs, handleVoteRequest, handleVoteResponse, pollElection } from "./rules/election.ts";
-import { BROKER_NOT_AVAILABLE, NONE } from "./error_codes.ts";
-import type { EventOf, RaftEvent } from "./events.ts";
 import {
   followerDeadlineMs,
+  followHighWatermark,
   handleBeginQuorumEpoch,
   handleEndQuorumEpoch,
   handleFetchResponse,
@@ -64,14 +64,13 @@ import {
   majorityHeardMs,
   pollLeader,
   pollResigned,
+  quorumDeadlineMs,
   resignedDeadlineMs,
 } from "./rules/leader.ts";
-import { handleLogReport, propose } from "./rules/log_changes.ts";
 import { handleChangeVoter } from "./rules/membership.ts";
-import { extendTimeouts } from "./rules/pauses.ts";
-import { describeQuorum } from "./state/progress.ts";
-import { Replica } from "./state/replica.ts";
 import { becomeFollower, becomeResigned, becomeUnattached } from "./rules/transitions.ts";
+import { describeQuorum, reindexProgress } from "./state/role_state.ts";
+import { Replica } from "./state/replica.ts";
 import type {
   Endpoint,
   LogSummary,
@@ -414,4 +413,90 @@ export class Raft {
     }
     replica.reply(token, { type: request.type, ...info, errorMessage: "This replica is shutting down." });
   }
+}
+
+// Changes to the log: raft requests them from its driver, and the driver reports the result.
+
+/**
+ * Asks the log to append the proposed records. Rejects them unless this replica is the leader in the epoch that the
+ * proposal names.
+ */
+function propose(replica: Replica, event: EventOf<"propose">): void {
+  assert(event.recordCount > 0, "a proposal has records");
+  if (replica.state.role !== "leader" || event.leaderEpoch !== replica.epoch) {
+    return replica.refuseProposal(event.token, NOT_LEADER_OR_FOLLOWER);
+  }
+  const baseOffset = replica.log.logEndOffset;
+  replica.pending = {
+    kind: "append",
+    source: "proposal",
+    endOffset: offset(baseOffset + event.recordCount),
+    epochStarts: [{ epoch: replica.epoch, startOffset: baseOffset }],
+    voterSets: [],
+    kraftVersions: [],
+    highWatermark: offset(-1),
+  };
+  replica.emit({ type: "appendProposal", token: event.token, baseOffset, leaderEpoch: replica.epoch });
+}
+
+/**
+ * Handles the result of the last append or snapshot installation. The driver, which does the disk I/O, reports that
+ * result.
+ */
+function handleLogReport(
+  replica: Replica,
+  event: EventOf<"appended" | "appendFailed" | "snapshotInstalled" | "snapshotRefused">,
+): void {
+  const pending = replica.pending;
+  replica.pending = null;
+  if (event.type === "appended") {
+    assert(
+      pending?.kind === "append" && event.endOffset === pending.endOffset,
+      "the append is the one asked for",
+    );
+    replica.log.appended(pending.epochStarts, pending.endOffset);
+    replica.voters.append(pending.voterSets, pending.kraftVersions);
+    if (pending.voterSets.length > 0) {
+      if (replica.state.role === "leader") reindexProgress(replica, replica.state);
+      replica.emit({ type: "votersChanged", voters: replica.voters.voters });
+    }
+    if (pending.highWatermark >= 0) followHighWatermark(replica, pending.highWatermark);
+  } else if (event.type === "appendFailed") {
+    assert(pending?.kind === "append", "no append was asked for");
+    // A leader resigns if its control records cannot be appended, because it cannot commit without them. A follower
+    // just fetches again.
+    if (pending.source === "control" && replica.state.role === "leader") becomeResigned(replica);
+    if (pending.source === "fetched") replica.peers.backOff(replica.leaderId, replica.nowMs);
+  } else {
+    assert(pending?.kind === "install", "no snapshot was to be installed");
+    if (event.type === "snapshotRefused") return replica.peers.backOff(replica.leaderId, replica.nowMs);
+    const { snapshotId } = pending;
+    replica.log.installSnapshot(snapshotId);
+    replica.voters.installSnapshot(event.voters, event.kraftVersion);
+    replica.emit({ type: "votersChanged", voters: replica.voters.voters });
+    replica.advanceHighWatermark(snapshotId.offset);
+  }
+}
+
+/**
+ * Postpones the running timeouts by the pauses since the last step. `totalMs` is the length of all pauses so far.
+ *
+ * A replica does not hold its own pauses against other nodes, because their messages may be waiting in its sockets.
+ * Without this rule, controllers that lack CPU time would replace each leader before it has become active.
+ *
+ * Only the timeouts that detect failures are extended. Held fetches and back-offs end on time, so that a slow replica
+ * does not become slower. A replica that runs normally notices a failed leader as soon as before.
+ */
+function extendTimeouts(replica: Replica, totalMs: number): void {
+  const pauseMs = totalMs - replica.pausedMs;
+  if (pauseMs <= 0) return;
+  replica.pausedMs = totalMs;
+  replica.peers.postpone(pauseMs);
+  replica.leaderHeardMs = Math.min(replica.nowMs, replica.leaderHeardMs + pauseMs);
+  const { state } = replica;
+  if (state.role === "follower") state.fetchDeadlineMs += pauseMs;
+  else if (state.role === "leader") {
+    const deadlineMs = quorumDeadlineMs(replica, state);
+    if (deadlineMs !== Infinity) state.leadsUntilMs = deadlineMs + pauseMs;
+  } else if (state.role !== "resigned") state.electionDeadlineMs += pauseMs;
 }

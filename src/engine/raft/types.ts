@@ -1,9 +1,16 @@
 /**
- * The types of the quorum: replicas, their persistent state, their log and their configuration. Events are in
- * events.ts, and effects are in effects.ts. Requests and responses are in messages.ts.
+ * The types of the quorum: replicas, their persistent state, their log and their configuration. Events and effects
+ * are in step.ts. Requests and responses are in messages.ts.
  */
 
-import { type LeaderEpoch, leaderEpoch, NO_NODE, type NodeId, type Offset, type Uuid } from "../../common/core/ids.ts";
+import {
+  type LeaderEpoch,
+  leaderEpoch,
+  NO_NODE,
+  type NodeId,
+  type Offset,
+  type Uuid,
+} from "../../common/core/ids.ts";
 
 /** The address at which a node accepts Raft requests. */
 export interface Endpoint {

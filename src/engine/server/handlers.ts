@@ -5,25 +5,30 @@
  */
 
 import { assert } from "../../common/core/assert.ts";
+import type { ByteReader, ByteWriter } from "../../common/core/bytes/bytes.ts";
+import type { Pending, SoonTask } from "../../common/core/work/later.ts";
 import type { Steps } from "../../common/core/work/steps.ts";
 import type { Address } from "../../common/platform/network/network.ts";
-import { refusalOf, type RequestError } from "../../common/protocol/refusals.ts";
+import { codecOf, isFlexible } from "../../common/protocol/codec.ts";
+import type { RequestError } from "../../common/protocol/error_codes.ts";
+import { apiVersions } from "../../common/protocol/messages/18_api_versions.ts";
 import type { Api, Decoded, Encodable } from "../../common/protocol/schema.ts";
-import type { VersionRange } from "../../common/protocol/versions.ts";
+import { inRange, type VersionRange } from "../../common/protocol/versions.ts";
 import type { Principal } from "../../common/security/principal.ts";
 import type { LoginGate } from "./access/login_gate.ts";
 import type { ConnectionActivity } from "./connection/connection_activity.ts";
 import type { Reserving, ResponseRoom } from "./limits/unsent_responses.ts";
+import { refusalOf, type Refusing } from "./refusals.ts";
 
 /** Sends unsolicited responses (server push). Only Sluice's own APIs have them. */
 export interface Pushes {
   /**
-   * Calls `task` when the code that runs now has ended and all earlier responses are written; never if the connection
+   * Runs `task` when the code that runs now has ended and all earlier responses are written; never if the connection
    * closes first. A connection keeps one such task at a time.
    */
-  whenWritten(task: () => void): void;
+  whenWritten(task: SoonTask): void;
   /** Encodes and writes a response of version 0 at once. Call it only from a task of {@link whenWritten}. */
-  push(handler: Handler, body: unknown): void;
+  push(api: Api, body: unknown): void;
 }
 
 /** The connection on which a request arrived. */
@@ -58,6 +63,8 @@ export interface ConnectionInfo {
   /** Only socket connections have it. */
   readonly pushes?: Pushes;
   readonly closed: boolean;
+  /** Whether the connection is closed, or the client has closed its sending side. Only socket connections have it. */
+  readonly hasEnded?: boolean;
   close(): void;
   /** Closes the connection after responding to the requests in progress. Only socket connections have this method. */
   drain?(): void;
@@ -106,8 +113,10 @@ export interface RequestContext extends Reserving {
   readonly receivedMs: number;
   /** The size of the request with its header; absent for a request that a broker makes up itself. */
   readonly requestBytes?: number;
-  /** Settles when the previous request of the connection has its response; absent if it has one already. */
-  readonly earlier?: Promise<unknown> | undefined;
+  /** The previous request of the connection; absent if it had its response when this one began. */
+  readonly earlier?: { answered(): Promise<void> } | undefined;
+  /** Set by a handler that waits only for the client's sake. It is told when {@link ConnectionInfo.hasEnded} is set. */
+  wait?: { onClientEnded(): void } | undefined;
   /** A handler that returns {@link NO_RESPONSE} despite an error leaves the error response here, for the log. */
   unsentResponse?: unknown;
   /** Set if a fault rule of a test broker makes the request, or a part of it, fail. */
@@ -127,8 +136,8 @@ export const NO_RESPONSE = Symbol("no response");
 type HandlerResult<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONSE;
 
 /**
- * Handles one request. Returns the response or a promise of it. A handler may also be a generator with such a result;
- * other requests run whenever it yields.
+ * Handles one request. Returns the response, or a `Later` or a promise of it. A handler may also be a generator with
+ * such a result; other requests run whenever it yields.
  *
  * The fields of the request stay valid, except for the record batches of a Produce request. These point into a reused
  * receive buffer, and become invalid:
@@ -138,7 +147,7 @@ type HandlerResult<A extends Api> = Encodable<A["response"]> | typeof NO_RESPONS
 export type Handle<A extends Api> = (
   request: Decoded<A["request"]>,
   context: RequestContext,
-) => HandlerResult<A> | Promise<HandlerResult<A>> | Steps<HandlerResult<A> | Promise<HandlerResult<A>>>;
+) => HandlerResult<A> | Pending<HandlerResult<A>> | Steps<HandlerResult<A> | Pending<HandlerResult<A>>>;
 
 /**
  * Says which requests may start while an earlier request of this API is still running on the same connection.
@@ -170,6 +179,7 @@ export interface Handler {
   readonly isOwn: boolean;
   /** Whether ApiVersions advertises the API now. It is served either way, for clients that have seen it earlier. */
   readonly isOffered?: (() => boolean) | undefined;
+  readonly refusal?: Refusing["refusal"];
   // deno-lint-ignore no-explicit-any -- each entry's own types are checked where it is made, in handler()
   readonly handle: (request: any, context: RequestContext) => any;
 }
@@ -177,39 +187,68 @@ export interface Handler {
 /** An authorization check for a whole API. Returns the error if the client is denied, otherwise null. */
 export type Guard = (context: RequestContext) => RequestError | null;
 
-/** Creates an entry of the handler table. `versions` defaults to all declared versions of the API. */
-export function handler<A extends Api>(
-  api: A,
-  handle: Handle<A>,
-  options: {
-    readonly versions?: VersionRange;
-    readonly advertisedMin?: number;
-    readonly overlap?: Overlap;
-    readonly isOwn?: boolean;
-    readonly isOffered?: () => boolean;
-    readonly needs?: Guard;
-  } = {},
-): Handler {
+export interface HandlerOptions<A extends Api> extends Refusing<A> {
+  /** All declared versions of the API by default. */
+  readonly versions?: VersionRange;
+  readonly advertisedMin?: number;
+  readonly overlap?: Overlap;
+  readonly isOwn?: boolean;
+  readonly isOffered?: (() => boolean) | undefined;
+  readonly needs?: Guard | undefined;
+}
+
+/** Creates an entry of the handler table. */
+export function handler<A extends Api>(api: A, handle: Handle<A>, options: HandlerOptions<A> = {}): Handler {
   const versions = options.versions ?? api.request.versions;
   assert(
     versions.min >= api.request.versions.min && versions.max <= api.request.versions.max,
     `${api.name} is declared for versions ${api.request.versions.min}-${api.request.versions.max}`,
   );
   const { advertisedMin = versions.min, overlap = "none", isOwn = false, isOffered, needs } = options;
-  const guardedHandle = needs === undefined ? handle : guarded(api, needs, handle);
-  return { api, versions, advertisedMin, overlap, isOwn, isOffered, handle: guardedHandle };
+  const guardedHandle = needs === undefined ? handle : guarded(options, needs, handle);
+  const refusal = options.refusal as Handler["refusal"];
+  return { api, versions, advertisedMin, overlap, isOwn, isOffered, refusal, handle: guardedHandle };
 }
 
-function guarded<A extends Api>(api: A, needs: Guard, handle: Handle<A>): Handle<A> {
+function guarded<A extends Api>(declared: Refusing<A>, needs: Guard, handle: Handle<A>): Handle<A> {
   return (request, context) => {
     const refusal = needs(context);
-    return refusal === null ? handle(request, context) : refusalOf(api, request, refusal);
+    return refusal === null ? handle(request, context) : refusalOf(declared, request, refusal);
+  };
+}
+
+/** One version of a handler's API, with everything that is the same for all its requests. */
+export interface Route {
+  readonly handler: Handler;
+  readonly version: number;
+  /** Whether the headers end in tagged fields. */
+  readonly hasRequestTags: boolean;
+  readonly hasResponseTags: boolean;
+  /** After SaslHandshake v0 (KIP-43), clients send tokens without a header, and the response is a raw token too. */
+  readonly isRaw: boolean;
+  readonly decode: (reader: ByteReader) => unknown;
+  readonly encode: (writer: ByteWriter, response: unknown) => void;
+}
+
+function routeOf(handler: Handler, version: number): Route {
+  const { key, request, response } = handler.api;
+  return {
+    handler,
+    version,
+    hasRequestTags: isFlexible(request, version),
+    // ApiVersions keeps header v0, so that any client can read it.
+    hasResponseTags: isFlexible(response, version) && key !== apiVersions.key,
+    isRaw: false,
+    decode: codecOf(request, version).decode,
+    encode: codecOf(response, version).encode as Route["encode"],
   };
 }
 
 /** The APIs that one listener serves, by key. */
 export class HandlerTable {
   readonly #byKey: (Handler | undefined)[] = [];
+  /** The routes that have been used, by API key and version. */
+  readonly #routes = new Map<number, Route>();
 
   constructor(handlers: Iterable<Handler>) {
     for (const one of handlers) {
@@ -220,6 +259,17 @@ export class HandlerTable {
 
   get(apiKey: number): Handler | undefined {
     return this.#byKey[apiKey];
+  }
+
+  /** Returns undefined for an API or a version that is not served. */
+  route(apiKey: number, version: number): Route | undefined {
+    const id = apiKey << 16 | version & 0xffff;
+    let route = this.#routes.get(id);
+    if (route !== undefined) return route;
+    const handler = this.get(apiKey);
+    if (handler === undefined || !inRange(version, handler.versions)) return undefined;
+    this.#routes.set(id, route = routeOf(handler, version));
+    return route;
   }
 
   /** All entries in the order of their keys. */

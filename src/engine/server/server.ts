@@ -7,36 +7,44 @@
 import { assert } from "../../common/core/assert.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import { type Logger, silentLogger } from "../../common/core/logger.ts";
-import { perSecond, WarningLimiter } from "../../common/core/warning_limiter.ts";
+import { perSecond, WarningLimiter, type WarningLimiterParts } from "../../common/core/warning_limiter.ts";
 import { TurnGate } from "../../common/core/work/turn_gate.ts";
-import type { Address, Connection, Listener, ListenOptions, Network } from "../../common/platform/network/network.ts";
+import type {
+  Address,
+  Connection,
+  Listener,
+  ListenOptions,
+  Network,
+} from "../../common/platform/network/network.ts";
 import type { Clock, Random, Timer, Timers } from "../../common/platform/platform.ts";
 import { every } from "../../common/platform/time/repeater.ts";
 import { Retries } from "../../common/platform/time/retries.ts";
 import { type Principal, principalText } from "../../common/security/principal.ts";
 import type { VerifyNodeClaim } from "./access/node_claim.ts";
 import type { AcceptRate } from "./limits/accept_rate.ts";
-import {
-  type Admission,
-  type AdmissionLimits,
-  admissionOf,
-  connectionToReplace,
-  IDENTIFICATION_TIMEOUT_MS,
-} from "./limits/admission.ts";
 import { BufferPool } from "./connection/buffer_pool.ts";
 import type { ConnectionQuota } from "./limits/connection_quota.ts";
 import { type ConnectionShared, ServerConnection } from "./connection/connection.ts";
 import { FairTurns } from "./connection/fair_turns.ts";
 import type { NameCertificate } from "./access/handshake.ts";
 import type { ListenerLogin } from "./access/login_gate.ts";
-import type { HandlerTable } from "./handlers.ts";
+import { handler, HandlerTable } from "./handlers.ts";
 import { RequestMemory } from "./limits/request_memory.ts";
 import { ServerStats } from "./stats.ts";
 import { UnsentResponses } from "./limits/unsent_responses.ts";
-import { isApiVersions, unavailableApis } from "./shared_apis/unavailable.ts";
-import { OpenConnectionsLog } from "./request_log/open_connections_log.ts";
 import { RequestLog } from "./request_log/request_log.ts";
 import type { SubjectOptions } from "../../common/protocol/message_subjects.ts";
+import { canonicalHost } from "../../common/security/acl/hosts.ts";
+import type { HeldConnection, UserAccount } from "./user_accounts.ts";
+import { EventLog } from "../../common/core/event_log.ts";
+import {
+  MANY_CONNECTIONS_ADVICE,
+  MANY_OPEN_CONNECTIONS,
+} from "../../common/protocol/own/list_connections.ts";
+import { clientFieldsOf, clientKeyOf, isSluiceClient } from "./connection/connection_activity.ts";
+import type { ByteReader } from "../../common/core/bytes/bytes.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { apiVersions } from "../../common/protocol/messages/18_api_versions.ts";
 
 /** The limits on client connections and requests, from Kafka's configs. */
 export interface ServerLimits extends AdmissionLimits {
@@ -454,4 +462,159 @@ export class Server {
       }
     });
   }
+}
+
+// Decides which connections a server accepts after it has reached its connection limits.
+//
+// Other brokers must still be able to connect, or their replicas would fall out of sync. So must a user who has fewer
+// connections than another. But only its requests show whose a connection is. So the server accepts a few extra
+// connections, and then keeps those of brokers and those that can replace a connection of the user who has the most.
+
+/** The number of extra connections, beyond the limits, that may wait to be identified. */
+const MAX_EXTRA = 64;
+/**
+ * A connection that was accepted beyond the connection limits must be identified within this time, in
+ * milliseconds.
+ */
+const IDENTIFICATION_TIMEOUT_MS = 2_000;
+
+/** The current limits on the number of connections. */
+interface AdmissionLimits {
+  readonly maxConnections: number;
+  readonly maxConnectionsPerIp: number;
+  /** `max.connections` of one listener; unlimited by default. */
+  readonly maxConnectionsOf?: (listener: string) => number;
+  /** `max.connections.per.ip.overrides` by address, in the form of {@link canonicalHost}. */
+  readonly perIpOverrides?: ReadonlyMap<string, number>;
+}
+
+type Admission =
+  | { readonly kind: "any" }
+  /** The connection is accepted only if it comes from a broker. `limit` names the config that is exceeded. */
+  | { readonly kind: "broker"; readonly limit: string }
+  /** As "broker", but the connection may also replace another user's connection to `listener`, or to any if null. */
+  | { readonly kind: "replacing"; readonly limit: string; readonly listener: string | null }
+  | { readonly kind: "none"; readonly limit: string };
+
+/** A new connection, with the current connection counts. The counts include the new connection. */
+interface NewConnection {
+  readonly ip: string;
+  readonly listener: string;
+  /** The number of connections from the same IP address as the new connection. */
+  readonly fromIp: number;
+  /** The number of connections to the same listener, including the new connection. */
+  readonly overListener: number;
+  readonly count: number;
+}
+
+/** Decides whether a new connection is accepted, accepted on a condition, or rejected. */
+export function admissionOf(limits: AdmissionLimits, one: NewConnection): Admission {
+  const perIp = limits.perIpOverrides?.get(canonicalHost(one.ip)) ?? limits.maxConnectionsPerIp;
+  const excess = {
+    "max.connections.per.ip": one.fromIp - perIp,
+    [`listener.name.${one.listener.toLowerCase()}.max.connections`]: one.overListener -
+      (limits.maxConnectionsOf?.(one.listener) ?? Infinity),
+    "max.connections": one.count - limits.maxConnections,
+  };
+  const beyond = Math.max(...Object.values(excess));
+  if (beyond <= 0) return { kind: "any" };
+  const limit = Object.keys(excess).find((name) => excess[name]! > 0)!;
+  if (beyond > MAX_EXTRA) return { kind: "none", limit };
+  if (one.fromIp > perIp) return { kind: "broker", limit };
+  return { kind: "replacing", limit, listener: limit === "max.connections" ? null : one.listener };
+}
+
+/**
+ * Returns the connection that gives way to a new connection of `user`: of the user who has the most, the one that has
+ * been idle longest. Returns undefined if that would leave its user with fewer connections than `user`.
+ */
+function connectionToReplace(
+  accounts: Iterable<UserAccount>,
+  { user, counts }: { readonly user: string; counts(connection: HeldConnection): boolean },
+): HeldConnection | undefined {
+  let own = 0;
+  let most: HeldConnection[] = [];
+  for (const account of accounts) {
+    if (account.user !== user && account.connections.size <= most.length) continue;
+    const held = [...account.connections].filter(counts);
+    if (account.user === user) own = held.length;
+    else if (held.length > most.length) most = held;
+  }
+  if (most.length < own + 2) return undefined;
+  const activeMs = ({ idle, lastActiveMs }: HeldConnection) => idle ? lastActiveMs : Infinity;
+  return most.reduce((oldest, one) => activeMs(one) < activeMs(oldest) ? one : oldest);
+}
+
+/** A client id is known only after the first request. The delay also limits how often the connections are counted. */
+const COUNT_DELAY_MS = 3_000;
+
+interface OpenConnectionsLogParts extends WarningLimiterParts {
+  readonly timers: Pick<Timers, "after">;
+  readonly openConnections: () => Iterable<Pick<ServerConnection, "activity" | "remote">>;
+}
+
+/** Logs the clients that keep many connections open, as an application does that never closes its producers. */
+class OpenConnectionsLog {
+  readonly #parts: OpenConnectionsLogParts;
+  readonly #events: EventLog;
+  /** The count in the last line about each client. The next line follows when the count has doubled. */
+  #logged = new Map<string, number>();
+  #timer: Timer | null = null;
+
+  constructor(parts: OpenConnectionsLogParts) {
+    this.#parts = parts;
+    this.#events = new EventLog(parts);
+  }
+
+  /** `fromHost` is the number of open connections from the host of the new one. */
+  onOpened(fromHost: number): void {
+    if (fromHost < MANY_OPEN_CONNECTIONS) return;
+    this.#timer ??= this.#parts.timers.after(COUNT_DELAY_MS, () => this.#count());
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+  }
+
+  #count(): void {
+    this.#timer = null;
+    const named = [...this.#parts.openConnections()].filter((one) =>
+      one.activity.clientId !== null && !isSluiceClient(one)
+    );
+    const before = this.#logged;
+    this.#logged = new Map();
+    for (const [key, same] of Map.groupBy(named, clientKeyOf)) {
+      if (same.length < MANY_OPEN_CONNECTIONS) continue;
+      const logged = before.get(key) ?? 0;
+      const hasDoubled = same.length >= 2 * logged;
+      this.#logged.set(key, hasDoubled ? same.length : logged);
+      if (!hasDoubled) continue;
+      this.#events.info("a client has many open connections", {
+        ...clientFieldsOf(same[0]!),
+        connections: same.length,
+        reason: MANY_CONNECTIONS_ADVICE,
+      }, { subject: key });
+    }
+  }
+}
+
+// The only API of a listener whose node cannot serve yet: ApiVersions, which tells the reason.
+
+/**
+ * Kafka's response has no field for a reason, and some clients take an error code in it for a very old broker. So only
+ * a client that asks for the reason gets a response. The others get no response, and wait until they time out or the
+ * server closes the connection.
+ */
+function unavailableApis(unavailableReason: string): HandlerTable {
+  const response = { errorCode: ErrorCode.BROKER_NOT_AVAILABLE, apiKeys: [], unavailableReason };
+  return new HandlerTable([
+    handler(apiVersions, ({ acceptsReason }) => acceptsReason ? response : new Promise<never>(() => {})),
+  ]);
+}
+
+function isApiVersions(frame: ByteReader): boolean {
+  const { position } = frame;
+  const apiKey = frame.readInt16();
+  frame.position = position;
+  return apiKey === apiVersions.key;
 }

@@ -27,9 +27,8 @@ import { LOG, type TieredPartition } from "./catalogue/object_keys.ts";
 import { CorruptObjectError, type ObjectStore, StoreError } from "./store/object_store.ts";
 import { storeWarning } from "./store/store_warnings.ts";
 import type { ReadMemory } from "./read/read_memory.ts";
-import { recordLoss } from "./repair/accepted_loss.ts";
-import { StoreCorruption, type TierState } from "./repair/store_corruption.ts";
-import { copyNextSegment, uncopiedSegments } from "./segment_copier.ts";
+import { recordLoss, StoreCorruption, type TierState } from "./repair/store_corruption.ts";
+import { copyNextSegment, uncopiedSegments } from "./segment_copy.ts";
 import type { SegmentEntry } from "./catalogue/segment_manifest.ts";
 import {
   ANY_LINEAGE,

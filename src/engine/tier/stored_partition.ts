@@ -4,7 +4,7 @@ import type { OffsetRange } from "../log/offset_range.ts";
 import type { Uuid } from "../../common/core/ids.ts";
 import { mergeDiscards, readDiscards, startOfMarkers, withoutDiscarded } from "./history/discards.ts";
 import type { History } from "./history/history.ts";
-import { isCutShort } from "./catalogue/listed_segments.ts";
+import { isCutShort, type Manifests, readManifests } from "./catalogue/listed_segments.ts";
 import {
   baseOffsetOf,
   LOG,
@@ -17,7 +17,6 @@ import {
 } from "./catalogue/object_keys.ts";
 import type { ObjectStore, StoredObject } from "./store/object_store.ts";
 import { classifyObjects, type PartitionObjects } from "./catalogue/partition_objects.ts";
-import { type Manifests, readManifests } from "./catalogue/read_manifests.ts";
 import type { SegmentEntry, TieredSegment } from "./catalogue/segment_manifest.ts";
 import { isLedByKafka, readSummary } from "./catalogue/segment_summary.ts";
 import { ANY_LINEAGE, gapsIn, type SegmentInForce, segmentsInForce } from "./catalogue/segments_in_force.ts";

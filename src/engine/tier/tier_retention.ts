@@ -5,7 +5,7 @@
 
 import { sum } from "../../common/core/collections/lists.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
-import { newestMs, type RetentionLimit } from "../log/retention/retention.ts";
+import { limitsInForce, newestMs, type RetentionLimit } from "../log/retention/retention.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
 import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
@@ -15,7 +15,9 @@ export async function retainedFrom(
   stored: readonly SegmentInForce[],
   clock: RetentionClock,
 ): Promise<{ readonly offset: number; readonly limit: RetentionLimit }> {
-  const { retentionMs, retentionBytes } = log.config.tier ?? { retentionMs: -1, retentionBytes: -1 };
+  const { tier, restoredMs } = log.config;
+  const limits = tier ?? { retentionMs: -1, retentionBytes: -1 };
+  const { retentionMs, retentionBytes } = limitsInForce(limits, { restoredMs, clock });
   const limitMs = retentionMs < 0 ? -Infinity : clock.limitMs(retentionMs);
   const pieces = [...segmentsOf(log, stored)];
   let surplusBytes = retentionBytes < 0 ? -1 : sum(pieces.map((one) => one.sizeBytes)) - retentionBytes;

@@ -22,9 +22,15 @@ import type { Ready } from "../ready.ts";
 import { type Host, wantedCores } from "./core_count.ts";
 import { Member, shownAddresses } from "./member.ts";
 import { otherCores, removeData } from "./member_data.ts";
-import { firstSettings, httpWish, listenerSettings, otherSettings, withSettings } from "./member_settings.ts";
+import {
+  firstSettings,
+  httpWish,
+  listenerSettings,
+  otherSettings,
+  Ports,
+  withSettings,
+} from "./member_settings.ts";
 import type { MemberStatus } from "./member_status.ts";
-import { Ports } from "./ports.ts";
 import { routesTo } from "./routes.ts";
 
 /** The dependencies for running several brokers. */

@@ -9,14 +9,19 @@ import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import type { Logger } from "../../common/core/logger.ts";
 import { formatAddress } from "../../common/platform/network/address.ts";
-import type { Platform } from "../../common/platform/platform.ts";
+import type { Platform, Timer } from "../../common/platform/platform.ts";
 import type { ChildProcess, Process } from "../../common/platform/process.ts";
-import { type ChildEnd, type SupervisedChild, Supervisor, withOutput } from "../../common/platform/supervisor.ts";
+import {
+  type ChildEnd,
+  type SupervisedChild,
+  Supervisor,
+  withOutput,
+} from "../../common/platform/supervisor.ts";
+import { every } from "../../common/platform/time/repeater.ts";
 import { type Ready, readyIn } from "../ready.ts";
-import { APPLIED, LEFT, PONG, type SupervisorCommand } from "./supervised_broker.ts";
 import { MEMBER_VARIABLE, type MemberPlace } from "./member_settings.ts";
 import type { MemberState } from "./member_status.ts";
-import { Watchdog } from "./watchdog.ts";
+import { APPLIED, LEFT, PONG, type SupervisorCommand } from "./supervised_broker.ts";
 
 /** The exit code of a broker with invalid configs. It also stands for a broker that was not started for that reason. */
 const INVALID_CONFIGS = 2;
@@ -240,4 +245,41 @@ export class Member {
 /** Formats a broker's listener addresses for the log. */
 export function shownAddresses({ listeners }: Ready): string {
   return Object.values(listeners).map(formatAddress).join();
+}
+
+// Notices a broker process that runs but does not respond. It counts its own checks instead of reading a clock, so a
+// pause of the whole machine is not blamed on the broker.
+
+const INTERVAL_MS = 2_000;
+/** Together these checks take about as long as the session of a broker, after which the controller fences it. */
+const MAX_MISSES = 5;
+
+interface Watched {
+  ping(): void;
+  onChange(isHung: boolean): void;
+}
+
+class Watchdog {
+  readonly #watched: Watched;
+  readonly #timer: Timer;
+  /** The number of checks since the last response. Only the first of them sends a ping. */
+  #checks = 0;
+
+  constructor(platform: Pick<Platform, "clock" | "timers">, watched: Watched) {
+    this.#watched = watched;
+    this.#timer = every(platform, INTERVAL_MS, () => {
+      const misses = this.#checks++;
+      if (misses === 0) watched.ping();
+      if (misses === MAX_MISSES) watched.onChange(true);
+    });
+  }
+
+  onResponse(): void {
+    if (this.#checks > MAX_MISSES) this.#watched.onChange(false);
+    this.#checks = 0;
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+  }
 }

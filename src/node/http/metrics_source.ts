@@ -5,31 +5,38 @@
 
 import { brokerMetrics, viewOf } from "../../engine/broker/metrics/catalog.ts";
 import { groupMetrics, partitionMetrics } from "../../engine/broker/metrics/partition_catalog.ts";
-import type { Metric, Reading } from "../../common/metrics/catalog.ts";
-import { BrokerCounters } from "../../common/metrics/traffic.ts";
+import { sum } from "../../common/core/collections/lists.ts";
 import type { HttpCounters } from "../../tools/http/gate.ts";
+import type { MetadataChange } from "../../common/metadata/change.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
+import type { Metric, Reading } from "../../common/metrics/catalog.ts";
+import { Histogram } from "../../common/metrics/histogram.ts";
+import type { PartitionTotals } from "../../common/metrics/partition_totals.ts";
 import type {
+  ApiSample,
   CertificateSample,
   ClientSample,
+  ConnectionSample,
   ControllerSample,
   DiskSample,
   GossipSample,
   GroupSample,
+  HistogramSample,
   MetricsSource,
   PartitionSample,
   ProcessSample,
   QuorumSample,
+  RequestPhase,
 } from "../../common/metrics/samples.ts";
-import type { PartitionTotals } from "../../common/metrics/partition_totals.ts";
-import type { MetadataChange } from "../../common/metadata/change.ts";
-import type { MetadataImage } from "../../common/metadata/image.ts";
-import type { Clock } from "../../common/platform/platform.ts";
-import { sum } from "../../common/core/collections/lists.ts";
 import { SERVER_ERRORS, THRESHOLDS } from "../../common/metrics/thresholds.ts";
+import { BrokerCounters } from "../../common/metrics/traffic.ts";
+import type { Clock, Timer, Timers } from "../../common/platform/platform.ts";
+import { every } from "../../common/platform/time/repeater.ts";
+import { errorInfo } from "../../common/protocol/error_codes.ts";
+import type { Server } from "../../engine/server/server.ts";
+import type { ApiStats } from "../../engine/server/stats.ts";
 import { countAbove, type EventCounts } from "./findings/trends.ts";
-import type { LoopDelay } from "./loop_delay.ts";
 import type { ShownNode } from "./parts.ts";
-import { apiSamples, connectionSample } from "./request_samples.ts";
 
 const RECOVERING = 1;
 
@@ -268,4 +275,118 @@ function countCluster(image: MetadataImage): ControllerSample {
     }
   }
   return counts;
+}
+
+// The request statistics of a node, over all its servers.
+
+/** One sample for each API that was used. */
+function apiSamples(servers: readonly Server[]): ApiSample[] {
+  const byName = new Map<string, ApiSample>();
+  for (const { stats } of servers) {
+    for (const api of stats.apis()) {
+      const sample = sampleOf(api);
+      const known = byName.get(sample.name);
+      byName.set(sample.name, known === undefined ? sample : sumOf(known, sample));
+    }
+  }
+  return [...byName.values()];
+}
+
+function connectionSample(servers: readonly Server[]): ConnectionSample {
+  const sum = { open: 0, opened: 0, refused: 0, protocolErrors: 0, logins: 0, failedLogins: 0 };
+  for (const { stats } of servers) {
+    sum.open += stats.connectionsOpen;
+    sum.opened += stats.connectionsOpened;
+    sum.refused += stats.connectionsRefused;
+    sum.protocolErrors += stats.protocolErrors;
+    sum.logins += stats.loginsAccepted;
+    sum.failedLogins += stats.loginsRefused;
+  }
+  return sum;
+}
+
+function sampleOf(stats: ApiStats): ApiSample {
+  const { api, requests, requestBytes, responseBytes, total } = stats;
+  return {
+    name: api.name,
+    requests,
+    requestBytes,
+    responseBytes,
+    total,
+    phases: {
+      queue: stats.queue,
+      local: stats.local,
+      remote: stats.remote,
+      response_queue: stats.responseQueue,
+      send: stats.send,
+    },
+    errors: new Map([...stats.errors].map(([code, count]) => [errorInfo(code).name, count])),
+  };
+}
+
+function sumOf(a: ApiSample, b: ApiSample): ApiSample {
+  const errors = new Map(a.errors);
+  for (const [name, count] of b.errors) errors.set(name, (errors.get(name) ?? 0) + count);
+  const phase = (name: RequestPhase) => sumOfHistograms(a.phases[name], b.phases[name]);
+  return {
+    name: a.name,
+    requests: a.requests + b.requests,
+    requestBytes: a.requestBytes + b.requestBytes,
+    responseBytes: a.responseBytes + b.responseBytes,
+    total: sumOfHistograms(a.total, b.total),
+    phases: {
+      queue: phase("queue"),
+      local: phase("local"),
+      remote: phase("remote"),
+      response_queue: phase("response_queue"),
+      send: phase("send"),
+    },
+    errors,
+  };
+}
+
+function sumOfHistograms(a: HistogramSample, b: HistogramSample): HistogramSample {
+  const counts = Float64Array.from(a.counts, (count, index) => count + b.counts[index]!);
+  return { boundsMs: a.boundsMs, counts, sumMs: a.sumMs + b.sumMs };
+}
+
+// Measures the event loop delay: how late a timer fires. Each delay is attributed to the work that blocked the loop, or
+// to "unknown" if no component recorded that work.
+
+const PERIOD_MS = 250;
+
+export class LoopDelay {
+  readonly histogram = new Histogram();
+  /** The longest delay since the last call of `takeMaxMs`. */
+  #maxMs = 0;
+  readonly #timer: Timer;
+  readonly #parts: { readonly clock: Clock; readonly timers: Timers };
+
+  constructor(parts: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#parts = parts;
+    const { clock, timers } = parts;
+    this.#timer = every(parts, PERIOD_MS, (delayMs) => {
+      const nowMs = clock.monotonicMs();
+      timers.turns?.explain(nowMs - delayMs, nowMs);
+      this.histogram.observe(delayMs);
+      this.#maxMs = Math.max(this.#maxMs, delayMs);
+    });
+  }
+
+  /** Returns the longest delay since the last call, and resets it. */
+  takeMaxMs(): number {
+    const maxMs = this.#maxMs;
+    this.#maxMs = 0;
+    return maxMs;
+  }
+
+  /** For each kind of work, returns the longest time that it has recently blocked the event loop, in milliseconds. */
+  longestTurns(): ReadonlyMap<string, number> {
+    const { clock, timers } = this.#parts;
+    return timers.turns?.longest(clock.monotonicMs()) ?? new Map();
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+  }
 }

@@ -5,20 +5,29 @@
  */
 
 import type { NextTimestamp } from "../../tools/admin/groups/next_timestamp.ts";
-import type { UnreadRange } from "../../engine/broker/metrics/broker_metrics.ts";
+import type { RemoteEnd, UnreadRange } from "../../engine/broker/metrics/broker_metrics.ts";
+import { EndOffsetHistory, type Followed } from "../../engine/broker/metrics/end_offset_history.ts";
+import type { Cluster } from "../../client/cluster.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import type { Uuid } from "../../common/core/ids.ts";
+import type { Logger } from "../../common/core/logger.ts";
 import { LimitedRuns } from "../../common/core/work/limited_runs.ts";
-import type { RemoteEndsParts } from "./remote_ends.ts";
+import type { Clock } from "../../common/platform/platform.ts";
 
 const READS_PER_LOOK = 20;
 /** Beyond these, a scrape reads one timestamp for each group that has no estimate. */
 const READS_PER_SCRAPE = 100;
 const READS_AT_ONCE = 8;
 /** A timestamp is forgotten if nobody has asked for it for this many milliseconds. */
-const UNUSED_MS = 120_000;
+const UNUSED_TIMESTAMP_MS = 120_000;
 /** A read that has failed, as during an outage of remote storage, is repeated after this many milliseconds. */
 const RETRY_MS = 15_000;
+
+interface LagSources {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly cluster: () => Cluster;
+}
 
 /** One partition of one group. */
 interface Entry {
@@ -39,14 +48,14 @@ function isDue({ place, read, askedMs }: Entry): boolean {
 }
 
 export class NextTimestamps {
-  readonly #parts: RemoteEndsParts;
+  readonly #parts: LagSources;
   readonly #entries = new Map<string, Entry>();
   /** The entries to read. The offset that has stood still longest is first, so that busy groups hide no stuck one. */
   readonly #due = new Set<Entry>();
   #sweptMs = 0;
   #reading: Promise<void> | null = null;
 
-  constructor(parts: RemoteEndsParts) {
+  constructor(parts: LagSources) {
     this.#parts = parts;
   }
 
@@ -67,16 +76,16 @@ export class NextTimestamps {
     if (read.offset === place.offset) return read.timestamp;
     // A group that keeps committing can outrun the reads. Its last measured lag stands in until the next read.
     const elapsedMs = nowMs - read.atMs;
-    return place.hasEstimate || elapsedMs > UNUSED_MS ? null : read.timestamp + elapsedMs;
+    return place.hasEstimate || elapsedMs > UNUSED_TIMESTAMP_MS ? null : read.timestamp + elapsedMs;
   }
 
   /** Reads some of the missing timestamps. Call this method about once a second. */
   look(): void {
     const nowMs = this.#parts.clock.monotonicMs();
-    if (nowMs - this.#sweptMs > UNUSED_MS) {
+    if (nowMs - this.#sweptMs > UNUSED_TIMESTAMP_MS) {
       this.#sweptMs = nowMs;
       for (const [key, entry] of this.#entries) {
-        if (nowMs - entry.askedMs <= UNUSED_MS) continue;
+        if (nowMs - entry.askedMs <= UNUSED_TIMESTAMP_MS) continue;
         this.#entries.delete(key);
         this.#due.delete(entry);
       }
@@ -132,4 +141,105 @@ function mostUrgent(missing: readonly Entry[]): Entry[] {
     (all) => all.reduce((most, one) => lagOf(one) > lagOf(most) ? one : most),
   );
   return [...new Set([...largest, ...missing.slice(0, READS_PER_SCRAPE)])];
+}
+
+// Fetches the end offsets of partitions whose offsets this broker does not know, to compute consumer lag. The
+// partition leaders are queried only while somebody is viewing the lag.
+
+const INTERVAL_MS = 5_000;
+/** A partition's end offset is no longer refreshed if nobody has viewed its lag for this many milliseconds. */
+const UNUSED_END_MS = 120_000;
+
+class TrackedPartition implements Followed, RemoteEnd {
+  readonly topic: string;
+  readonly partition: number;
+  /** -1 while not known. */
+  highWatermark = -1;
+  startOffset = 0;
+  usedMs = 0;
+  wasQueried = false;
+  readonly #history: EndOffsetHistory;
+
+  constructor(topic: string, partition: number, history: EndOffsetHistory) {
+    this.topic = topic;
+    this.partition = partition;
+    this.#history = history;
+  }
+
+  readableSince(offset: number): number | null {
+    return this.#history.readableSince(this, offset) ?? this.#history.startMs(this);
+  }
+
+  predatesHistory(offset: number): boolean {
+    return this.#history.readableSince(this, offset) === null;
+  }
+}
+
+export class RemoteEnds {
+  readonly #parts: LagSources;
+  readonly #wanted = new Map<string, TrackedPartition>();
+  readonly #history: EndOffsetHistory;
+  #refreshedMs = -Infinity;
+  #refreshing: Promise<void> | null = null;
+
+  constructor(parts: LagSources) {
+    this.#parts = parts;
+    this.#history = new EndOffsetHistory(parts.clock.wallMs());
+  }
+
+  /**
+   * Returns the last known end offset of a partition, and registers the partition for periodic refresh. Returns
+   * undefined until the offset is known.
+   */
+  find(topic: string, partition: number): RemoteEnd | undefined {
+    const key = `${topic}/${partition}`;
+    let wanted = this.#wanted.get(key);
+    if (wanted === undefined) {
+      wanted = new TrackedPartition(topic, partition, this.#history);
+      this.#wanted.set(key, wanted);
+      this.#refreshedMs = -Infinity;
+    }
+    wanted.usedMs = this.#parts.clock.monotonicMs();
+    return wanted.highWatermark < 0 ? undefined : wanted;
+  }
+
+  /** Refreshes the end offsets if the refresh interval has passed. Call this method about once a second. */
+  look(): void {
+    const nowMs = this.#parts.clock.monotonicMs();
+    if (this.#refreshing !== null || this.#wanted.size === 0 || nowMs - this.#refreshedMs < INTERVAL_MS) {
+      return;
+    }
+    for (const [key, { usedMs }] of this.#wanted) {
+      if (nowMs - usedMs > UNUSED_END_MS) this.#wanted.delete(key);
+    }
+    this.#refreshedMs = nowMs;
+    this.#refreshing = this.#refreshAll().finally(() => this.#refreshing = null);
+  }
+
+  /** Queries the partitions that have never been queried; null if there are none. */
+  readMissing(): Promise<void> | null {
+    if ([...this.#wanted.values()].every(({ wasQueried }) => wasQueried)) return null;
+    return Promise.resolve(this.#refreshing).then(async () => {
+      this.look();
+      await this.#refreshing;
+    });
+  }
+
+  async #refreshAll(): Promise<void> {
+    const wanted = [...this.#wanted.values()];
+    const listBounds = async () =>
+      (await import("../../client/group/lag.ts")).boundsOf(this.#parts.cluster(), wanted);
+    const boundsAt = await listBounds().catch((error) => {
+      this.#parts.logger.debug("failed to list the end offsets of partitions", { reason: messageOf(error) });
+      return () => undefined;
+    });
+    for (const one of wanted) {
+      const { start = 0, end = -1 } = boundsAt(one) ?? {};
+      one.startOffset = start;
+      one.highWatermark = end;
+      one.wasQueried = true;
+    }
+    const known = wanted.filter((one) => one.highWatermark >= 0);
+    this.#history.look(known, this.#parts.clock.wallMs());
+  }
 }

@@ -10,40 +10,38 @@
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerConfig } from "../../common/config/broker_config.ts";
 import { messageOf } from "../../common/core/errors.ts";
-import { lazily } from "../../common/core/work/lazily.ts";
 import { VERSION } from "../../common/core/version.ts";
+import { lazily } from "../../common/core/work/lazily.ts";
 import { TurnGate } from "../../common/core/work/turn_gate.ts";
 import type { HttpContext } from "../../tools/http/context.ts";
-import { OriginCheck } from "../../tools/http/origin/origin_check.ts";
-import { pathOf } from "../../tools/http/origin/url.ts";
-import { hostNames } from "../../tools/http/origin/host_names.ts";
 import { gateOf, HttpCounters } from "../../tools/http/gate.ts";
-import { httpAddress, listenHttp, logKafkaClients } from "../../tools/http/listen.ts";
 import { jsonResponse } from "../../tools/http/json.ts";
+import { httpAddress, listenHttp, logKafkaClients } from "../../tools/http/listen.ts";
 import { HttpLoad, limitsOf } from "../../tools/http/load.ts";
 import { loadApp } from "../../tools/http/load_app.ts";
+import { hostNames } from "../../tools/http/origin/host_names.ts";
+import { OriginCheck } from "../../tools/http/origin/origin_check.ts";
+import { pathOf } from "../../tools/http/origin/url.ts";
 import { registryOnly } from "../../tools/http/registry/listeners.ts";
+import type { Disk } from "../../common/platform/disk.ts";
+import type { HttpHandler, HttpRequestInfo, HttpServer } from "../../common/platform/http.ts";
+import type { HttpRequest, HttpResponse } from "../../common/platform/http_messages.ts";
 import { formatAddress, isLoopback } from "../../common/platform/network/address.ts";
-import type { HttpHandler, HttpServer } from "../../common/platform/http.ts";
 import type { Address } from "../../common/platform/network/network.ts";
 import type { Timer } from "../../common/platform/platform.ts";
 import { every } from "../../common/platform/time/repeater.ts";
-import type { HttpResponse } from "../../common/platform/http_messages.ts";
 import { ClientQuotas } from "../../engine/server/limits/client_quotas.ts";
 import { RequestTimeMeter } from "../../engine/server/limits/request_time_meter.ts";
 import type { NodeContext } from "../node_context.ts";
-import { ConnectionRoom } from "./connection_room.ts";
+import { isCrowded } from "../open_files.ts";
 import { Trends } from "./findings/trends.ts";
 import { NodeHealth } from "./health.ts";
-import { withAccessControl } from "./http_access.ts";
-import { HttpUsers, REST_CLIENT_ID } from "./http_users.ts";
-import { LoopDelay } from "./loop_delay.ts";
-import { MachineRoutes } from "./machine/machine_routes.ts";
-import { NodeMetrics } from "./metrics_source.ts";
+import { HttpUsers, REST_CLIENT_ID, withAccessControl } from "./http_access.ts";
+import { MachineRoutes } from "./machine_routes.ts";
+import { LoopDelay, NodeMetrics } from "./metrics_source.ts";
 import { onlyFromNeighbours } from "./neighbours.ts";
+import { NextTimestamps, RemoteEnds } from "./next_timestamps.ts";
 import type { ShownNode } from "./parts.ts";
-import { NextTimestamps } from "./next_timestamps.ts";
-import { RemoteEnds } from "./remote_ends.ts";
 
 const SAMPLE_INTERVAL_MS = 1_000;
 /**
@@ -218,7 +216,7 @@ export class NodeHttp {
     }
     this.#serving = { health, metrics, trends, loopDelay, stopping, remoteEnds, timestamps, cluster: null };
     const context = this.#contextOf(node, this.#serving, load);
-    const whole = lazily(() => withLive(context, loopDelay));
+    const whole = lazily(() => withHistory(context));
     const apps = {
       probes: async () => (await import("../../tools/http/probes.ts")).createProbes(await whole()),
       all: async () => loadApp(await whole()),
@@ -328,21 +326,84 @@ export class NodeHttp {
       delayStop: (work) => void this.#finalWork.push(work),
       metrics: serving.metrics,
       health: serving.health,
+      takeMaxLoopDelayMs: () => serving.loopDelay.takeMaxMs(),
       load,
       demo: node.demo,
     };
   }
 }
 
-/** The HTTP context before `live` and `past` are added. Those two fields provide the node's activity samples. */
-type NodePart = Omit<HttpContext, "live" | "past">;
+/** The HTTP context before the dashboard's sampler and history are added. */
+type NodePart = Omit<HttpContext, "sampler" | "past">;
 
-async function withLive(context: NodePart, loopDelay: LoopDelay): Promise<HttpContext> {
-  const { LiveRecorder } = await import("../../tools/http/live/live_recorder.ts");
+async function withHistory(context: NodePart): Promise<HttpContext> {
+  const { Sampler } = await import("../../tools/http/dashboard/sampling/sampler.ts");
   const { HistoryRecorder } = await import("../../tools/http/dashboard/history/recorder.ts");
-  const live = new LiveRecorder({ context, takeMaxLoopDelayMs: () => loopDelay.takeMaxMs() });
-  const whole: HttpContext = { ...context, live: () => live.currentSnapshot(), past: () => recorder.past };
-  const recorder = HistoryRecorder.of(whole);
+  const recorder = new HistoryRecorder(context, () => whole.sampler().sample());
+  const whole: HttpContext = {
+    ...context,
+    sampler: lazily(() => new Sampler(whole)),
+    past: () => recorder.past,
+  };
   recorder.start();
   return whole;
+}
+
+// Prevents HTTP connections from using up the file descriptors that logs and Kafka clients need. When most descriptors
+// are in use, idle connections are closed at once. Other connections are closed after their next response.
+
+/**
+ * The number of HTTP requests between two counts of the open files, as a fraction of the open-file limit. The interval
+ * is measured in requests because each request may have opened a connection.
+ */
+const CHECK_INTERVAL_FRACTION = 1 / 16;
+/** How long a new connection may wait for its first request, unless the descriptors have run out. */
+const FIRST_REQUEST_MS = 1_000;
+
+class ConnectionRoom {
+  readonly #disk: Disk;
+  readonly #closeIdle: HttpServer["closeIdle"];
+  readonly #unsubscribe: (() => void) | undefined;
+  #isCrowded = false;
+  readonly #requestsPerCheck: number;
+  #requests = 0;
+
+  constructor(disk: Disk, closeIdle: HttpServer["closeIdle"]) {
+    this.#disk = disk;
+    this.#closeIdle = closeIdle;
+    this.#requestsPerCheck = Math.ceil((disk.openFilesLimit || Infinity) * CHECK_INTERVAL_FRACTION);
+    this.#unsubscribe = disk.onScarceFiles?.(() => closeIdle());
+  }
+
+  /** Counts the open files, and closes idle connections if descriptors are scarce. Call it about every second. */
+  look(): void {
+    this.#requests = 0;
+    this.#isCrowded = isCrowded(this.#disk);
+    if (this.#isCrowded) this.#closeIdle(FIRST_REQUEST_MS);
+  }
+
+  /** Passes a request to `handler`. If file descriptors are scarce, closes the connection after the response. */
+  handle(
+    handler: HttpHandler,
+    request: HttpRequest,
+    info: HttpRequestInfo,
+  ): HttpResponse | Promise<HttpResponse> {
+    if (++this.#requests >= this.#requestsPerCheck) this.look();
+    return this.#isCrowded ? respondAndClose(handler, request, info) : handler(request, info);
+  }
+
+  close(): void {
+    this.#unsubscribe?.();
+  }
+}
+
+/** Responds to a request and then closes its connection. */
+async function respondAndClose(
+  handler: HttpHandler,
+  request: HttpRequest,
+  info: HttpRequestInfo,
+): Promise<HttpResponse> {
+  const response = await handler(request, info);
+  response.headers.set("connection", "close");
+  return response;
 }

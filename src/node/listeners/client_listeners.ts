@@ -11,19 +11,18 @@ import type { BrokerConfigName } from "../../common/config/table.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
 import type { Uuid } from "../../common/core/ids.ts";
 import type { EndpointImage } from "../../common/metadata/image.ts";
-import { formatAddress } from "../../common/platform/network/address.ts";
+import { ANY_IPV4, formatAddress, isLoopback, isWildcard } from "../../common/platform/network/address.ts";
 import type { Address } from "../../common/platform/network/network.ts";
+import { quorumVoters } from "../../engine/quorum/raft_config.ts";
 import type { HandlerTable } from "../../engine/server/handlers.ts";
 import type { Server } from "../../engine/server/server.ts";
-import { type ConfiguredListener, configuredListeners } from "./listeners.ts";
-import { endpointOf } from "./advertised.ts";
-import { type NodeContext, supportedFeatures } from "../node_context.ts";
-import { warnOfOpenListeners } from "./open_listeners.ts";
-import { interBrokerListener } from "../login/peer_login.ts";
 import { lockoutProblem } from "../login/own_users.ts";
+import { interBrokerListener } from "../login/peer_login.ts";
+import { type NodeContext, type NodeOptions, supportedFeatures } from "../node_context.ts";
 import type { ListenerPlan } from "../plans/plan.ts";
+import { endpointOf } from "./advertised.ts";
+import { type ConfiguredListener, configuredListeners } from "./listeners.ts";
 import { bindWithRetries } from "./rebind.ts";
-import { quorumVoters } from "../../engine/quorum/raft_config.ts";
 
 /** The names of the configs that define a broker's listeners and their addresses. */
 const SETTINGS: readonly BrokerConfigName[] = [
@@ -304,4 +303,34 @@ function refuseFixed(config: BrokerConfig, proposed: BrokerConfig, interBrokerNa
         `it is ${role}. Either ${advice}, or restart the node with the new config`,
     );
   }
+}
+
+// Warns about listeners without TLS that other machines can reach. Their traffic can be read and changed on the
+// network.
+
+export function warnOfOpenListeners(
+  listeners: readonly ConfiguredListener[],
+  { logger, isContained }: Pick<NodeOptions, "logger" | "isContained">,
+): void {
+  // A container must listen on all of its addresses; whoever starts it decides who reaches them.
+  if (isContained && listeners.every(isForOneMachine)) return;
+  for (const { name, address, protocol } of listeners) {
+    if (protocol.endsWith("SSL") || isLoopback(address.host)) continue;
+    const danger = protocol === "PLAINTEXT"
+      ? "a listener without TLS and authentication is reachable from other machines"
+      : "a listener without TLS is reachable from other machines: traffic is not encrypted";
+    const { host, port } = address;
+    logger.warn(danger, {
+      listener: name,
+      address: formatAddress({ host: host || ANY_IPV4, port }),
+      instead: "--tls FILE, or a protocol with SSL",
+    });
+  }
+}
+
+/** Whether a listener has no protection, and no advertised name beyond those that containers and their host use. */
+function isForOneMachine({ protocol, advertised }: ConfiguredListener): boolean {
+  const host = advertised?.host ?? "";
+  return protocol === "PLAINTEXT" &&
+    (isLoopback(host) || isWildcard(host) || /^([^.:]*|host\.(docker|containers)\.internal)$/.test(host));
 }

@@ -1,13 +1,18 @@
 /** Decides at startup which hosts a node advertises, and warns if the other nodes cannot reach them. */
 
-import { formatAddress, isLoopback, isWildcard, parsePeerAddress } from "../../common/platform/network/address.ts";
+import {
+  formatAddress,
+  isLoopback,
+  isWildcard,
+  parsePeerAddress,
+} from "../../common/platform/network/address.ts";
 import { quorumVoters } from "../../engine/quorum/raft_config.ts";
 import { interBrokerListener } from "../login/peer_login.ts";
 import { type Membership, settledConfig } from "../membership/membership.ts";
 import type { NodeContext } from "../node_context.ts";
-import { derivedHosts, type NodeHosts } from "./advertised.ts";
-import { establishedListeners } from "./established_hosts.ts";
+import { derivedHosts, endpointOf, type NodeHosts } from "./advertised.ts";
 import { configuredListeners, controllerListener, voterAddress } from "./listeners.ts";
+import { isKnownToPeers, storedImage, type StoredNode } from "./stored_metadata.ts";
 
 /** `derivesHosts` is for the node's notes, so that later starts follow the flags. */
 export async function chooseHosts(
@@ -54,4 +59,29 @@ export function warnOfLoopback(
       instead: flags,
     });
   }
+}
+
+/**
+ * Keeps the addresses of a working cluster. Apache Kafka and earlier releases advertise the machine's name instead of a
+ * derived host, and certificates or firewalls may allow only that name.
+ *
+ * Returns the names of the listeners that are in use under the host that they have without derivation.
+ */
+async function establishedListeners(
+  node: StoredNode,
+  { machine, derived }: Required<NodeHosts>,
+): Promise<string[]> {
+  const { config, meta: { nodeId } } = node;
+  const changing = [...configuredListeners(config, "broker"), controllerListener(config, 0)]
+    .map((listener) => endpointOf(listener, listener.address, { machine }))
+    .filter(({ name, host }) => (derived.get(name) ?? host) !== host);
+  if (changing.length === 0) return [];
+  const image = await storedImage(node);
+  const inUse = [
+    image.brokers.get(nodeId),
+    isKnownToPeers(node, image) ? image.controllers.get(nodeId) : undefined,
+  ]
+    .flatMap((registration) => registration?.endpoints ?? []);
+  return changing.filter(({ name, host }) => inUse.some((one) => one.name === name && one.host === host))
+    .map(({ name }) => name);
 }

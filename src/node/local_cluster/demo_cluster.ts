@@ -14,7 +14,7 @@ import { connectToNodes } from "./connect.ts";
 import { controlEndpoints } from "./control_endpoints.ts";
 import { Front } from "./front.ts";
 import { type LeaderMove, moveLeader } from "./move_leader.ts";
-import { checkConfigs, type ClusterSettings, planNodes } from "./node_settings.ts";
+import { checkConfigs, checkPorts, type ClusterSettings, planNodes } from "./node_settings.ts";
 import { SupervisedNode, type SupervisedNodeParts } from "./supervised_node.ts";
 import { DemoSupervisor } from "./supervisor.ts";
 
@@ -43,6 +43,7 @@ export class DemoCluster {
     checkConfigs(settings.configs);
     this.#settings = settings;
     this.#parts = parts;
+    checkPorts(settings, parts.platform.network);
     this.#directory = makeEphemeralDirectory(disk);
     this.#lock = disk.lockDirectory(this.#directory);
     this.nodes = this.#planNodes().map((plan) => new SupervisedNode(plan, parts));
@@ -112,6 +113,6 @@ export class DemoCluster {
   }
 
   #planNodes() {
-    return planNodes(this.#settings, this.#directory, this.#parts.platform.network);
+    return planNodes(this.#settings, this.#directory, this.#parts.platform);
   }
 }

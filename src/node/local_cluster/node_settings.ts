@@ -2,10 +2,16 @@
 
 import { UsageError } from "../../common/core/errors.ts";
 import type { Address, Network } from "../../common/platform/network/network.ts";
+import type { Platform } from "../../common/platform/platform.ts";
 
 const HOST = "127.0.0.1";
 /** The first port to try for clients. */
 const FIRST_PORT = 9092;
+/**
+ * The range of all other ports. A node needs its ports again after it was down, so they lie below those that the
+ * operating system gives to any program that connects or asks for a free port.
+ */
+export const NODE_PORTS = { first: 25_000, count: 5_000 };
 /** Upper limit of voters in the controller quorum. More voters would only make the quorum slower. */
 const MAX_VOTERS = 3;
 
@@ -26,6 +32,8 @@ const OWN_CONFIGS = [
 
 export interface ClusterSettings {
   readonly brokers: number;
+  /** The client port of the first node, which the others follow; 0 for free ports. */
+  readonly firstPort?: number | undefined;
   /** "traffic" and "idle" are for people, with and without the samples. "fixture" is for automated tests. */
   readonly mode: "traffic" | "idle" | "fixture";
   /** The user's configs for all nodes. */
@@ -102,14 +110,19 @@ function clusterConfigs({ brokers, mode }: ClusterSettings): Record<string, stri
 }
 
 /**
- * Finds `count` free ports. Another program may take one of them before the node binds it. The node then reports an
- * error.
+ * Finds `count` free ports, from a random place on. Another program may take one of them before the node binds it. The
+ * node then reports an error.
  */
-function freePorts(network: Network, count: number): number[] {
-  const listeners = Array.from({ length: count }, () => network.listen({ host: HOST, port: 0 }));
-  const ports = listeners.map(({ address }) => address.port);
-  for (const listener of listeners) listener.close();
-  return ports;
+function freePorts({ network, random }: Pick<Platform, "network" | "random">, count: number): number[] {
+  const start = random.below(NODE_PORTS.count);
+  const ports: number[] = [];
+  for (let step = 0; step < NODE_PORTS.count; step++) {
+    const port = NODE_PORTS.first + (start + step) % NODE_PORTS.count;
+    if (isFree(network, port)) ports.push(port);
+    if (ports.length === count) return ports;
+  }
+  const last = NODE_PORTS.first + NODE_PORTS.count - 1;
+  throw new Error(`found ${ports.length} free ports from ${NODE_PORTS.first} to ${last}; expected ${count}`);
 }
 
 function isFree(network: Network, port: number): boolean {
@@ -121,23 +134,34 @@ function isFree(network: Network, port: number): boolean {
   }
 }
 
+/** Throws `UsageError` if a port that the user has chosen is in use. */
+export function checkPorts({ firstPort = 0, brokers }: ClusterSettings, network: Network): void {
+  for (let port = firstPort; firstPort > 0 && port < firstPort + brokers; port++) {
+    if (!isFree(network, port)) {
+      throw new UsageError(`port ${port} is in use; pass another --port, or --port 0 for free ports`);
+    }
+  }
+}
+
 /** Chooses the ports and configs of all demo nodes. Their data directories are below `directory`. */
 export function planNodes(
   cluster: ClusterSettings,
   directory: string,
-  network: Network,
+  platform: Pick<Platform, "network" | "random">,
 ): PlannedNode[] {
-  const { brokers, apply } = cluster;
+  const { network } = platform;
+  const { brokers, apply, firstPort } = cluster;
   const isFixture = cluster.mode === "fixture";
-  const free = freePorts(network, brokers * 4);
+  const free = freePorts(platform, brokers * 4);
   const take = () => free.pop()!;
   const ids = Array.from({ length: brokers }, (_, index) => index + 1);
   const controllerPorts = new Map(ids.map((id) => [id, take()]));
   const voters = ids.slice(0, brokers >= MAX_VOTERS ? MAX_VOTERS : 1);
   const quorum = voters.map((id) => `${id}@${HOST}:${controllerPorts.get(id)}`).join(",");
   return ids.map((id) => {
-    const wanted = FIRST_PORT + id - 1;
-    const client = { host: HOST, port: !isFixture && isFree(network, wanted) ? wanted : take() };
+    const wanted = (firstPort ?? FIRST_PORT) + id - 1;
+    const isUsable = firstPort === undefined ? !isFixture && isFree(network, wanted) : firstPort > 0;
+    const client = { host: HOST, port: isUsable ? wanted : take() };
     const http = { host: HOST, port: take() };
     const peerPort = take();
     const controllerPort = controllerPorts.get(id)!;

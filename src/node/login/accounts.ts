@@ -9,7 +9,10 @@ import { LimitedRuns } from "../../common/core/work/limited_runs.ts";
 import { type MetadataImage, scramKey } from "../../common/metadata/image.ts";
 import { hasScramCredential } from "../../common/metadata/users.ts";
 import type { Random } from "../../common/platform/platform.ts";
+import type { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
 import { parsePrincipal, tokenHmac } from "../../common/security/delegation_tokens.ts";
+import { type Principal, principalText } from "../../common/security/principal.ts";
+import type { PasswordLogin } from "../../common/security/sasl/client_login.ts";
 import {
   clientKeyOf,
   credentialOf,
@@ -22,9 +25,9 @@ import {
   type ScramMechanism,
   storedKeyOf,
 } from "../../common/security/sasl/scram/scram_keys.ts";
-import { toBase64 } from "../../common/core/bytes/base64.ts";
-import type { PasswordLogin } from "../../common/security/sasl/client_login.ts";
 import type { ScramAccount } from "../../common/security/sasl/scram/scram_server.ts";
+import type { Server } from "../../engine/server/server.ts";
+import type { NodeContext } from "../node_context.ts";
 
 /**
  * The maximum number of concurrent password hashes. Each blocks a pool thread for milliseconds, and file I/O needs
@@ -85,7 +88,7 @@ export class Accounts {
   async findPeer(mechanism: ScramMechanism, { user, password }: PasswordLogin): Promise<ScramAccount> {
     const account = this.find(mechanism, user);
     const { credential } = account;
-    const key = `${mechanism.name} ${toBase64(credential.salt)} ${credential.iterations}`;
+    const key = `${mechanism.name} ${credential.salt.toBase64()} ${credential.iterations}`;
     if (this.#peer?.key !== key) {
       const made = this.#hashPassword(mechanism, password, credential);
       this.#peer = { key, credential: made.then((one) => credentialOf(mechanism, one, credential)) };
@@ -107,7 +110,7 @@ export class Accounts {
     let credential = this.#tokens.get(key);
     if (credential === undefined) {
       const salted = { salt: this.#digest(key).subarray(0, SALT_BYTES), iterations: DEFAULT_ITERATIONS };
-      const password = toBase64(tokenHmac(secret, tokenId));
+      const password = tokenHmac(secret, tokenId).toBase64();
       credential = this.#hashPassword(mechanism, password, salted).then((one) =>
         credentialOf(mechanism, one, salted)
       );
@@ -145,7 +148,7 @@ export class Accounts {
   digestOf(name: string): string | null {
     const { scramCredentials } = this.#image();
     const keys = SCRAM_MECHANISMS.flatMap(({ type }) => scramCredentials.get(scramKey(name, type)) ?? [])
-      .map(({ storedKey }) => toBase64(storedKey));
+      .map(({ storedKey }) => storedKey.toBase64());
     return keys.length === 0 ? null : this.#digest([name, ...keys].join(" ")).toString("base64");
   }
 
@@ -188,4 +191,43 @@ export class Accounts {
   #digest(text: string, more: Uint8Array = new Uint8Array(0)) {
     return createHmac("sha512", this.#secret).update(text).update(more).digest();
   }
+}
+
+// Watches the metadata, and closes a user's SASL connections when the user's last SCRAM credential is deleted. Kafka
+// leaves them open until their clients authenticate again. A connection on which one user impersonates another closes
+// with either of them.
+
+function deletedUsers(before: MetadataImage, after: MetadataImage): Set<string> {
+  const { removed } = after.scramCredentials.changesSince(before.scramCredentials);
+  return new Set(removed.map(({ name }) => name).filter((name) => !hasScramCredential(after, name)));
+}
+
+export function closeRevokedConnections(
+  { logins }: NodeContext,
+  quorum: MetadataQuorum,
+  servers: readonly Server[],
+): void {
+  let previous = quorum.image;
+  quorum.onImage((image) => {
+    const before = previous;
+    previous = image;
+    if (image.scramCredentials === before.scramCredentials) return;
+    const deleted = deletedUsers(before, image);
+    // If the nodes' own user is deleted by mistake, they must stay connected, so that it can be created again.
+    if (image.brokers.size > 1) deleted.delete(logins.brokers?.who?.user ?? "");
+    if (deleted.size === 0) return;
+    // A deleted user may have created tokens for others. Clients with another token of those owners reconnect.
+    const owners = new Set(
+      image.delegationTokens.changesSince(before.delegationTokens).removed.map(({ owner }) => owner),
+    );
+    const isRevoked = (user: Principal) =>
+      deleted.has(user.name) || (user.isByToken === true && owners.has(principalText(user)));
+    for (const connection of servers.flatMap((server) => [...server.connections])) {
+      const { principal, gate } = connection;
+      // The name in a client certificate is not a SCRAM user.
+      const authenticated = gate === null ? [] : [principal.via ?? principal];
+      const impersonated = principal.via === undefined ? [] : [principal];
+      if ([...authenticated, ...impersonated].some(isRevoked)) connection.drain();
+    }
+  });
 }

@@ -6,20 +6,25 @@
 import { isItself } from "../../client/admin/brokers.ts";
 import { ClientConnection, type ClientConnectionOptions } from "../../client/connection/connection.ts";
 import { BrokerError, UnreachableError } from "../../client/errors.ts";
+import type { BrokerConfig } from "../../common/config/broker_config.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
 import type { Logger } from "../../common/core/logger.ts";
-import { Retries } from "../../common/platform/time/retries.ts";
-import { within } from "../../common/platform/time/within.ts";
-import { METADATA_TOPIC } from "../../engine/quorum/files/metadata_log.ts";
-import type { ClientLogin } from "../../common/security/sasl/client_login.ts";
-import { formatAddress, isLoopback } from "../../common/platform/network/address.ts";
+import type { MetadataImage } from "../../common/metadata/image.ts";
+import { peerEndpoint } from "../../common/metadata/machines.ts";
+import { formatAddress, isLoopback, parsePeerAddress } from "../../common/platform/network/address.ts";
 import { MEMORY_HOST } from "../../common/platform/network/compose_networks.ts";
 import { type Address, type Network, NetworkError } from "../../common/platform/network/network.ts";
 import type { Clock, Random } from "../../common/platform/platform.ts";
+import { Retries } from "../../common/platform/time/retries.ts";
+import { within } from "../../common/platform/time/within.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { metadata } from "../../common/protocol/messages/03_metadata.ts";
 import { describeQuorum } from "../../common/protocol/messages/55_describe_quorum.ts";
 import { describeCluster } from "../../common/protocol/messages/60_describe_cluster.ts";
+import { METADATA_TOPIC } from "../../engine/quorum/files/metadata_log.ts";
+import type { MetadataQuorum } from "../../engine/quorum/metadata_quorum.ts";
+import type { ClientLogin } from "../../common/security/sasl/client_login.ts";
+import { interBrokerListener } from "../login/peer_login.ts";
 
 /** What a new node needs to know about a cluster. */
 export interface ClusterFacts {
@@ -243,4 +248,51 @@ function checkError(what: string, code: number): void {
     ? "add this node's user to super.users of the cluster; the log of the other node shows the user name"
     : null;
   throw new BrokerError(`cannot ${what}`, code, reason);
+}
+
+// Finds the current controllers when none of the known controllers is reachable. The controllers may have been replaced
+// while this node was down. This node then asks the other nodes that it knows.
+
+export interface ClusterRecallOptions {
+  readonly quorum: MetadataQuorum;
+  readonly nodeId: number;
+  readonly config: BrokerConfig;
+  readonly search: ClusterSearchOptions;
+}
+
+/**
+ * When the controllers are down or overloaded, every broker searches. Asking all others would open a connection for
+ * each pair of brokers, so each search asks only a few, chosen at random.
+ */
+const MAX_ASKED_BROKERS = 4;
+
+/**
+ * Queries some brokers in the local metadata, and then the nodes in `cluster.join`, for the current controllers. Passes
+ * those to the quorum if they belong to this node's cluster.
+ */
+export async function recallCluster(options: ClusterRecallOptions): Promise<void> {
+  const { quorum, search } = options;
+  try {
+    const image = await quorum.readAll();
+    const met = othersIn(image, options);
+    while (met.length > MAX_ASKED_BROKERS) met.splice(search.random.below(met.length), 1);
+    met.push(...options.config.get("cluster.join").map((one) => parsePeerAddress(one)));
+    if (met.length === 0) return;
+    const { clusterId, controllers, leader } = await findCluster(met, 0, search);
+    if (clusterId !== image.clusterId || leader === null || quorum.leadership.leaderId >= 0) return;
+    search.logger.info("received the addresses of the controllers from another node", {
+      controllers: controllers.map(formatAddress).join(),
+    });
+    quorum.setBootstrapServers(controllers);
+  } catch (error) {
+    search.logger.debug("no other node knows the controllers", { reason: messageOf(error) });
+  }
+}
+
+function othersIn({ brokers }: MetadataImage, { nodeId, config }: ClusterRecallOptions): Address[] {
+  const listener = interBrokerListener(config);
+  return [...brokers.values()].flatMap((broker) => {
+    const endpoint = broker.id === nodeId ? undefined : peerEndpoint(broker, listener);
+    return endpoint === undefined ? [] : [{ host: endpoint.host, port: endpoint.port }];
+  });
 }

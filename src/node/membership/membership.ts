@@ -3,7 +3,7 @@
  * that the node joins. Later starts read them from the data directory.
  */
 
-import { type Registrant, registrationRequest } from "../../engine/broker/controller_link/registration.ts";
+import { type Registrant, registrationRequest } from "../../engine/broker/controller_link/lifecycle.ts";
 import { BrokerConfig } from "../../common/config/broker_config.ts";
 import { ClientConnection } from "../../client/connection/connection.ts";
 import { UnreachableError } from "../../client/errors.ts";

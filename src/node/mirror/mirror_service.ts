@@ -23,7 +23,7 @@ import type {
 } from "../../common/protocol/own/mirrors.ts";
 import { SCHEMAS_TOPIC } from "../../common/core/topic_names.ts";
 import { MirrorContext, type MirrorNode } from "./context.ts";
-import { probeSchemas } from "./metadata/schema_probe.ts";
+import { probeSchemas } from "./metadata/schema_sync.ts";
 import { findTopics } from "./metadata/source_topics.ts";
 import { RunningMirror } from "./running_mirror.ts";
 import { openSource, openSourceRegistry } from "./source_client.ts";

@@ -13,7 +13,12 @@ import { sum } from "../../common/core/collections/lists.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import { SharedRuns } from "../../common/core/work/shared_runs.ts";
 import { finish } from "../../common/core/work/steps.ts";
-import { mirrorClientId, mirroredPartition, mirroredTopic, topicsOfMirror } from "../../common/metadata/mirrors.ts";
+import {
+  mirrorClientId,
+  mirroredPartition,
+  mirroredTopic,
+  topicsOfMirror,
+} from "../../common/metadata/mirrors.ts";
 import { within } from "../../common/platform/time/within.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type {

@@ -1,9 +1,12 @@
 /** Describes the plans of a node's ports for people: in `sluice broker --check`, the start log and `sluice doctor`. */
 
+import type { Logger } from "../../common/core/logger.ts";
 import { counted } from "../../common/core/text/amounts.ts";
+import type { NodeFinding } from "../../common/metrics/samples.ts";
 import { ANY_IPV4, formatAddress } from "../../common/platform/network/address.ts";
 import type { Address } from "../../common/platform/network/network.ts";
 import { plainUserCount } from "../../common/security/sasl/plain.ts";
+import type { CurrentPlans } from "./current_plans.ts";
 import {
   hasTrustStore,
   type HttpPlan,
@@ -14,7 +17,7 @@ import {
 } from "./plan.ts";
 
 /** A port as the table shows it. It has no secret. */
-export interface PortRow {
+interface PortRow {
   readonly port: string;
   readonly role: "broker" | "controller" | "http" | "registry" | "gossip";
   readonly address: string;
@@ -60,7 +63,7 @@ export function portRows(
 }
 
 /** A row as a sentence without its port's name, for output that has no columns. */
-export function rowText({ address, encryption, admits, principal, authorization }: PortRow): string {
+function rowText({ address, encryption, admits, principal, authorization }: PortRow): string {
   return `${address}; encryption: ${encryption}; admits: ${admits}; principal: ${principal}; authorization: ${authorization}`;
 }
 
@@ -94,4 +97,39 @@ function mechanismsText({ mechanisms, plainUsers, tokens }: SaslPlan): string {
     OAUTHBEARER: tokens?.isSigned ? "signed tokens" : "unsigned tokens: anyone",
   };
   return mechanisms.map((name) => name in details ? `${name} (${details[name]})` : name).join(", ");
+}
+
+// Shows the plans of a running node's ports: in the log at its start, and as findings of `sluice doctor`.
+
+interface OpenPorts {
+  readonly listeners: { readonly addresses: ReadonlyMap<string, Address> };
+  readonly peers: { readonly addresses: ReadonlyMap<string, Address> };
+  readonly http: { readonly address: Address | null; readonly registryAddresses: readonly Address[] } | null;
+}
+
+/** Logs a line for each port, and returns a function that gives the same table later. */
+export function reportPorts(
+  { plans, logger }: { readonly plans: CurrentPlans; readonly logger: Logger },
+  { listeners, peers, http }: OpenPorts,
+): () => NodeFinding[] {
+  const httpAddresses = [http?.address ?? [], http?.registryAddresses ?? []].flat();
+  const rows = () =>
+    portRows(plans.now, (plan) => {
+      const bound = "name" in plan
+        ? listeners.addresses.get(plan.name) ?? peers.addresses.get(plan.name)
+        : httpAddresses[plans.now.http.indexOf(plan)];
+      return bound ?? plan.address;
+    });
+  for (const { role: _, ...row } of rows()) logger.info("port plan", row);
+  for (const { name, reason } of plans.now.ignored) {
+    logger.info("ignoring a security input", { name, reason });
+  }
+  return () => [
+    ...rows().map((row): NodeFinding => ({ status: "ok", check: `port ${row.port}`, detail: rowText(row) })),
+    ...plans.now.ignored.map(({ name }): NodeFinding => ({
+      status: "note",
+      check: "security",
+      detail: `${name} is listed in security.ignored.inputs, so its protection is missing`,
+    })),
+  ];
 }

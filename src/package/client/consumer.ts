@@ -38,10 +38,11 @@ import { replacedError } from "./cluster_identity.ts";
 import { checkConsumeOptions, outageTimeoutMsOf, prepareReader } from "./consume_settings.ts";
 import { checkPlace, COMMIT_FIELDS, Pauses, positionOf, SEEK_FIELDS } from "./places.ts";
 import type { ReaderParts } from "./reader_parts.ts";
-import { RecordRun } from "./record_run.ts";
 import { closeOwner, JobScope } from "./running_jobs.ts";
 import { Subscription } from "./subscription.ts";
 import type { Processing } from "./tracing.ts";
+import type { FetchedCursor, FetchedRecord, FetchedRecords } from "../../client/consumer/fetched.ts";
+import { decodeRecord, schemasFor } from "./formats.ts";
 
 /**
  * After this many milliseconds of the application's work, the event loop, the group and the other partitions have their
@@ -511,4 +512,87 @@ export class RecordConsumer<V, K> implements Consumer<V, K> {
 /** Copies an offset, because the commit may wait for an earlier one. */
 function offsetToCommit({ topic, partition, offset, metadata }: PartitionOffset) {
   return { topic, partition, offset, metadata: metadata ?? null };
+}
+
+/**
+ * A cursor over the fetched records of one partition, for the loop of `client.consume`. It loads schemas and decodes
+ * records on demand. The consumer maintains `processedTo`, `reportedTo` and `isInterrupted`.
+ */
+class RecordRun<V, K> {
+  readonly fetched: FetchedRecords;
+  /** The offset after the last record that the application has got. */
+  takenTo: number;
+  /** The offset after the last record that the application has finished. */
+  processedTo: number;
+  /** The `processedTo` that the group member knows of. */
+  reportedTo: number;
+  /** Whether the application must get no more of the records now. */
+  isInterrupted = false;
+  /** Whether {@link prepare} has found no more records. */
+  isOver = false;
+  readonly #serdes: Serdes;
+  readonly #records: FetchedCursor;
+  #next: FetchedRecord | null = null;
+  /** Whether the schemas of `#next` were asked for. */
+  #isChecked = false;
+  #loading: Promise<void> | null = null;
+  /**
+   * The error of a schema load, or of the record that ended a batch early. {@link prepare} throws it until {@link
+   * retry} or {@link skip} is called.
+   */
+  #failure: { readonly error: unknown } | null = null;
+
+  constructor(fetched: FetchedRecords, serdes: Serdes) {
+    this.fetched = fetched;
+    this.takenTo = this.processedTo = this.reportedTo = fetched.fromOffset;
+    this.#serdes = serdes;
+    this.#records = fetched.cursor();
+  }
+
+  /** Finds the next record. If it returns a promise, the record's schemas are loading; await it, and call again. */
+  prepare(): Promise<void> | null {
+    if (this.#failure !== null) throw this.#failure.error;
+    if ((this.#next !== null && this.#isChecked) || this.isOver) return this.#loading;
+    this.#next ??= this.#records.next();
+    this.#isChecked = true;
+    this.isOver = this.#next === null;
+    const loading = this.#next && schemasFor(this.#serdes, this.fetched, this.#next);
+    if (loading === null) return null;
+    return this.#loading = loading.then(
+      () => void (this.#loading = null),
+      (error) => void (this.#failure = { error }),
+    );
+  }
+
+  /** Forgets the failure to load a schema, so that {@link prepare} tries again. */
+  retry(): void {
+    this.#failure = this.#loading = null;
+    this.#isChecked = false;
+  }
+
+  /** Passes over the record that has failed with `error`. */
+  skip({ record }: UnreadableError): void {
+    this.#failure = this.#loading = this.#next = null;
+    this.processedTo = this.takenTo = record.offset + 1;
+  }
+
+  /** Decodes the record that {@link prepare} has found. */
+  take(): ReceivedRecord<V, K> {
+    const record = decodeRecord<V, K>(this.#serdes, this.fetched, this.#next!);
+    this.takenTo = record.offset + 1;
+    this.#next = null;
+    return record;
+  }
+
+  /** Like {@link take}, and adds the records that follow without a wait, up to `size` in all. */
+  takeBatch(size: number): Batch<V, K> {
+    const records = [this.take()];
+    try {
+      while (records.length < size && this.prepare() === null && !this.isOver) records.push(this.take());
+    } catch (error) {
+      this.#failure = { error };
+    }
+    const { topic, partition, endOffset } = this.fetched;
+    return { topic, partition, records, endOffset };
+  }
 }

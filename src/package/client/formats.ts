@@ -9,7 +9,7 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { lazily } from "../../common/core/work/lazily.ts";
 import { type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
-import { type ApplicationSchemas, type SchemaRegistry, serdeAt } from "../../stream/serdes/schemas.ts";
+import { clientSerde, type SchemaRegistry, type SchemaSource } from "../../stream/serdes/schemas.ts";
 import {
   type AnySerde,
   checkedSchemaText,
@@ -37,7 +37,7 @@ type Writer = NonNullable<SchemaFormat["writer"]>;
 
 /** The serdes of one client. They cache the schemas that they have fetched. */
 export class ClientFormats {
-  readonly #schemas: ApplicationSchemas;
+  readonly #schemas: SchemaSource;
   readonly #withSchemas = new Map<string, AnySerde>();
   readonly #register: (subject: string, text: Exclude<Writer, number>) => Promise<number>;
   #closeRegistry = () => {};
@@ -56,7 +56,7 @@ export class ClientFormats {
       find: async (name, topic) => await (await open()).find(name, topic),
       newest: async (subject) => await (await open()).newest(subject),
     };
-    this.#schemas = { registry, isTest: false, isClient: true, warn: (text) => cluster.logger.warn(text) };
+    this.#schemas = { registry, warn: (text) => cluster.logger.warn(text) };
     this.#register = async (subject, text) => await (await open()).register(subject, text);
   }
 
@@ -99,13 +99,13 @@ export class ClientFormats {
     if (serde.schema === undefined || serde.serialize !== serdeOf("schema").serialize) return serde;
     const name = JSON.stringify([part, serde.schema, writer]);
     const known = this.#withSchemas.get(name) ??
-      serdeAt({ schemas: this.#schemasFor(writer), part, topic: null }, serde);
+      clientSerde(this.#schemasFor(writer), part, serde.schema);
     this.#withSchemas.set(name, known);
     return known;
   }
 
   /** With a `writer`, that schema stands for the newest one of each subject. */
-  #schemasFor(writer: Writer | undefined): ApplicationSchemas {
+  #schemasFor(writer: Writer | undefined): SchemaSource {
     if (writer === undefined) return this.#schemas;
     const { find } = this.#schemas.registry!;
     const newest = async (subject: string) => {

@@ -59,8 +59,6 @@ const MAX_CAUSES = 5;
 
 /**
  * Decodes a record and runs its job. The promise rejects, which stops the worker, if the schema registry denies access.
- *
- * This file avoids async functions: in Node 20 and 22, each promise costs up to three `AsyncLocalStorage` hook calls.
  */
 export function runJob<V, K>(
   delivery: Delivery,

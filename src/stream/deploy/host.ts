@@ -5,17 +5,24 @@
  */
 
 import type { Cluster } from "../../client/cluster.ts";
-import { Producer } from "../../client/producer/producer.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
+import { Producer } from "../../client/producer/producer.ts";
+import {
+  type Application,
+  ApplicationsReader,
+  createApplicationTopics,
+  type InstanceStatus,
+  report,
+} from "../../client/stream_applications.ts";
 import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
 import { backoffMs } from "../../common/platform/time/backoff.ts";
 import { within } from "../../common/platform/time/within.ts";
-import { APPLICATION_LOGS_TOPIC, APPLICATIONS_TOPIC } from "../../common/protocol/records/stream_applications.ts";
+import {
+  APPLICATION_LOGS_TOPIC,
+  APPLICATIONS_TOPIC,
+} from "../../common/protocol/records/stream_applications.ts";
 import { ApplicationSupervisor, type ApplicationSupervisorParts } from "./supervisor.ts";
-import { PrintedLines } from "./printed_lines.ts";
-import { type Application, type InstanceStatus, report } from "./applications.ts";
-import { ApplicationsReader, createApplicationTopics } from "./topic.ts";
 
 /** The maximum wait of a fetch from the topic of deployed applications, in milliseconds. */
 const FOLLOW_MS = 1_000;
@@ -180,5 +187,36 @@ export class ApplicationHost {
   #warn(message: string, error: unknown): void {
     if (error === null) return;
     this.#writing.options.logger.warn(`stream applications: ${message}`, { reason: messageOf(error) });
+  }
+}
+
+// Limits the stored output of an application: the length of a line, and the lines per second.
+
+const MAX_LINE_CHARACTERS = 4_096;
+const MAX_LINES_PER_SECOND = 50;
+
+export class PrintedLines {
+  #second = -1;
+  #taken = 0;
+  #leftOut = 0;
+
+  /**
+   * Applies the rate limit to a `line` that the application has printed. Returns the lines to store:
+   * - possibly a note that says how many earlier lines were dropped;
+   * - `line` itself, unless the limit is exceeded.
+   */
+  take(line: string, nowMs: number): string[] {
+    const second = Math.floor(nowMs / 1_000);
+    const kept: string[] = [];
+    if (second !== this.#second) {
+      if (this.#leftOut > 0) kept.push(`${this.#leftOut} lines were dropped`);
+      this.#second = second;
+      this.#taken = this.#leftOut = 0;
+    }
+    if (this.#taken < MAX_LINES_PER_SECOND) {
+      this.#taken++;
+      kept.push(line.slice(0, MAX_LINE_CHARACTERS));
+    } else this.#leftOut++;
+    return kept;
   }
 }

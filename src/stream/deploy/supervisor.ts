@@ -3,7 +3,7 @@
 import { messageOf } from "../../common/core/errors.ts";
 import type { Platform } from "../../common/platform/platform.ts";
 import { type ChildEnd, type SupervisedChild, Supervisor } from "../../common/platform/supervisor.ts";
-import type { Application, InstanceStatus } from "./applications.ts";
+import type { Application, InstanceStatus } from "../../client/stream_applications.ts";
 
 /** The back-off before a restart, in milliseconds. */
 const BACKOFF = { firstMs: 1_000, maxMs: 60_000 };

@@ -4,12 +4,10 @@
  */
 
 import { UsageError } from "../../common/core/errors.ts";
-import { Branches } from "./branches.ts";
-import { CogroupedStream } from "./groups/cogrouped_stream.ts";
-import { GroupedStream } from "./groups/grouped_stream.ts";
+import { Branches, KStream } from "./kstream.ts";
+import { CogroupedStream, GroupedStream } from "./groups/grouped_stream.ts";
 import { GroupedTable } from "./groups/grouped_table.ts";
 import { SessionWindowedStream, WindowedStream } from "./groups/windowed_stream.ts";
-import { KStream } from "./kstream.ts";
 import { KTable } from "./ktable.ts";
 import { checkArguments } from "./options.ts";
 

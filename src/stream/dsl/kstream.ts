@@ -5,9 +5,10 @@
 
 import { UsageError } from "../../common/core/errors.ts";
 import type { Node } from "../graph/node.ts";
-import { serdeAt } from "../serdes/schemas.ts";
+import { serdeAt } from "../serdes/application_schemas.ts";
 import { serdeAfter } from "../serdes/serde.ts";
 import { type AsyncOptions, mappingLater } from "../steps/asynchronous.ts";
+import type { Joiner } from "../steps/joins/stream_joins.ts";
 import { stepOfProcessor } from "../steps/processors.ts";
 import {
   filtering,
@@ -18,13 +19,14 @@ import {
   passing,
   peeking,
   selectingKeys,
+  splitting,
 } from "../steps/stateless.ts";
-import type { Joiner } from "../steps/joins/stream_joins.ts";
 import { checkedTopic, type Partitioner, writing } from "../steps/topics.ts";
-import { Branches } from "./branches.ts";
 import { classes } from "./classes.ts";
-import type { GlobalKTable } from "./global_ktable.ts";
+import type { GlobalKTable } from "./sources.ts";
 import type { GroupedStream } from "./groups/grouped_stream.ts";
+import { joinStreams, type JoinWindows } from "./joins/stream_join.ts";
+import { joinTable, tableOf } from "./joins/table_of.ts";
 import type { KTable } from "./ktable.ts";
 import { checked, HISTORY_OPTIONS, SERDE_OPTIONS } from "./options.ts";
 import {
@@ -45,8 +47,6 @@ import {
   type Yielded,
 } from "./processor.ts";
 import { partitionedByKey, repartition } from "./repartition.ts";
-import { joinStreams, type JoinWindows } from "./joins/stream_join.ts";
-import { joinTable, tableOf } from "./joins/table_of.ts";
 
 /** How records are written to a repartition topic. */
 export interface GroupOptions<K, V> extends SerdeOptions<K, V> {
@@ -424,7 +424,6 @@ export class KStream<K, V> {
     );
     return application.add([node], {
       kind: keepsKeys ? "processValues" : "process",
-      code: processor as object,
       roles: [roleOfStores(stores), "stamped", "expand", keepsKeys ? "select" : "rekey"],
       hasTimers: true,
       stores: Object.values(stores),
@@ -438,20 +437,17 @@ export class KStream<K, V> {
    * - "content": it may modify the key or value object in place.
    */
   #addOperator<K2, V2>(
-    operator: Pick<Node, "make" | "roles" | "waits"> & {
+    { code, ...operator }: Pick<Node, "make" | "roles" | "waits"> & {
       readonly kind: string;
+      /** The user function that the operator runs. */
       readonly code: unknown;
     },
     ...changed: ("key" | "value" | "content")[]
   ): KStream<K2, V2> {
-    const { kind, code } = operator;
     if (typeof code !== "function") {
-      throw new UsageError(`${kind}: invalid argument of type ${typeof code}; expected a function`);
+      throw new UsageError(`${operator.kind}: invalid argument of type ${typeof code}; expected a function`);
     }
-    return this.#streamFrom(
-      this[parts].application.add([this[parts].node], { ...operator, code }),
-      ...changed,
-    );
+    return this.#streamFrom(this[parts].application.add([this[parts].node], operator), ...changed);
   }
 
   #streamFrom<K2, V2>(
@@ -484,5 +480,49 @@ export class KStream<K, V> {
         how: how as Joiner[],
       });
     return new KStream(joined);
+  }
+}
+
+// Splits a stream into several branches by predicates.
+
+type Predicate = Parameters<typeof splitting>[0][number];
+
+/** Sends each record to the first branch whose predicate accepts it. Drops a record that no branch accepts. */
+export class Branches<K, V> {
+  readonly #made: StreamParts;
+  readonly #node: Node;
+  readonly #predicates: Predicate[] = [];
+
+  constructor(made: StreamParts) {
+    this.#made = made;
+    this.#node = made.application.add([made.node], {
+      roles: ["pass"],
+      make: splitting(this.#predicates),
+    });
+  }
+
+  /** The records that `predicate` accepts and no earlier branch has accepted. */
+  branch<W extends V>(predicate: (value: V, key: K) => value is W): KStream<K, W>;
+  branch(predicate: (value: V, key: K) => boolean): KStream<K, V>;
+  branch(predicate: (value: V, key: K) => boolean): KStream<K, V> {
+    return this.#add(predicate);
+  }
+
+  /** The records that no earlier branch accepts. */
+  defaultBranch(): KStream<K, V> {
+    return this.#add(null);
+  }
+
+  #add(predicate: Predicate): KStream<K, V> {
+    if (this.#predicates.includes(null)) {
+      throw new UsageError("cannot add a branch after the default branch, because it would get no records");
+    }
+    this.#predicates.push(predicate);
+    const node = this.#made.application.add([this.#node], {
+      kind: "branch",
+      roles: ["select"],
+      make: passing,
+    });
+    return new classes.KStream({ ...this.#made, node });
   }
 }

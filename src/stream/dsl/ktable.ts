@@ -4,12 +4,15 @@
  */
 
 import { UsageError } from "../../common/core/errors.ts";
+import { nodesFrom } from "../graph/flow.ts";
+import type { Node } from "../graph/node.ts";
 import { settled } from "../promises.ts";
 import { innerOf, innerValueOf, serdeAfter } from "../serdes/serde.ts";
 import type { ForeignKeyJoin } from "../steps/joins/foreign_keys.ts";
 import type { Joiner } from "../steps/joins/stream_joins.ts";
-import { type Suppressed, suppressedView, suppressing } from "../steps/suppress.ts";
 import { joinedView, joiningTables, merging, type TableJoin } from "../steps/joins/table_joins.ts";
+import { transforming } from "../steps/processors.ts";
+import { type Suppressed, suppressedView, suppressing } from "../steps/suppress.ts";
 import {
   type Derivation,
   derivedView,
@@ -19,15 +22,15 @@ import {
   streaming,
   type TableState,
 } from "../steps/tables.ts";
-import { transforming } from "../steps/processors.ts";
 import { listSerde } from "../stores/list_serde.ts";
 import { timeStore } from "../stores/time_store.ts";
 import { classes } from "./classes.ts";
-import { joinByForeignKey } from "./joins/foreign_key_join.ts";
 import type { GroupedTable } from "./groups/grouped_table.ts";
+import { type Duration, msOf } from "./groups/windows.ts";
+import { joinByForeignKey } from "./joins/foreign_key_join.ts";
 import type { GroupOptions, KStream } from "./kstream.ts";
 import { storeFor } from "./operator_store.ts";
-import { checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import { checkArguments, checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
 import { type AnyOptions, chosenSerdes, parts, type StoreOptions, type TableParts } from "./parts.ts";
 import {
   type ProcessorOptions,
@@ -36,8 +39,6 @@ import {
   storesOf,
   type ValueTransformer,
 } from "./processor.ts";
-import { nodesFrom } from "../graph/flow.ts";
-import type { Node } from "../graph/node.ts";
 
 type Mapper = (value: unknown, key: unknown) => unknown;
 
@@ -70,7 +71,7 @@ export class KTable<K, V> {
   ): KTable<K, V2> {
     return this.#derive(
       "mapValues",
-      { open: ofRows(mapper as Mapper), isFilter: false, code: mapper },
+      { open: ofRows(mapper as Mapper), isFilter: false },
       options,
     );
   }
@@ -91,7 +92,7 @@ export class KTable<K, V> {
     const own = Object.values(stores);
     return this.#derive(
       "transformValues",
-      { open, isFilter: false, isStateful: own.length > 0, code: transformer },
+      { open, isFilter: false, isStateful: own.length > 0 },
       options,
       { stores: own, roles: [roleOfStores(stores)] },
     );
@@ -171,7 +172,6 @@ export class KTable<K, V> {
     };
     const node = made.application.add([made.node], {
       kind: "suppress",
-      remakes: null,
       roles: [options.until === "windowCloses" ? "close" : "throttle"],
       delayMs: options.ms + (options.until === "windowCloses" ? made.windowMs ?? 0 : 0),
       stores: [state.store],
@@ -244,7 +244,7 @@ export class KTable<K, V> {
 
   #derive<V2>(
     kind: string,
-    { code, ...derivation }: Derivation & { readonly code: object },
+    derivation: Derivation,
     options: StoreOptions<K, NoInfer<V2>>,
     { stores, ...operator }: Pick<Node, "stores" | "roles"> = { stores: [], roles: ["pass"] },
   ): KTable<K, V2> {
@@ -261,7 +261,6 @@ export class KTable<K, V> {
     const node = former.application.add([former.node], {
       kind,
       ...operator,
-      ...state.store === null && { remakes: code },
       ...kind === "transformValues" && { hasTimers: true },
       stores: state.store === null ? [...stores] : [state.store, ...stores],
       make: deriving(state, { ...derivation, isFilter }),
@@ -288,8 +287,7 @@ export class KTable<K, V> {
   ): KTable<K, V> {
     const isNot = name === "filterNot";
     const derive = (value: V, key: K) => !settled(predicate(value, key), name) === isNot ? value : null;
-    const code = { toString: () => `${name} ${predicate}` };
-    return this.#derive("filter", { open: ofRows(derive as Mapper), isFilter: true, code }, options);
+    return this.#derive("filter", { open: ofRows(derive as Mapper), isFilter: true }, options);
   }
 
   /** Creates the state of a derived table. It gets a store only if the `store` option is set. */
@@ -348,7 +346,6 @@ export class KTable<K, V> {
       application.add([side.isLeft ? left.node : right.node], {
         kind: mayLack === "none" ? "join" : mayLack === "both" ? "outerJoin" : "leftJoin",
         roles: ["joinTables"],
-        remakes: join,
         meets: [side.isLeft ? right.node : left.node],
         stores: [...side.other.stores],
         reads: side.other.stores,
@@ -358,7 +355,6 @@ export class KTable<K, V> {
     application.copartitioned.push([...left.topics, ...right.topics]);
     const node = application.add(sides, {
       roles: ["sides"],
-      ...state.store === null && { remakes: null },
       stores: state.store === null ? [] : [state.store],
       make: merging(state, isRelated),
     });
@@ -378,4 +374,44 @@ export class KTable<K, V> {
         state.store === null ? joinedView(ofLeft, ofRight, { join, mayLack }) : storeView(state.store),
     });
   }
+}
+
+// The options of `suppress`, which delays the changes of a table.
+
+/** Limits for the buffer of suppressed changes. An omitted limit means unlimited. */
+export interface BufferOptions {
+  readonly maxRecords?: number;
+  readonly maxBytes?: number;
+}
+
+/** Passes on only the final result of each window. The task fails when the buffer has no room for more windows. */
+export function untilWindowCloses(
+  options: BufferOptions = {},
+): (closesAfterMs: number | undefined) => Suppressed {
+  checkArguments("untilWindowCloses", arguments, 1);
+  return (closesAfterMs) => {
+    if (closesAfterMs === undefined) {
+      throw new UsageError(
+        "suppress: untilWindowCloses() requires a windowed table; call windowedBy() before the aggregation",
+      );
+    }
+    return { until: "windowCloses", ms: closesAfterMs, ...limits(options), emitsEarly: false };
+  };
+}
+
+/**
+ * Passes on at most one change per key in each period of length `limit`. When the buffer is full, the oldest changes
+ * are passed on early.
+ */
+export function untilTimeLimit(limit: Duration, options: BufferOptions = {}): Suppressed {
+  checkArguments("untilTimeLimit", arguments, 2);
+  return { until: "timeLimit", ms: msOf(limit, "suppress"), ...limits(options), emitsEarly: true };
+}
+
+function limits(options: BufferOptions) {
+  const { maxRecords = Infinity, maxBytes = Infinity } = checked("suppress", options, [
+    "maxRecords",
+    "maxBytes",
+  ]);
+  return { maxRecords, maxBytes };
 }

@@ -2,13 +2,13 @@
 
 import { types } from "node:util";
 import { UsageError } from "../../common/core/errors.ts";
-import type { TopicName } from "../graph/node.ts";
 import { type Application, currentApplication } from "../graph/application.ts";
-import { serdeAt } from "../serdes/schemas.ts";
+import type { TopicName } from "../graph/node.ts";
+import { serdeAt } from "../serdes/application_schemas.ts";
 import { type AnySerde, type NamedTypes, type SerdeName, serdeOf, sourceInnerOf } from "../serdes/serde.ts";
 import { checkedTopic, extracting, reading, type ReadingOptions } from "../steps/topics.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
-import { GlobalKTable } from "./global_ktable.ts";
+import { tableOf } from "./joins/table_of.ts";
 import { KStream } from "./kstream.ts";
 import { KTable } from "./ktable.ts";
 import { checkArguments, checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
@@ -19,8 +19,8 @@ import {
   type SerdeOptions,
   type StoreOptions,
   type StreamParts,
+  type TableParts,
 } from "./parts.ts";
-import { tableOf } from "./joins/table_of.ts";
 
 /** The names of the serdes of a topic, which determine the types of its records. */
 interface Named<Key extends SerdeName, Value extends SerdeName> {
@@ -174,4 +174,16 @@ export function globalTable(
       },
     }),
   });
+}
+
+// A table that is fully copied to every instance, so that records of any partition can look up its rows.
+
+export class GlobalKTable<K, V> {
+  readonly [parts]: Pick<TableParts, "view" | "topics" | "readKeys">;
+  /** A type-only field that lets the compiler infer the key and value types. It does not exist at run time. */
+  declare readonly types?: readonly [K, V];
+
+  constructor(made: Pick<TableParts, "view" | "topics" | "readKeys">) {
+    this[parts] = made;
+  }
 }

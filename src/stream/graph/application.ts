@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../common/core/errors.ts";
 import type { Node, TopicName } from "./node.ts";
-import type { ApplicationSchemas } from "../serdes/schemas.ts";
+import type { ApplicationSchemas } from "../serdes/application_schemas.ts";
 import type { GlobalTable } from "./topology.ts";
 
 /** Collects the operators that `stream`, `table` and their chained methods declare. */

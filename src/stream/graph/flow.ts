@@ -3,12 +3,12 @@
  * topics that the application writes and reads again. Used to plan record order, co-partitioning and stream time.
  */
 
-import { addTo } from "../../common/core/collections/lists.ts";
+import { addTo, mergedLists } from "../../common/core/collections/lists.ts";
 import { reachable } from "../../common/core/collections/reachable.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { Node } from "./node.ts";
 import { type Role, type Rule, RULES } from "./proof/rules.ts";
-import { readersOf, type Subtopology, topicOf, type Topology } from "./topology.ts";
+import { joinedIn, readersOf, repartitionOf, type Subtopology, topicOf, type Topology } from "./topology.ts";
 
 /** Returns `nodes` and the operators after them in their subtopology. */
 export const nodesFrom = (nodes: Iterable<Node>): Node[] => [...reachable(nodes, (node) => node.children)];
@@ -146,4 +146,62 @@ export class Flow {
     );
     return this.before(topic).some((one) => later.has(this.readerOf(one)));
   }
+}
+
+// Finds the topics whose equal keys must be in the same partition, because one task has to get them all.
+
+export interface KeyGroup {
+  /** The topics whose producers choose the partitions. */
+  readonly sources: readonly string[];
+  /** The repartition topics whose keys the application places by a hash. */
+  readonly own: readonly string[];
+  /** False if the topics meet only in a sink, where keys from two tasks are just written in another order. */
+  readonly hasState: boolean;
+}
+
+/**
+ * Returns the groups of topics that feed the same join, keyed store or sink. A group that meets only in a sink is
+ * returned only if it has both a source topic and a hashed repartition topic.
+ */
+export function keyGroupsOf(topology: Topology): KeyGroup[] {
+  const meetings = [...new Flow(topology).topicsByKeyedNode()];
+  const withState = [
+    ...joinedIn(topology),
+    ...meetings.filter(([{ stores }]) => stores.length > 0).map(([, topics]) => topics),
+  ];
+  const ofSinks = meetings.map(([, topics]) => topics.filter((topic) => !withState.flat().includes(topic)));
+  return [withState, ofSinks].flatMap((lists) =>
+    mergedLists(lists).map((topics): KeyGroup => ({
+      sources: topics.filter((topic) => !repartitionOf(topology, topic)),
+      own: topics.filter((topic) => {
+        const { repartition } = repartitionOf(topology, topic) ?? {};
+        return repartition !== undefined && !repartition.hasPartitioner;
+      }),
+      hasState: lists === withState,
+    }))
+  ).filter(({ sources, own, hasState }) => hasState || (sources.length > 0 && own.length > 0));
+}
+
+// Computes the order in which an at-least-once commit writes changelogs: downstream stores first. A crash between two
+// writes then repeats a result instead of losing it.
+
+/**
+ * Returns a rank for each changelog; lower ranks go first. A store that remembers having passed a result on has a
+ * higher rank than the stores that got it. After a crash between the two, the result then comes again.
+ */
+export function changelogRanks({ subtopologies }: Topology): ReadonlyMap<string, number> {
+  return new Map(subtopologies.flatMap(({ nodes, stores }) => {
+    const after = new Map(nodes.map((node) => [node, nodesFrom(node.children)]));
+    // An operator may list the store of an earlier one only to read it, as `suppress` does.
+    const filled = new Map(nodes.map((node) => {
+      const earlier = nodes.filter((one) => after.get(one)!.includes(node)).flatMap(changedStores);
+      return [node, changedStores(node).filter((store) => !earlier.includes(store))];
+    }));
+    const storesAfter = (store: StoreSpec) =>
+      nodes.filter((node) => filled.get(node)!.includes(store)).flatMap((node) => after.get(node)!)
+        .flatMap((node) => filled.get(node) ?? []);
+    return stores.map(({ spec, changelog }) =>
+      [changelog.topic, reachable([spec], storesAfter).size] as const
+    );
+  }));
 }

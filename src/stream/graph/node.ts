@@ -53,16 +53,6 @@ export interface Node {
   readonly roles: readonly [Role, ...Role[]];
   /** The operators whose results this one combines with its own records, by way of a store. */
   readonly meets?: readonly Node[];
-  /**
-   * The user function that the operator runs. Its source text is used to tell apart two operators of the same kind,
-   * such as two filters.
-   */
-  readonly code?: object | undefined;
-  /**
-   * Set if the operator keeps no results, and recomputes the previous value of a row with this user function. Null if
-   * it passes on the previous values that it gets.
-   */
-  readonly remakes?: object | null;
   /** Set if the operator runs user code that may depend on stream time. */
   readonly hasTimers?: true;
   /** Set if the operator joins the records of a stream with the current rows of a table. */

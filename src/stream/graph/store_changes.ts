@@ -10,12 +10,11 @@ import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { isSameList } from "../../common/core/collections/lists.ts";
 import { reachable } from "../../common/core/collections/reachable.ts";
 import { murmur3 } from "../serdes/murmur3.ts";
-import { type AnySerde, formatOf, serdeNameOf } from "../serdes/serde.ts";
-import { changedStores } from "./flow.ts";
-import type { Node, TopicName } from "./node.ts";
+import { type AnySerde, formatOf, innerKeyOf, plainSerde, serdeNameOf } from "../serdes/serde.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import { JOINED_RECORDS } from "../stores/time_store.ts";
-import { type Placement, placementsOf } from "./placements.ts";
+import { changedStores } from "./flow.ts";
+import type { Node, TopicName } from "./node.ts";
 import { topicOf, type Topology } from "./topology.ts";
 
 export interface KnownStore {
@@ -30,10 +29,10 @@ export interface KnownStore {
   /** How long it keeps rows or their history. Absent if for ever, or if it is not known. */
   readonly keptMs?: number | undefined;
   /**
-   * A hash of the topics and functions upstream of the store. It distinguishes the stores of two operators of the same
-   * kind.
+   * A hash of the operators and topics before and after the store. It tells apart the stores of operators with the same
+   * default name. Absent from earlier releases.
    */
-  readonly origin: string;
+  readonly route?: string;
   /** The sorted names of the topics that feed the store. Absent if an earlier release of Sluice recorded the store. */
   readonly inputs?: readonly string[];
   /** Those that feed the first operator with the store. It serves to compare with releases that lack `inputs`. */
@@ -45,11 +44,6 @@ export interface KnownStore {
   readonly shapes?: Readonly<Record<string, string | undefined>>;
   /** The kinds of the operators that write it. Absent from earlier releases. */
   readonly operators?: readonly string[];
-  /**
-   * For an aggregate of a table: a hash of the functions that say what it subtracts for a stored row. Absent from
-   * earlier releases.
-   */
-  readonly subtraction?: string | undefined;
   /** The repartition topics that its records pass, and how its keys are placed. Absent from earlier releases, too. */
   readonly repartitions?: readonly string[];
   readonly placements?: readonly Placement[];
@@ -65,8 +59,6 @@ export interface KnownStore {
 function hashOf(text: string): string {
   return Array.from(murmur3(encodeUtf8(text)).slice(0, 8), (one) => one.charCodeAt(0).toString(16)).join("");
 }
-
-const textOf = (code: object | null | undefined) => code?.toString().replace(/\s+/g, "");
 
 /**
  * Describes the shape in which a source's serde gives keys or values to the application; undefined for a user's serde.
@@ -86,20 +78,16 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
     nodes.filter((one) =>
       one.children.includes(node) || (node.source !== undefined && one.sink === node.source)
     );
-  const origins = new Map<Node, string>();
-  const originOf = (node: Node): string => {
-    if (origins.has(node)) return origins.get(node)!;
-    // Sets a placeholder first, to prevent endless recursion. The topics of a foreign-key join may form a cycle that
-    // leads back to this node.
-    origins.set(node, "");
-    const { source, kind, code } = node;
-    const own = [
-      source?.repartition === undefined ? source?.name : "",
-      kind,
-      textOf(code),
-    ];
-    origins.set(node, hashOf(JSON.stringify([own, parentsOf(node).map(originOf)])));
-    return origins.get(node)!;
+  const childrenOf = ({ children, sink }: Node) =>
+    sink?.repartition ? nodes.filter(({ source }) => source === sink) : children;
+  const routeOf = (owner: Node): string => {
+    const namesOf = (passed: Iterable<Node>) =>
+      [...passed].flatMap(({ kind, source, sink }) => {
+        const topic = source ?? sink;
+        return topic === undefined || topic.repartition ? kind ?? [] : `topic ${topic.name}`;
+      }).sort();
+    const sides = [reachable([owner], parentsOf), reachable([owner], childrenOf)];
+    return hashOf(JSON.stringify(sides.map(namesOf)));
   };
   const topicsAbove = (users: readonly Node[], test: (source: TopicName) => boolean): string[] => {
     const above = reachable(users, parentsOf);
@@ -117,18 +105,6 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
         ]
       ),
     );
-  const remakingOf = (node: Node): unknown[] => {
-    if (node.remakes === undefined) return [];
-    const above = parentsOf(node).flatMap(remakingOf);
-    return node.remakes === null ? above : [node.kind, textOf(node.remakes), above];
-  };
-  const subtractionOf = (owner: Node) => {
-    if (!owner.roles.includes("subtract")) return undefined;
-    const above = reachable([owner], (node) => node.roles.includes("regroup") ? [] : parentsOf(node));
-    // The function of `count` is Sluice's own, and its text depends on the build.
-    const adder = owner.kind === "count" ? "" : textOf(owner.code);
-    return hashOf(JSON.stringify([adder, [...above].flatMap(remakingOf)]));
-  };
   const ownerOf = (spec: StoreSpec) => nodes.find(({ stores }) => stores.includes(spec))!;
   const writersOf = (spec: StoreSpec) => nodes.filter((node) => changedStores(node).includes(spec));
   const fillersOf = (spec: StoreSpec) => writersOf(spec).filter(({ fills }) => fills?.includes(spec) ?? true);
@@ -140,12 +116,11 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
     values: spec.serdes && formatOf(spec.serdes.valueSerde),
     closing: spec.closing,
     keptMs: spec.historyMs ?? spec.retentionMs ?? undefined,
-    origin: originOf(ownerOf(spec)),
+    route: routeOf(ownerOf(spec)),
     sources: topicsAbove([ownerOf(spec)], ({ repartition }) => repartition === undefined),
     inputs: topicsAbove(fillersOf(spec), ({ repartition }) => repartition === undefined),
     shapes: shapesAbove(writersOf(spec)),
     operators: [...new Set(writersOf(spec).flatMap(({ kind }) => kind ?? []))],
-    subtraction: subtractionOf(ownerOf(spec)),
     repartitions: topicsAbove(writersOf(spec), ({ repartition }) => repartition !== undefined),
     placements: placementsOf(applicationId, writersOf(spec), nodes),
     family: families.find(([prefix]) => name === prefix || name.startsWith(`${prefix}-`))?.[1] ?? null,
@@ -201,6 +176,33 @@ function operatorNotes(
   ];
 }
 
+/** Returns a store's default name without its number; null if the application has named the store. */
+function defaultNameOf({ name, family }: KnownStore): string | null {
+  return family === null ? null : family + name.slice(family.length).replace(/^-\d+/, "");
+}
+
+/**
+ * Stores with the same default name are told apart only by their order. Such a store keeps its state if it has the same
+ * route as before. If one of them was added or removed, that route must also be unique.
+ */
+function mayHaveOtherOperator(
+  store: KnownStore,
+  { before, former, now }: {
+    readonly before: KnownStore;
+    readonly former: readonly KnownStore[];
+    readonly now: readonly KnownStore[];
+  },
+): boolean {
+  if (store.family === null || store.isFilled) return false;
+  const namesakesIn = (all: readonly KnownStore[]) =>
+    all.filter((one) => one.name === store.name || defaultNameOf(one) === defaultNameOf(store));
+  const [had, has] = [namesakesIn(former), namesakesIn(now)];
+  if (had.length === has.length) return has.length > 1 && (before.route ?? store.route) !== store.route;
+  const isUniqueIn = (all: readonly KnownStore[]) =>
+    all.filter(({ route }) => route === store.route).length === 1;
+  return before.route !== store.route || !isUniqueIn(had) || !isUniqueIn(has);
+}
+
 /**
  * Compares the stores of the previous version with the current ones. `kept` lists the changelogs that still exist from
  * any earlier version of the application. `isUnread` tells whether the application has yet to read its first record of
@@ -234,7 +236,7 @@ export function storeChanges(
       return `store "${store.name}" contains ${before.layout}, but the application would now read it as ` +
         `${store.layout}`;
     }
-    const differs = (part: "keys" | "values" | "closing" | "subtraction") =>
+    const differs = (part: "keys" | "values" | "closing") =>
       before[part] !== undefined && store[part] !== undefined && before[part] !== store[part];
     // The rows of a table that is filled from its topic are the bytes of that topic.
     const hasTopicBytes = before.isFilled && store.isFilled;
@@ -247,13 +249,6 @@ export function storeChanges(
     }
     if (!hasTopicBytes) misfits.push(...shapeNotes(before, store));
     misfits.push(...operatorNotes(before, store));
-    if (differs("subtraction")) {
-      mixed.push(
-        `the steps between a table and its aggregate in store "${store.name}" have changed; if they give other ` +
-          "results for the existing rows, these are not subtracted as they were added, and the aggregate stays " +
-          'wrong until you run "sluice stream reset"',
-      );
-    }
     if (differs("closing")) {
       mixed.push(closingNote(before, store));
     } else if (store.layout !== JOINED_RECORDS && (store.keptMs ?? 0) > (before.keptMs ?? Infinity)) {
@@ -272,15 +267,9 @@ export function storeChanges(
       if (!had.some((topic) => has.includes(topic))) return change;
       mixed.push(change);
     }
-    if (store.family === null || store.isFilled || before.origin === store.origin) return [];
-    const owner = former.find(({ origin, family }) => origin === store.origin && family === store.family);
-    if (owner !== undefined) {
-      return `the operator that used store "${owner.name}" before would now get the state of store ` +
-        `"${store.name}"`;
-    }
-    const isRenumbered = [...added, ...removed].some(({ family }) => family === store.family);
-    return isRenumbered
-      ? `store "${store.name}" may now belong to a different operator, which would inherit its state`
+    return mayHaveOtherOperator(store, { before, former, now })
+      ? `store "${store.name}" is one of several with the same default name, which are numbered in the order of ` +
+        "their declaration, and these have changed, so it may now belong to a different operator"
       : [];
   });
   conflicts.push(...misfits);
@@ -292,4 +281,50 @@ export function storeChanges(
   return isRenamed
     ? { conflicts: [...conflicts, ...end, ...begin], notes: mixed }
     : { conflicts, notes: [...end, ...begin, ...mixed] };
+}
+
+// Describes how the keys of a store get to their partitions. A row stays in the partition where it was made, so a new
+// version of an application finds it only if it sends the key to the same partition.
+
+export interface Placement {
+  /** A topic from which records reach the store without passing another one. */
+  readonly topic: string;
+  /** Who chooses the partitions: the producers of a source, Sluice's hash, or the application's partitioner. */
+  readonly by: "producers" | "hash" | "partitioner";
+  /** The format of the bytes that are hashed. Absent if it is not known. */
+  readonly keys?: string | undefined;
+}
+
+function keysOf(serde: AnySerde): string | undefined {
+  if (serde.writerId !== undefined) return "schema";
+  // The default serde of new keys writes strings as text and the rest as JSON.
+  return serde === plainSerde ? "text or json" : formatOf(innerKeyOf(serde));
+}
+
+/** The placements of the records that reach `writers`, the operators among `nodes` that change a store. */
+function placementsOf(
+  applicationId: string,
+  writers: readonly Node[],
+  nodes: readonly Node[],
+): Placement[] {
+  const above = reachable(writers, (node) => nodes.filter(({ children }) => children.includes(node)));
+  return [...above].flatMap(({ source, serdes }): Placement[] => {
+    if (source === undefined) return [];
+    const { repartition, partitioner, keySerde = serdes?.keySerde } = source;
+    const topic = topicOf(applicationId, source);
+    if (partitioner !== undefined) return [{ topic, by: "partitioner" }];
+    return [{ topic, by: repartition ? "hash" : "producers", keys: keySerde && keysOf(keySerde) }];
+  });
+}
+
+/** Whether two placements choose partitions in the same way. */
+export function isPlacedAlike(one: Placement, other: Placement): boolean {
+  if (one.by !== other.by) return false;
+  // The application has no say in the partitions of its sources.
+  return one.by === "producers" || (one.keys ?? other.keys) === (other.keys ?? one.keys);
+}
+
+export function placementInWords({ topic, by, keys }: Placement): string {
+  const chooser = by === "hash" ? "Sluice's hash" : `the ${by}`;
+  return `${chooser} of "${topic}"${keys === undefined ? "" : ` (keys as ${keys})`}`;
 }

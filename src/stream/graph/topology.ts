@@ -3,7 +3,7 @@
 import { APPLICATION_TOPIC } from "../../common/core/topic_names.ts";
 import type { KeyForm } from "../serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
-import type { ApplicationSchemas } from "../serdes/schemas.ts";
+import type { ApplicationSchemas } from "../serdes/application_schemas.ts";
 import type { AnySerde, Serdes } from "../serdes/serde.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { StoreSpec } from "../stores/store.ts";

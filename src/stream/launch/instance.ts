@@ -10,7 +10,7 @@ import { isStreamConfig, type StreamConfig, streamConfigOf } from "../../common/
 import { UsageError } from "../../common/core/errors.ts";
 import type { Logger } from "../../common/core/logger.ts";
 import { DiskError } from "../../common/platform/disk.ts";
-import { isApplicationName } from "../deploy/applications.ts";
+import { isApplicationName } from "../../client/stream_applications.ts";
 import { StreamInstance } from "../runtime/instance.ts";
 import type { StreamOptions } from "../runtime/options.ts";
 import { StateDirectory } from "../runtime/state/state_directory.ts";
@@ -118,13 +118,13 @@ function streamOptionsOf(flags: ApplicationOptions, config: StreamConfig): Parti
 
 /**
  * Opens the directory of the state stores. Throws if the user chose a directory that cannot be used. If the default
- * directory cannot be used, or the runtime has no SQLite, warns and returns null; the stores then stay in memory.
+ * directory cannot be used, warns and returns null; the stores then stay in memory.
  */
-async function openStateDirectory(
+function openStateDirectory(
   { applicationId }: Topology,
   { chosen, logger, stateBytes }: { chosen: string | undefined; logger: Logger; stateBytes: number },
   context: Caller,
-): Promise<StateDirectory | null> {
+): StateDirectory | null {
   const { platform, process } = context;
   const inMemory = (reason: string) => {
     logger.warn(
@@ -134,8 +134,8 @@ async function openStateDirectory(
     );
     return null;
   };
-  const openDatabase = await platform.databases?.() ?? null;
-  if (openDatabase === null) return inMemory(`${process.runtime} has no node:sqlite`);
+  const { openDatabase } = platform;
+  if (openDatabase === undefined) return inMemory("this platform has no database");
   const root = chosen ?? defaultStateDir(context);
   if (root === null) {
     return inMemory("there is no home directory; set a directory with --state-dir DIRECTORY");
@@ -183,7 +183,7 @@ export async function withInstance<T>(
       clientId: config["client.id"] ?? clientId,
       requestTimeoutMs: config["request.timeout.ms"] ?? requestTimeoutMs,
     });
-    const directory = !hasStores(topology) ? null : await openStateDirectory(topology, {
+    const directory = !hasStores(topology) ? null : openStateDirectory(topology, {
       chosen: options.stateDir ?? config["state.dir"],
       logger: cluster.options.logger,
       stateBytes: others.stateBytes ?? DEFAULT_LIMIT_BYTES,

@@ -24,17 +24,14 @@ import { Application } from "./state/application.ts";
 import { repeat } from "./background.ts";
 import { StuckError } from "./output/failures.ts";
 import { endRetention, fewerReplicasIn, prepareTopics } from "./topics/internal_topics.ts";
-import { DroppingJoins } from "./dropping_joins.ts";
+import { DroppingJoins, RecordWarnings } from "./record_warnings.ts";
 import { checkSources, KeyRouting } from "./topics/key_routing.ts";
 import { defaultStreamOptions, type StreamOptions } from "./options.ts";
 import { taskCount } from "./topics/partition_counts.ts";
-import { watchTopics } from "./topics/topic_changes.ts";
-import { firstTopicsOf } from "./topics/first_topics.ts";
-import { withMatchingTopics } from "./topics/patterns.ts";
+import { firstTopicsOf, watchTopics, withMatchingTopics } from "./topics/source_topics.ts";
 import { prepareQueries, QueryServer } from "./state/query_server.ts";
 import { Session, type StreamClusters } from "./session.ts";
 import type { Tallies } from "./tasks.ts";
-import { RecordWarnings } from "./record_warnings.ts";
 import { TopicLimits } from "./topics/topic_limits.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 5_000 };
@@ -242,10 +239,7 @@ export class StreamInstance {
     this.#firstTopics ??= this.#options.startAt === "end"
       ? await firstTopicsOf(cluster, topology, this.#options.topology)
       : new Map();
-    const keys = new KeyRouting(cluster, topology, {
-      partitioner: this.#options.partitioner,
-      warn: (text) => this.#warnOnce(text),
-    });
+    const keys = new KeyRouting(cluster, topology, { partitioner: this.#options.partitioner });
     const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
       limits: await this.#readLimits(),
       ...this.#tallies,

@@ -6,7 +6,7 @@ import { DEFAULT_CACHE_BYTES, DEFAULT_LIMIT_BYTES } from "../stores/rows/memory.
 import type { Topology } from "../graph/topology.ts";
 import type { StateDirectory } from "./state/state_directory.ts";
 import type { Guarantee } from "./output/writer.ts";
-import type { PartitionerName } from "../../client/partitioner.ts";
+import type { StatedPartitioner } from "./topics/key_routing.ts";
 import type { ApplicationFile } from "./state/owner_file.ts";
 
 export interface StreamOptions {
@@ -57,7 +57,7 @@ export interface StreamOptions {
   /** `statestore.cache.max.bytes`: the memory for the caches of all stores on disk. */
   readonly cacheBytes: number;
   /** `key.partitioner`: the partitioner of repartition topics; null follows the topics that they are joined with. */
-  readonly partitioner: PartitionerName | null;
+  readonly partitioner: StatedPartitioner;
   /** `repartition.sort.max.bytes`: the memory for the records that wait to be sorted by time. */
   readonly sortBytes: number;
   /** The memory limit for in-memory stores, including those of standby replicas, in bytes. */

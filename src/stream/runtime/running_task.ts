@@ -7,17 +7,15 @@
 import type { FetchedRecords } from "../../client/consumer/fetched.ts";
 import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
 import type { Clock } from "../../common/platform/platform.ts";
+import { mayOvertake, type OrderPlan } from "../graph/order_plan.ts";
+import type { Subtopology } from "../graph/topology.ts";
 import type { Task } from "../task/task.ts";
 import type { Mark } from "../task/task_parts.ts";
-import type { Subtopology } from "../graph/topology.ts";
 import type { Input } from "./input.ts";
-import type { InputQueue } from "./order/input_queue.ts";
-import { Merge } from "./order/merge.ts";
-import { mayOvertake, type OrderPlan } from "../graph/order_plan.ts";
+import { type InputQueue, Merge } from "./order/merge.ts";
 import { SortedInput } from "./order/sorted_input.ts";
-import { TimeWait } from "./order/time_wait.ts";
 import type { LocalState } from "./state/local_state.ts";
-import type { TableFill } from "./state/table_fill.ts";
+import type { TableFill } from "./state/restore.ts";
 
 /**
  * The maximum number of records that a task processes before it checks whether its time slice is over. It checks sooner
@@ -269,5 +267,34 @@ export class RunningTask {
     }
     this.task.raiseTimeLimit(this.#hasOneSource ? queue.timeMs : Math.min(this.#timeLimitMs, queue.timeMs));
     return queue;
+  }
+}
+
+// Delays a record until the task's limit on stream time has reached the record's time, for at most `MAX_WAIT_MS`.
+// Downstream of a repartition topic, that limit follows the commits of the upstream tasks, about a second after the
+// records. A whole backlog could be processed in that second, without the stream-time timers of a processor running in
+// between.
+
+/** The longest wait. The limit never reaches a record whose timestamp is in the future. */
+const MAX_WAIT_MS = 5_000;
+
+class TimeWait {
+  readonly #clock: Clock;
+  #waiting: { readonly timeMs: number; readonly sinceMs: number } | null = null;
+  /** The time of the last record that waited in vain. No record waits until the limit has reached it. */
+  #missedMs = -1;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Whether the next record must wait. The first call for a `timeMs` starts its timeout; the caller polls. */
+  holds(timeMs: number, limitMs: number): boolean {
+    if (timeMs <= limitMs || limitMs < this.#missedMs) return false;
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#waiting?.timeMs !== timeMs) this.#waiting = { timeMs, sinceMs: nowMs };
+    if (nowMs - this.#waiting.sinceMs < MAX_WAIT_MS) return true;
+    this.#missedMs = timeMs;
+    return false;
   }
 }

@@ -29,15 +29,14 @@ import { GlobalReader } from "./state/global_reader.ts";
 import type { StreamOptions } from "./options.ts";
 import { withOrderedVariants } from "./order/assignors.ts";
 import { OrderPlan } from "../graph/order_plan.ts";
-import { changelogRanks } from "../graph/changelog_order.ts";
-import { WaitingTasks } from "./order/waiting_tasks.ts";
+import { changelogRanks } from "../graph/flow.ts";
+import { WaitingTasks } from "./order/watermarks.ts";
 import { Outbox } from "./output/outbox.ts";
 import type { KeyRouting } from "./topics/key_routing.ts";
 import type { RunningTask, Stall } from "./running_task.ts";
 import { Standbys } from "./state/standbys.ts";
-import { standbyAssignor, type StandbyPlan } from "./standby_assignor.ts";
+import { standbyAssignor, type StandbyPlan, taskAssignor } from "./task_assignor.ts";
 import { StreamTime } from "./stream_time.ts";
-import { taskAssignor } from "./task_assignor.ts";
 import { type Tallies, Tasks } from "./tasks.ts";
 import type { TopicLimits } from "./topics/topic_limits.ts";
 import { atLeastOnceWriter, exactlyOnceWriter, removedFrom, type Writer } from "./output/writer.ts";
@@ -378,7 +377,7 @@ export class Session {
   async #onFetched(fetched: FetchedRecords): Promise<void> {
     const running = this.#tasks.of(fetched);
     if (running === undefined) return;
-    await this.#parts.keys.check(fetched, this.#parts.warnings);
+    await this.#parts.keys.check(fetched);
     running.add(fetched);
     // Records can arrive for a task that is still restoring its stores. A fetch may have been in flight when the task's
     // sources were paused.

@@ -23,14 +23,12 @@ import type { StreamOptions } from "./options.ts";
 import type { OrderPlan } from "../graph/order_plan.ts";
 import { SortedInput, type SortMemory } from "./order/sorted_input.ts";
 import type { Outbox } from "./output/outbox.ts";
-import { restoreStores } from "./state/restore.ts";
+import { restoreStores, TableFill } from "./state/restore.ts";
 import { hasDelayedStreamTime } from "../graph/upstream.ts";
 import { RunningTask, type Stall } from "./running_task.ts";
 import type { StreamClusters } from "./session.ts";
-import type { DroppingJoins } from "./dropping_joins.ts";
-import { lateReason, type RecordWarnings } from "./record_warnings.ts";
+import { type DroppingJoins, lateReason, type RecordWarnings } from "./record_warnings.ts";
 import type { Standbys } from "./state/standbys.ts";
-import { TableFill } from "./state/table_fill.ts";
 
 /** The maximum length of a failure's reason in the log, in characters. The dead-letter record has more of it. */
 const MAX_REASON_LENGTH = 500;
@@ -72,7 +70,6 @@ interface NewTask {
 
 export class Tasks {
   readonly #parts: TasksParts;
-  /** The tasks by source partition. */
   readonly #byPartition = new Map<string, RunningTask>();
   readonly #restoring = new Set<RunningTask>();
 

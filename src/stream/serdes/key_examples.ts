@@ -6,7 +6,8 @@
 import { schemaDataOf } from "../../common/schemas/wire_format.ts";
 import { readersOf, serdesOfSource, type Topology } from "../graph/topology.ts";
 import type { Header } from "../records.ts";
-import { blameRegistry, type KeyPrefix, prefixOf, readerSchemaOf, seeKey } from "./schemas.ts";
+import { type KeyPrefix, prefixOf, seeKey } from "./application_schemas.ts";
+import { blameRegistry, readerSchemaOf } from "./schemas.ts";
 
 /** The schema and the Protobuf message of some keys. */
 export interface KeyExample {

@@ -1,12 +1,9 @@
 /**
- * The serde for keys and values with a registry schema: Avro, JSON Schema or Protobuf. Serialization is synchronous, so
- * callers first await `beforeReading` or `beforeWriting`, which load and cache the schema.
- *
- * Stores and repartition topics hold JSON instead. For a repartition topic, a key is encoded with the schema only to
- * choose its partition, which is called placing the key.
+ * Reads and writes keys and values with a registry schema: Avro, JSON Schema or Protobuf. Serialization is synchronous,
+ * so callers of a serde first await `beforeReading` or `beforeWriting`, which load and cache the schema. The serde of
+ * `sluice/client` is here, and that of stream applications in application_schemas.ts.
  */
 
-import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { isSameList } from "../../common/core/collections/lists.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
 import { decodeValue } from "../../common/schemas/json_output.ts";
@@ -23,8 +20,7 @@ import {
   withId,
 } from "../../common/schemas/wire_format.ts";
 import { TaskError } from "../task/task_error.ts";
-import { ReadKeys, type RoundTrip } from "./read_keys.ts";
-import { type AnySerde, jsonSerde, type SchemaChoice, type SchemaText, storedSerde } from "./serde.ts";
+import type { AnySerde, SchemaChoice, SchemaText } from "./serde.ts";
 import { forSchema, isJson, jsonOf } from "./values.ts";
 
 /** Thrown when the schema registry does not respond. The instance retries from its last commit after a back-off. */
@@ -42,59 +38,186 @@ export interface SchemaRegistry {
   newest(subject: string): Promise<{ readonly id: number; readonly parsed: Schema } | null>;
 }
 
-/** The schema whose bytes choose the partitions of the keys in a repartition topic. */
-export interface PlacingSchema {
-  readonly id: number;
-  readonly message?: string | undefined;
-}
-
-/** Keeps the placement of keys the same from run to run. Its methods reject with a {@link TaskError}. */
-export interface PlacingSchemas {
-  /** The schema that `topic` must go on with, if there is one. */
-  kept(topic: string): Promise<PlacingSchema | undefined>;
-  /**
-   * Resolves with the schema to use for `topic`, once that choice is saved. `prefixFor` takes a message of `newest`.
-   */
-  choose(
-    topic: string,
-    newest: PlacingSchema,
-    prefixFor: (message?: string) => KeyPrefix,
-  ): Promise<PlacingSchema>;
-}
-
-/** Connects the serdes of an application with the code that runs it, which sets these fields. */
-export interface ApplicationSchemas {
+export interface SchemaSource {
   registry: SchemaRegistry | null;
-  /** True in a test. Plain JSON then stands for the keys and values whose subject has no schema. */
-  isTest: boolean;
-  /** True in `sluice/client`, which has no stores, joins and sinks to warn of. */
-  isClient?: boolean;
   /** Gets each warning once. */
   warn(text: string): void;
-  /**
-   * The application's repartition topics. One is its own if no source is joined with it, so that any placement will do.
-   */
-  repartitions?: ReadonlyMap<string, { readonly isOwn: boolean }>;
-  placing?: PlacingSchemas | undefined;
-  /** Set if a field of the value that was read last is missing from its JSON. `shape` is the text of its schema. */
-  dropped?: { readonly shape: string; readonly text: string } | undefined;
-  /** For each repartition topic that is joined with a source: the Protobuf message of that source's keys. */
-  joinedMessages?: ReadonlyMap<string, string>;
 }
 
-interface SerdeContext {
-  readonly schemas: ApplicationSchemas;
+export const TYPED_HINT = "choose { typed: true } to get exact values with the names and types of the schema";
+const ROUNDING_HINT = "give the field an exact type, or round the number first";
+
+/** A schema to write with, and its Protobuf message; by default the first. */
+interface WriterSchema {
+  readonly id: number;
+  readonly parsed: Schema;
+  readonly message: string | undefined;
+}
+
+export interface Writer extends WriterSchema {
+  /** The normalized text of its schema. */
+  readonly shape: string;
+  readonly ofValue: (value: unknown) => Uint8Array;
+  readonly ofJson: Encode;
+}
+
+interface Reader {
+  /** The schema in whose shape the application gets values. */
+  readonly schema: Schema;
+  /** Rewrites the data of a record as data of {@link schema}. */
+  readonly convert: (written: Uint8Array) => Uint8Array;
+  readonly decode: (data: Uint8Array) => unknown;
+}
+
+interface CodecOptions {
   readonly part: RecordPart;
-  /** The topic; null for a sink that chooses the topic per record. */
+  /** Null if each record names its topic. */
   readonly topic: string | null;
+  readonly choice: SchemaChoice;
 }
 
-/**
- * Returns the serde for the keys or values of a topic. If `serde` uses schemas, the result is bound to the registry.
- * Any other serde is returned unchanged.
- */
-export function serdeAt(place: SerdeContext, serde: AnySerde): AnySerde {
-  return serde.schema === undefined ? serde : new SchemaSerde(place, serde.schema).serde;
+/** Builds the readers and writers of a serde, for either keys or values. The serde caches them. */
+export class SchemaCodec {
+  readonly #source: SchemaSource;
+  readonly #options: CodecOptions;
+  readonly #warned = new Set<string>();
+
+  constructor(source: SchemaSource, options: CodecOptions) {
+    this.#source = source;
+    this.#options = options;
+  }
+
+  subjectFor(to: string): string {
+    const { choice, topic, part } = this.#options;
+    return choice.subject ?? `${topic ?? to}-${part}`;
+  }
+
+  async newest(subject: string) {
+    return await this.#source.registry?.newest(subject).catch(blameRegistry) ?? null;
+  }
+
+  async find(name: SchemaName, topic: string): Promise<Schema | null> {
+    return (await this.#source.registry?.find(name, topic).catch(blameRegistry))?.parsed ?? null;
+  }
+
+  /** `hint` follows each warning about what the JSON of a record lacks. */
+  async readerOf(
+    name: SchemaName,
+    topic: string,
+    { hint, onDroppedField }: { readonly hint: string; readonly onDroppedField?: (text: string) => void },
+  ): Promise<Reader> {
+    const { part, choice } = this.#options;
+    const writer = await this.find(name, topic);
+    if (writer === null) {
+      throw new UsageError(`the registry has no schema ${name}, which the ${part} refers to`);
+    }
+    const wanted = await readerSchemaOf(choice, this.#source.registry, topic);
+    const schema = wanted ?? writer;
+    if (schema.type !== writer.type) {
+      throw new UsageError(
+        `schema ${name} is ${writer.type}, but that of the option "reader" is ${schema.type}`,
+      );
+    }
+    const convert = wanted?.converterFrom(writer) ?? ((written: Uint8Array) => written);
+    if (choice.typed) return { schema, convert, decode: (data) => schema.readTyped(data) };
+    const warn = (kind: string, text: string) => this.warnOnce(kind, topic, `${text}; ${hint}`);
+    let surprise = choice.typed === undefined && schema.jsonSurprise;
+    const decode = (data: Uint8Array) => {
+      if (surprise) warn(surprise, surprise);
+      surprise = null;
+      return decodeValue(schema, data, ({ kind, text }) => {
+        warn(kind, text);
+        if (kind === "field") onDroppedField?.(text);
+      });
+    };
+    return { schema, convert, decode };
+  }
+
+  writerOf(chosen: WriterSchema, to: string): Writer {
+    const { id, parsed, message } = chosen;
+    const onRounding: OnRounding = (text, hint = ROUNDING_HINT) =>
+      this.warnOnce(hint, to, `${text}; ${hint}`);
+    try {
+      const encode = valueEncoderOf(parsed, { ...this.#options.choice, message }, onRounding);
+      return {
+        ...chosen,
+        shape: parsed.normalized,
+        ofValue: (value) => withId(id, encode(value)),
+        ofJson: encoderOf(id, parsed, message),
+      };
+    } catch (error) {
+      blameRegistry(error);
+    }
+  }
+
+  /**
+   * If all records use this subject, none can be written, so a `TaskError` ends the task. If the subject depends on a
+   * topic that the application chooses per record, a `UsageError` fails only this record.
+   */
+  missingSubject(to: string): Error {
+    const { choice, topic } = this.#options;
+    const subject = this.subjectFor(to);
+    return new ((choice.subject ?? topic) === null ? UsageError : TaskError)(
+      `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} FILE"`,
+    );
+  }
+
+  /** The error for a value that `writer` could not encode. */
+  mismatch(error: unknown, writer: Writer | undefined, to: string): UsageError {
+    const isGuess = writer?.parsed.type === "PROTOBUF" && writer.message === undefined;
+    const hint = isGuess ? "; if it is another message, name that in schema({ message })" : "";
+    return new UsageError(
+      `the ${this.#options.part} does not match the schema of "${this.subjectFor(to)}": ${
+        messageOf(error)
+      }${hint}`,
+    );
+  }
+
+  hasWarned(kind: string, topic: string): boolean {
+    return this.#warned.has(`${topic} ${kind}`);
+  }
+
+  warnOnce(kind: string, topic: string, text: string): void {
+    if (this.hasWarned(kind, topic)) return;
+    this.#warned.add(`${topic} ${kind}`);
+    this.#source.warn(`the ${this.#options.part}s of "${topic}": ${text}`);
+  }
+}
+
+/** The serde of `sluice/client`. It reads with the schema that a record names, and writes with a subject's newest. */
+export function clientSerde(source: SchemaSource, part: RecordPart, choice: SchemaChoice): AnySerde {
+  const codec = new SchemaCodec(source, { part, topic: null, choice });
+  const readers = new Map<SchemaName, Reader>();
+  const writers = new Map<string, Writer>();
+  const loadReader = async (name: SchemaName, from: string) => {
+    readers.set(name, await codec.readerOf(name, from, { hint: TYPED_HINT }));
+  };
+  const loadWriter = async (to: string) => {
+    const newest = await codec.newest(codec.subjectFor(to));
+    if (newest === null) throw codec.missingSubject(to);
+    writers.set(codec.subjectFor(to), codec.writerOf({ ...newest, message: choice.message }, to));
+  };
+  return {
+    beforeReading(bytes, from, headers) {
+      const name = schemaDataOf(part, bytes, headers)?.schema;
+      return name === undefined || readers.has(name) ? null : loadReader(name, from);
+    },
+    deserialize(bytes, _from, headers = []) {
+      const found = schemaDataOf(part, bytes, headers);
+      if (found === null) throw new UsageError(`the ${part} has no schema id`);
+      const { convert, decode } = readers.get(found.schema)!;
+      return decode(convert(found.data));
+    },
+    beforeWriting: (to) => writers.has(codec.subjectFor(to)) ? null : loadWriter(to),
+    serialize(value, to) {
+      const writer = writers.get(codec.subjectFor(to));
+      try {
+        return writer!.ofValue(value);
+      } catch (error) {
+        throw codec.mismatch(error, writer, to);
+      }
+    },
+  };
 }
 
 /**
@@ -103,14 +226,6 @@ export function serdeAt(place: SerdeContext, serde: AnySerde): AnySerde {
  */
 export function blameRegistry(error: unknown): never {
   throw error instanceof TaskError ? error : new TaskError(`schema registry: ${messageOf(error)}`);
-}
-
-/** Names the bytes with which a key begins: the id of its schema, and its Protobuf message unless that is the first. */
-export type KeyPrefix = SchemaName;
-
-export function prefixOf(id: SchemaName, schema: Schema, message: string | undefined): KeyPrefix {
-  const name = message === undefined ? null : schema.fullNameOf?.(message) ?? null;
-  return name === null || name === schema.recordName ? id : `${id} with message ${name}`;
 }
 
 /** The schema that the application was written for, if it names one. */
@@ -138,9 +253,9 @@ function hasExactNumber(value: unknown, test: (digits: string) => boolean): bool
 }
 
 /** Returns the function that encodes an application's value as data of `schema`. */
-function valueEncoderOf(
+export function valueEncoderOf(
   schema: Schema,
-  { typed = false, message }: Pick<SchemaChoice, "typed"> & Pick<PlacingSchema, "message">,
+  { typed = false, message }: Pick<SchemaChoice, "typed"> & Pick<WriterSchema, "message">,
   onRounding: OnRounding,
 ): Writer["ofValue"] {
   const ofJson = dataEncoderOf(schema, message);
@@ -179,41 +294,6 @@ function valueEncoderOf(
   };
 }
 
-function roundTripOf(
-  schema: Schema,
-  { typed = false, message }: Pick<SchemaChoice, "typed"> & Pick<PlacingSchema, "message">,
-): RoundTrip {
-  const encoderFor = (typed: boolean) => valueEncoderOf(schema, { typed, message }, () => {});
-  const ofTyped = encoderFor(true);
-  const ofJson = encoderFor(false);
-  if (!typed) return (key) => decodeValue(schema, ofJson(key), () => {});
-  return (key) => {
-    try {
-      return schema.readTyped(ofTyped(key));
-    } catch {
-      // Its JSON may fit, as that of a bigint fits an `int`.
-      return schema.readTyped(ofJson(key));
-    }
-  };
-}
-
-/** Tells `keys` of a key with the schema `name`, whose `data` the application reads with `schema`. */
-export function seeKey(
-  keys: ReadKeys,
-  { name, schema, data, typed = false }: {
-    readonly name: SchemaName;
-    readonly schema: Schema;
-    readonly data: Uint8Array;
-    readonly typed: boolean | undefined;
-  },
-): void {
-  const message = schema.recordNameIn?.(data);
-  keys.see(
-    message === undefined ? name : `${name} ${message}`,
-    () => roundTripOf(schema, { typed, message }),
-  );
-}
-
 function hasBytes(value: unknown): boolean {
   if (Array.isArray(value) || isRecord(value)) return Object.values(value).some(hasBytes);
   return typeOf(value) === "Uint8Array";
@@ -224,246 +304,4 @@ function misprintedIn(value: unknown): number[] {
   if (Array.isArray(value) || isRecord(value)) return Object.values(value).flatMap(misprintedIn);
   const isInteger = typeof value === "number" && Number.isInteger(value) && Math.abs(value) < 2 ** 64;
   return isInteger && String(value) !== String(BigInt(value)) ? [value] : [];
-}
-
-const TYPED_HINT = "choose { typed: true } to get exact values with the names and types of the schema";
-const RESET_HINT = ', and run "sluice stream reset" if stores have rows of this topic';
-
-interface Writer {
-  readonly prefix: KeyPrefix;
-  /** Whether it writes the first Protobuf message only because no other is known. */
-  readonly isGuess: boolean;
-  /** The normalized text of its schema. */
-  readonly shape: string;
-  readonly ofValue: (value: unknown) => Uint8Array;
-  readonly ofJson: Encode;
-}
-
-class SchemaSerde {
-  readonly #context: SerdeContext;
-  readonly #choice: SchemaChoice;
-  readonly #readers = new Map<SchemaName, (data: Uint8Array) => unknown>();
-  /** By {@link #writerName}. A test has null for a subject without a schema. */
-  readonly #writers = new Map<string, Writer | null>();
-  /** The normalized texts of the schemas in whose shape the application has got values. */
-  readonly #shapes = new Set<string>();
-  readonly #warned = new Set<string>();
-  readonly #keys: ReadKeys | undefined;
-
-  constructor(place: SerdeContext, choice: SchemaChoice) {
-    this.#context = place;
-    this.#choice = choice;
-    const { part, topic } = place;
-    this.#keys = part !== "key" || place.schemas.isClient ? undefined : new ReadKeys({
-      expected: () => this.#expectedKeys(),
-      warn: (kind, text) => this.#warnOnce(kind, topic ?? "a pattern", text),
-    });
-  }
-
-  get serde(): AnySerde {
-    const { schemas, part } = this.#context;
-    return {
-      inner: jsonSerde,
-      reading: this.#choice,
-      readKeys: this.#keys,
-      writerId: (to) => this.#writerId(to),
-      beforeReading: (bytes, from, headers) => {
-        const name = schemaDataOf(part, bytes, headers)?.schema;
-        return name === undefined || this.#readers.has(name) ? null : this.#loadReader(name, from);
-      },
-      deserialize: (bytes, from, headers = []) => {
-        if (part === "value") schemas.dropped = undefined;
-        const found = schemaDataOf(part, bytes, headers);
-        if (found !== null) return this.#readers.get(found.schema)!(found.data);
-        if (!schemas.isTest) throw new UsageError(`the ${part} has no schema id`);
-        return jsonSerde.deserialize(bytes, from);
-      },
-      beforeWriting: (to) => this.#writers.has(this.#writerName(to)) ? null : this.#loadWriter(to),
-      jsonEncoderFor: (to) => this.#writers.get(this.#writerName(to))?.ofJson ?? encodeUtf8,
-      serialize: (value, to) => {
-        const subject = this.#subjectFor(to);
-        const write = this.#writers.get(this.#writerName(to));
-        if (write === null) return jsonSerde.serialize(value, to);
-        if (write && this.#shapes.size > Number(this.#shapes.has(write.shape))) this.#warnOfShape(to);
-        if (
-          part === "value" && write && schemas.dropped?.shape === write.shape &&
-          !schemas.repartitions?.has(to)
-        ) {
-          throw new UsageError(
-            `the copy would lack data of the record: ${schemas.dropped.text}; ${TYPED_HINT}`,
-          );
-        }
-        try {
-          return write!.ofValue(value);
-        } catch (error) {
-          // These bytes only choose a partition. A key of a later version or of another message goes by its value.
-          if (schemas.repartitions?.get(to)?.isOwn) return storedSerde.serialize(value, to);
-          const hint = write?.isGuess ? "; if it is another message, name that in schema({ message })" : "";
-          throw new UsageError(
-            `the ${part} does not match the schema of "${subject}": ${messageOf(error)}${hint}`,
-          );
-        }
-      },
-    };
-  }
-
-  /** A sink without a serde of its own writes with the source's subject. */
-  #warnOfShape(to: string): void {
-    if (this.#context.schemas.isClient) return;
-    if (this.#context.part === "key" || to === this.#context.topic || this.#warned.has(`${to} shape`)) return;
-    this.#warnOnce(
-      "shape",
-      to,
-      `they are written with the schema that was the newest of "${
-        this.#subjectFor(to)
-      }" at the application's start, but ` +
-        "some were read with another one, so fields may get defaults or change their type; give to() a serde " +
-        'such as { value: "schema" }, and the source the same schema as its "reader"',
-    );
-  }
-
-  #subjectFor(other: string): string {
-    const { topic, part } = this.#context;
-    return this.#choice.subject ?? `${topic ?? other}-${part}`;
-  }
-
-  /** Each repartition topic has a writer of its own. All other topics share that of their subject. */
-  #writerName(to: string): string {
-    return this.#context.schemas.repartitions?.has(to) ? to : this.#subjectFor(to);
-  }
-
-  async #writerId(to: string): Promise<KeyPrefix | undefined> {
-    const { schemas, topic } = this.#context;
-    if (topic === null) return undefined;
-    const writer = this.#writers.get(this.#writerName(to));
-    if (writer) return writer.prefix;
-    const kept = await schemas.placing?.kept(to);
-    if (kept !== undefined) {
-      const parsed = await this.#find(kept.id, topic);
-      return parsed === null ? kept.id : prefixOf(kept.id, parsed, kept.message);
-    }
-    const newest = await this.#newest(this.#subjectFor(to));
-    // Repartition topics that are joined only with each other agree on a message when they begin.
-    if (newest === null || schemas.repartitions?.get(to)?.isOwn) return newest?.id;
-    return prefixOf(newest.id, newest.parsed, this.#messageFor(to, newest.parsed));
-  }
-
-  /** The message that the application names, or else that of the source with which `to` is joined. */
-  #messageFor(to: string, schema: Schema): string | undefined {
-    const joined = this.#context.schemas.joinedMessages?.get(to);
-    return this.#choice.message ?? (joined && schema.fullNameOf?.(joined)) ?? undefined;
-  }
-
-  /** The schema to write with: the newest one, unless `to` is a repartition topic that has begun with another. */
-  async #chosen(to: string, newest: { readonly id: number; readonly parsed: Schema }) {
-    const { placing, repartitions } = this.#context.schemas;
-    const usual = { id: newest.id, message: this.#messageFor(to, newest.parsed) };
-    const prefixFor = (message?: string) => prefixOf(newest.id, newest.parsed, message);
-    const { id, message } = placing && repartitions?.has(to)
-      ? await placing.choose(to, usual, prefixFor)
-      : usual;
-    const parsed = id === newest.id ? newest.parsed : await this.#find(id, this.#context.topic ?? to);
-    if (parsed !== null) return { id, message, parsed };
-    throw new TaskError(
-      `the registry has no schema ${id}, with which "${to}" places its keys; import it again, or run ` +
-        '"sluice stream reset"',
-    );
-  }
-
-  async #expectedKeys(): Promise<RoundTrip | null> {
-    const { schemas: { registry }, topic } = this.#context;
-    const schema = await readerSchemaOf(this.#choice, registry, topic ?? "") ??
-      (topic === null ? null : (await this.#newest(this.#subjectFor(topic)))?.parsed);
-    return schema ? roundTripOf(schema, this.#choice) : null;
-  }
-
-  async #newest(subject: string) {
-    return await this.#context.schemas.registry?.newest(subject).catch(blameRegistry) ?? null;
-  }
-
-  async #find(name: SchemaName, topic: string): Promise<Schema | null> {
-    return (await this.#context.schemas.registry?.find(name, topic).catch(blameRegistry))?.parsed ?? null;
-  }
-
-  async #loadReader(name: SchemaName, topic: string): Promise<void> {
-    const writer = await this.#find(name, topic);
-    if (writer === null) {
-      throw new UsageError(`the registry has no schema ${name}, which the ${this.#context.part} refers to`);
-    }
-    const wanted = await readerSchemaOf(this.#choice, this.#context.schemas.registry, topic);
-    const { typed } = this.#choice;
-    const schema = wanted ?? writer;
-    const hint = this.#context.schemas.isClient ? TYPED_HINT : TYPED_HINT + RESET_HINT;
-    const warn = (kind: string, text: string) => this.#warnOnce(kind, topic, `${text}; ${hint}`);
-    if (schema.type !== writer.type) {
-      throw new UsageError(
-        `schema ${name} is ${writer.type}, but that of the option "reader" is ${schema.type}`,
-      );
-    }
-    this.#shapes.add(schema.normalized);
-    const converter = wanted?.converterFrom(writer);
-    let surprise = typed === undefined && schema.jsonSurprise;
-    this.#readers.set(name, (written) => {
-      const data = converter?.(written) ?? written;
-      if (this.#keys) seeKey(this.#keys, { name, schema, data, typed });
-      if (typed) return schema.readTyped(data);
-      if (surprise) warn(surprise, surprise);
-      surprise = null;
-      return decodeValue(schema, data, ({ kind, text }) => {
-        warn(kind, text);
-        if (this.#context.schemas.isClient) return;
-        if (kind === "field" && this.#context.part === "value") {
-          this.#context.schemas.dropped = { shape: schema.normalized, text };
-        }
-      });
-    });
-  }
-
-  async #loadWriter(to: string): Promise<void> {
-    const { schemas, topic } = this.#context;
-    const subject = this.#subjectFor(to);
-    const newest = await this.#newest(subject);
-    if (newest === null && schemas.isTest) {
-      this.#warnOnce(
-        subject,
-        to,
-        `the test has no schema for "${subject}", so they are treated as JSON without validation`,
-      );
-      return void this.#writers.set(this.#writerName(to), null);
-    }
-    if (newest === null) {
-      // If all records use this subject, none can be written, so a `TaskError` ends the task. If the subject depends on
-      // a topic that the application chooses per record, a `UsageError` fails only this record.
-      throw new ((this.#choice.subject ?? topic) === null ? UsageError : TaskError)(
-        `"${subject}" has no schema to write with; register one with "sluice schema register ${subject} ` +
-          'FILE"',
-      );
-    }
-    // A test reads what it has written at once, without a chance to wait for the schema.
-    if (schemas.isTest) await this.#loadReader(newest.id, to);
-    const { id, message, parsed } = await this.#chosen(to, newest);
-    try {
-      const onRounding = this.#onRounding(to, "give the field an exact type, or round the number first");
-      const encode = valueEncoderOf(parsed, { ...this.#choice, message }, onRounding);
-      this.#writers.set(this.#writerName(to), {
-        prefix: prefixOf(id, parsed, message),
-        shape: parsed.normalized,
-        isGuess: parsed.type === "PROTOBUF" && message === undefined,
-        ofValue: (value) => withId(id, encode(value)),
-        ofJson: encoderOf(id, parsed, message),
-      });
-    } catch (error) {
-      blameRegistry(error);
-    }
-  }
-
-  #onRounding(topic: string, usualHint: string): OnRounding {
-    return (text, hint = usualHint) => this.#warnOnce(hint, topic, `${text}; ${hint}`);
-  }
-
-  #warnOnce(kind: string, topic: string, text: string): void {
-    if (this.#warned.has(`${topic} ${kind}`)) return;
-    this.#warned.add(`${topic} ${kind}`);
-    this.#context.schemas.warn(`the ${this.#context.part}s of "${topic}": ${text}`);
-  }
 }

@@ -1,15 +1,26 @@
 /** Steps that read and write topics. */
 
+import { Deque } from "../../common/core/collections/deque.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { topicNameProblem } from "../../common/core/topic_names.ts";
+import { typeOf } from "../../common/schemas/typed.ts";
 import { SCHEMA_HEADERS, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
 import type { MakeStep, Node, Step, TopicName } from "../graph/node.ts";
-import type { SourceRecord } from "../records.ts";
-import { exactSerdeOf } from "../serdes/exact_serde.ts";
-import { isOfJson, jsonSerde, missingFor, type Serdes } from "../serdes/serde.ts";
-import { typeOf } from "../../common/schemas/typed.ts";
-import { whenReady } from "./when_ready.ts";
+import { copyOfHeaders, type SourceRecord } from "../records.ts";
+import {
+  type AnySerde,
+  isBytes,
+  isOfJson,
+  jsonSerde,
+  missingFor,
+  plainSerde,
+  serdeOf,
+  type Serdes,
+  textSerde,
+} from "../serdes/serde.ts";
+import { textOfBytes } from "../serdes/small_bytes.ts";
 import { isJson } from "../serdes/values.ts";
+import type { Origin, TaskParts } from "../task/task_parts.ts";
 
 /**
  * Validates a topic name, and throws if it is invalid. The broker would reject the name too, but its error would arrive
@@ -160,3 +171,85 @@ export const writing = (
     return ofKey ?? (hasSourceValue || value === null ? null : valueSerde.beforeWriting?.(topic) ?? null);
   });
 };
+
+// Delays the records of a step until something that they need has been loaded, such as their schema.
+
+interface Held {
+  readonly origin: Origin;
+  readonly record: Parameters<Step>;
+}
+
+/**
+ * Wraps `step`, so that a record waits until required data, such as its schema, is loaded. `before` returns a promise
+ * if the record must wait, and null if the record is ready.
+ *
+ * While a record waits, the task reads no new input. Records that are already on their way to this step are queued in
+ * order.
+ */
+function whenReady(
+  task: TaskParts,
+  step: Step,
+  before: (...record: Parameters<Step>) => Promise<void> | null,
+): Step {
+  const held = new Deque<Held>();
+  const goOn = async (firstMissing: Promise<void>) => {
+    let missing: Promise<void> | null = firstMissing;
+    for (let first = held.first(); first !== undefined; first = held.first()) {
+      const { origin, record } = first;
+      let failure: { readonly error: unknown } | null = null;
+      try {
+        while (missing !== null) {
+          await missing;
+          missing = before(...record);
+        }
+      } catch (error) {
+        failure = { error };
+      }
+      task.resume(origin, () => {
+        if (failure !== null) throw failure.error;
+        step(...record);
+      });
+      held.takeFirst();
+      task.work.change(-1, -1);
+      missing = Promise.resolve();
+    }
+  };
+  return (key, value, timestamp, headers) => {
+    const missing = held.size > 0 ? null : before(key, value, timestamp, headers);
+    if (held.size === 0 && missing === null) return step(key, value, timestamp, headers);
+    const origin = task.origin();
+    const { source } = origin;
+    // The key and value may point into the source record's buffer, which is valid only during this call. In that case
+    // they are copied before they are queued.
+    const owned = (one: unknown) =>
+      one === null
+        ? null
+        : one === task.source.key
+        ? source.key
+        : one === task.source.value
+        ? source.value
+        : one;
+    const record: Held["record"] = [owned(key), owned(value), timestamp, copyOfHeaders(headers)];
+    // Nobody waits for the promise if the record fails. Otherwise `goOn` gets its error.
+    missing?.catch(() => {});
+    task.afterwards(() => {
+      held.pushLast({ origin, record });
+      task.work.change(1, 1);
+      if (held.size === 1) void goOn(missing ?? Promise.resolve());
+    });
+  };
+}
+
+// Chooses the serde with which a test reads an output record back. The bytes alone are ambiguous: `42` may be a string
+// or a number. So the choice depends on the value that the application wrote.
+
+const doubleJsonSerde: AnySerde = { ...jsonSerde, deserialize: (bytes) => JSON.parse(textOfBytes(bytes)) };
+
+/** Returns the serde that reads the bytes that `serde` has made of `value`, without a guess and with all digits. */
+function exactSerdeOf(serde: AnySerde, value: unknown): AnySerde {
+  if (serde !== plainSerde && serde.serialize !== jsonSerde.serialize) return serde;
+  if (serde === plainSerde && typeof value === "string") return textSerde;
+  if (serde === plainSerde && isBytes(value)) return serdeOf("bytes");
+  // A plain number stays one, however large it is.
+  return isJson(value) ? doubleJsonSerde : jsonSerde;
+}

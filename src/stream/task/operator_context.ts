@@ -32,8 +32,7 @@ import { ORDER_MARK, orderHeader, orderIn } from "./order_header.ts";
 import type { TaskHost, TaskOptions } from "./task_host.ts";
 import type { GlobalRows, JoinCounts, LateOption, Mark, Origin, TaskParts } from "./task_parts.ts";
 import type { TaskState } from "./task_state.ts";
-import type { TaskInput } from "./task_steps.ts";
-import { Timers } from "./timers.ts";
+import type { TaskInput } from "./task.ts";
 
 const NO_HEADERS: SinkRecord["headers"] = [];
 
@@ -287,4 +286,46 @@ export class OperatorContext implements TaskParts {
   }
 
   readonly #blameSource = () => ({ topic: this.sourceTopic, record: this.source });
+}
+
+// Periodic timers. All timers of one set use the same clock, which is either stream time or the wall clock.
+
+interface Timer {
+  readonly everyMs: number;
+  readonly act: (nowMs: number) => void;
+  nextMs: number;
+}
+
+class Timers {
+  readonly #timers = new Set<Timer>();
+  /** The time at which the earliest timer is due. It is cached so that the check after each record is cheap. */
+  nextMs = Infinity;
+
+  /** Adds a timer that calls `act` at `firstMs` and then every `everyMs`. Returns a function that cancels the timer. */
+  add(firstMs: number, everyMs: number, act: (nowMs: number) => void): () => void {
+    const timer = { everyMs, act, nextMs: firstMs };
+    this.#timers.add(timer);
+    this.#updateNextMs();
+    return () => {
+      this.#timers.delete(timer);
+      this.#updateNextMs();
+    };
+  }
+
+  /** Calls each timer that is due. A timer that has missed several intervals is called only once. */
+  run(nowMs: number): void {
+    if (nowMs < this.nextMs) return;
+    for (const timer of [...this.#timers]) {
+      if (timer.nextMs > nowMs || !this.#timers.has(timer)) continue;
+      const passed = Math.floor((nowMs - timer.nextMs) / timer.everyMs);
+      timer.nextMs += Math.max(1, passed + 1) * timer.everyMs;
+      timer.act(nowMs);
+    }
+    this.#updateNextMs();
+  }
+
+  #updateNextMs(): void {
+    this.nextMs = Infinity;
+    for (const { nextMs } of this.#timers) this.nextMs = Math.min(this.nextMs, nextMs);
+  }
 }

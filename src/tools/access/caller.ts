@@ -43,7 +43,6 @@ export function steer(stream: OutputStream, sequence: string): Promise<void> {
 /** Clears the last line of a terminal. */
 export const WIPE_LINE = "\r\x1b[K";
 
-/** Prints each text as a warning. */
 export async function warn(context: Caller, texts: Iterable<string> = []): Promise<void> {
   for (const text of texts) await sayLine(context, `warning: ${text}`);
 }

@@ -12,10 +12,9 @@ import { VERSION } from "../../common/core/version.ts";
 import { formatAddress, parseAddresses } from "../../common/platform/network/address.ts";
 import { type Address, NetworkError } from "../../common/platform/network/network.ts";
 import type { Access } from "./access.ts";
-import type { Caller } from "./caller.ts";
+import { type Caller, warn } from "./caller.ts";
 import { stderrLogger } from "./loggers.ts";
 import type { ConnectionOptions } from "./options.ts";
-import { warnOfOverride } from "./variables.ts";
 
 const DEFAULT_BOOTSTRAP: readonly Address[] = [{ host: "127.0.0.1", port: 9092 }];
 /** How long brokers may be unreachable before a command gives up, in milliseconds. */
@@ -121,7 +120,7 @@ async function contextInUse(context: Caller, chosen?: string) {
   const name = chosen ?? currentContext(context);
   if (name === null) return null;
   if (chosen !== undefined) mustExist(name, context);
-  const { metBrokers, rememberBrokers } = await import("./met_brokers.ts");
+  const { metBrokers, rememberBrokers } = await import("./context_files.ts");
   return {
     name,
     clientConfig: contextFile(name, context),
@@ -263,4 +262,16 @@ function unreachableBrokerLines({ brokerId, message }: UnreachableError): string
     unreachableBrokerText(brokerId, message),
     'Check that the broker is running. If its address is wrong, change it with "sluice broker --advertise HOST:PORT".',
   ];
+}
+
+/** The warnings that a command has printed. It reads its settings more than once. */
+const warnings = new WeakMap<Caller["process"], Set<string>>();
+
+/** Warns that the source `winner` overrides another one. */
+export async function warnOfOverride(winner: string, loser: string, context: Caller): Promise<void> {
+  const text = `${winner} overrides ${loser}`;
+  const known = warnings.get(context.process) ?? new Set<string>();
+  if (known.has(text)) return;
+  warnings.set(context.process, known.add(text));
+  await warn(context, [text]);
 }

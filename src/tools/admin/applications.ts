@@ -9,17 +9,21 @@ import { BrokerError } from "../../client/errors.ts";
 import { EARLIEST, findOffsets } from "../../client/offsets.ts";
 import { textOf } from "../../common/core/bytes/bytes.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import { APPLICATION_LOGS_TOPIC, APPLICATIONS_TOPIC } from "../../common/protocol/records/stream_applications.ts";
+import {
+  APPLICATION_LOGS_TOPIC,
+  APPLICATIONS_TOPIC,
+} from "../../common/protocol/records/stream_applications.ts";
 import { ClusterPermission, TopicPermission } from "../../common/security/acl/permissions.ts";
 import {
   type Application,
   type ApplicationFlags,
   type ApplicationRecord,
+  ApplicationsReader,
   deployment,
   pause,
   removal,
-} from "../../stream/deploy/applications.ts";
-import { ApplicationsReader, storeApplications } from "../../stream/deploy/topic.ts";
+  storeApplications,
+} from "../../client/stream_applications.ts";
 import { changeOperation, type Declaration, operation } from "./operation.ts";
 import { OperationError } from "./errors.ts";
 import {

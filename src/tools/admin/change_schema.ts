@@ -10,6 +10,7 @@ const changeFields = {
   name: string(),
   details: list(string(), { description: "Old and new values. They never contain a secret." }),
   sizeBytes: optional(integer({ description: "The size of a partition that moves, if it is known." })),
+  copyBytes: optional(integer({ description: "The bytes that its new replicas copy, if they are known." })),
   risk: optional(oneOf(["data", "access"], {
     description: "Set if the change destroys or skips data, or may lock people out.",
   })),

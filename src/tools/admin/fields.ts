@@ -34,6 +34,7 @@ export const topicName = string({
   minLength: 1,
   maxLength: 249,
   pattern: /^[a-zA-Z0-9._-]+$/,
+  expected: "a topic name: 1 to 249 ASCII letters, digits, dots, underscores and hyphens",
   examples: ["orders"],
 });
 

@@ -72,7 +72,6 @@ export interface Plan<Output = void> {
   output(results: readonly Result[]): Output | Promise<Output>;
 }
 
-/** The result of one change. */
 export interface Result extends Pick<Attempt, "change" | "error">, Pick<Step, "isIndependent"> {
   readonly outcome: ChangeResult["outcome"];
   /** Why a run may refuse a change that its preview has accepted. */
@@ -119,6 +118,26 @@ export function concurrentIfSingle(ofResources: readonly (readonly Step[])[]): S
 /** Declares the permissions that every change of a step needs. */
 export function needing(need: Need, step: Step): Step {
   return { ...step, needs: () => [need] };
+}
+
+/**
+ * Adds details to the changes of a step that only its preview shows, because they are costly to find and are no part of
+ * the plan. `detailsOf` returns them for each change.
+ */
+export function withPreviewDetails(
+  step: Step,
+  detailsOf: () => Promise<readonly (readonly string[])[]>,
+): Step {
+  const check = async () => {
+    const attempts = await step.check!();
+    if (attempts.every(({ error }) => error !== null)) return attempts;
+    const more = await detailsOf();
+    return attempts.map(({ change, ...attempt }, index) => ({
+      ...attempt,
+      change: { ...change, details: [...change.details, ...more[index]!] },
+    }));
+  };
+  return { ...step, check };
 }
 
 /** The error of each change of a batch, in the order of the changes; null for a change that was accepted. */
@@ -168,7 +187,7 @@ const ID_ITERATIONS = 4_096;
 export function idOf(plan: Plan<unknown>): string {
   const text = printExact(
     plan.steps.map(({ changes, pinnedChanges = changes, idInput = null }) => [
-      pinnedChanges.map(({ sizeBytes: _, ...change }) => change),
+      pinnedChanges.map(({ sizeBytes: _size, copyBytes: _copy, ...change }) => change),
       idInput,
     ]),
   );

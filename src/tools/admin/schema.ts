@@ -23,7 +23,6 @@ import { type Long, MAX_LONG, MIN_LONG, parseLong } from "../../common/core/byte
 /** The subset of JSON Schema that is used here. */
 export type JsonSchema = { readonly [keyword: string | symbol]: unknown };
 
-/** Any JSON value. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 
 /** Validates input values of type `T`, and describes that type as JSON Schema. */
@@ -97,10 +96,12 @@ export function string(options: {
   readonly pattern?: RegExp;
   readonly format?: string;
   readonly examples?: readonly string[];
+  /** Describes the valid values in an error message, instead of the lengths and the pattern. */
+  readonly expected?: string;
 } = {}): Schema<string> {
-  const { pattern, ...rest } = options;
+  const { pattern, expected, ...rest } = options;
   const { minLength = 0, maxLength = Infinity } = rest;
-  const wanted = [
+  const wanted = expected ?? [
     "text",
     ...(minLength > 0 ? [`of at least ${minLength} character${minLength === 1 ? "" : "s"}`] : []),
     ...(maxLength < Infinity ? [`of at most ${maxLength} characters`] : []),
@@ -142,6 +143,8 @@ export function integer(options: {
   readonly minimum?: number;
   readonly maximum?: number;
   readonly examples?: readonly number[];
+  /** A form also takes such a value with a unit, as in `10MiB`. */
+  readonly format?: "byte-rate";
 } = {}): Schema<number> {
   const { minimum = Number.MIN_SAFE_INTEGER, maximum = Number.MAX_SAFE_INTEGER } = options;
   const json = { type: "integer", ...options, minimum, maximum };
@@ -176,7 +179,6 @@ export function number(options: { readonly description?: string } = {}): Schema<
   });
 }
 
-/** Creates a schema for a boolean. */
 export function boolean(options: { readonly description?: string } = {}): Schema<boolean> {
   return scalar({ type: "boolean", ...options }, rules.BOOLEAN, {
     parse: (text) => text === "true" || (text === "false" ? false : undefined),
@@ -192,7 +194,6 @@ export function oneOf<const T extends string>(
   return scalar({ type: "string", enum: values, ...options }, rule);
 }
 
-/** Any JSON value. */
 export function anyJson(options: { readonly description?: string } = {}): Schema<Json> {
   return {
     json: { ...options },
@@ -283,7 +284,6 @@ export function optional<T>(schema: Schema<T>): OptionalSchema<T | undefined> {
   };
 }
 
-/** An optional field with a default value. */
 export function withDefault<T extends Json>(schema: Schema<T>, value: T): OptionalSchema<T> {
   return {
     ...schema,

@@ -6,7 +6,11 @@
 import * as client from "../../client/admin/transactions.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { storedTransactionStates } from "../../common/protocol/records/transaction_states.ts";
-import { ClusterPermission, TopicPermission, TransactionPermission } from "../../common/security/acl/permissions.ts";
+import {
+  ClusterPermission,
+  TopicPermission,
+  TransactionPermission,
+} from "../../common/security/acl/permissions.ts";
 import { partitionIndex, warnings, warningsOf } from "./fields.ts";
 import { changeOperation, operation } from "./operation.ts";
 import { OperationError } from "./errors.ts";
@@ -19,7 +23,7 @@ import { TRANSACTIONS_TOPIC } from "../../common/core/topic_names.ts";
 import { addTo } from "../../common/core/collections/lists.ts";
 import { counted } from "../../common/core/text/amounts.ts";
 import { errorInfo } from "../../common/protocol/error_codes.ts";
-import { mayMissTopics } from "./access/hidden_topics.ts";
+import { mayMissTopics } from "./access/hidden.ts";
 
 /**
  * The idle time after which a transaction counts as hanging. It equals the default of `transaction.max.timeout.ms`. A

@@ -9,12 +9,12 @@ import type { Logger } from "../../common/core/logger.ts";
 import type { WorkMeter } from "../../common/core/work/meter.ts";
 import type { MetadataImage } from "../../common/metadata/image.ts";
 import type { Clock, Random, Timers } from "../../common/platform/platform.ts";
+import type { Sampler } from "./dashboard/sampling/sampler.ts";
 import type { Past } from "./dashboard/snapshot.ts";
 import type { Registry } from "../registry/registry.ts";
 import type { SchemaFinder } from "../registry/schema_finder.ts";
 import type { DemoControl } from "./demo.ts";
 import type { HealthSource } from "./health/source.ts";
-import type { LiveSnapshot } from "./live/live.ts";
 import type { HttpLoad } from "./load.ts";
 import type { MetricsSource } from "../../common/metrics/samples.ts";
 import type { Client } from "../../common/security/acl/authorizer.ts";
@@ -53,6 +53,8 @@ interface CommonContext {
   readonly load: HttpLoad;
   /** Returns the recorded metrics history for the dashboard's charts; empty when the node has just started. */
   past(): Past;
+  /** Returns the sampler that the dashboard's pages and their history share. It has the permissions of `cluster`. */
+  sampler(): Sampler;
 }
 
 /** The context of `sluice dashboard`, for one cluster and one set of credentials. */
@@ -67,8 +69,8 @@ export type ConsoleContext = HttpContext | RemoteContext;
 
 /** The context of the REST routes, without the parts that bypass the permissions of their user. */
 export type RouteContext =
-  | Omit<RemoteContext, "cluster" | "past">
-  | Omit<HttpContext, "cluster" | "past" | "image" | "metrics" | "health" | "live">;
+  | Omit<RemoteContext, "cluster" | "past" | "sampler">
+  | Omit<HttpContext, "cluster" | "past" | "sampler" | "image" | "metrics" | "health">;
 
 /** The context of a node. */
 export interface HttpContext extends CommonContext {
@@ -81,11 +83,8 @@ export interface HttpContext extends CommonContext {
   registry(): Promise<Registry>;
   readonly metrics: MetricsSource;
   readonly health: HealthSource;
-  /**
-   * The current activity of this node, for live charts. The first sample has no rates, because a rate needs two
-   * samples.
-   */
-  live(): Promise<LiveSnapshot>;
+  /** Returns the longest event loop delay since the previous call, in milliseconds. */
+  takeMaxLoopDelayMs(): number;
   /** Controls the failure injection of `sluice demo`; null on every real node. */
   readonly demo: DemoControl | null;
 }

@@ -9,7 +9,8 @@
 import type { BrokerConfig } from "../../common/config/broker_config.ts";
 import { FairSlots } from "../../common/core/work/fair_slots.ts";
 import type { Clock } from "../../common/platform/platform.ts";
-import { chunksOf, LongString, type Piece, sizeOf } from "./json.ts";
+import { LongString } from "../../common/core/text/long_string.ts";
+import { chunksOf, type Piece, sizeOf } from "./json.ts";
 import { Problem } from "../admin/problem.ts";
 
 /** Bodies and responses up to this size in bytes are not limited. */

@@ -7,7 +7,6 @@ import { decodeUtf8, encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { isFields } from "../../common/core/text/exact_json.ts";
 import type { SchemaType } from "../../common/schemas/schema.ts";
 
-/** A reference from one schema to another. */
 export interface SchemaReference {
   /** The name under which the referring schema uses this reference. */
   readonly name: string;
@@ -15,7 +14,6 @@ export interface SchemaReference {
   readonly version: number;
 }
 
-/** The metadata of a schema. */
 export interface Metadata {
   readonly tags?: Readonly<Record<string, readonly string[]>>;
   readonly properties?: Readonly<Record<string, string>>;

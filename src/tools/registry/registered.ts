@@ -16,13 +16,12 @@ import type {
 } from "../../common/schemas/registered.ts";
 import type { SchemaType } from "../../common/schemas/schema.ts";
 import { refusals, RegistryError } from "./errors.ts";
-import type { Outcome } from "./sandbox/cheap_work.ts";
-import { outcomesOf } from "./sandbox/record_jobs.ts";
+import { type Outcome, outcomesOf } from "./sandbox/record_jobs.ts";
 import type { StoredSchema } from "./records.ts";
 import { register } from "./changes/register.ts";
 import { reset } from "./changes/reset.ts";
 import type { Registry } from "./registry.ts";
-import { findNamed, versionsLike } from "./reading/schema_named.ts";
+import { findNamed, versionsLike } from "./schema_finder.ts";
 import { plainSchema } from "./changes/sent.ts";
 import { isValidSubject, parseSubject, subjectText, topicOf } from "./subjects.ts";
 

@@ -150,7 +150,6 @@ export class RegistryState {
     return this.#contexts.get(context)?.byId.get(id) ?? [];
   }
 
-  /** Returns the versions with the given GUID. */
   byGuid(guid: string): StoredSchema[] {
     finish(this.indexGuids());
     return [...this.#byGuid!.get(guid) ?? []];

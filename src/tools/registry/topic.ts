@@ -38,7 +38,6 @@ export interface TopicParts {
   readonly reading: () => Cluster;
   /** The client for produce requests, and for requests to the transaction coordinator and the controller. */
   readonly writing: () => Cluster;
-  /** The replication factor of the topic. */
   readonly replicationFactor: () => number;
 }
 
@@ -80,6 +79,17 @@ export class SchemasTopic {
           if (offset === this.#written?.offset) this.#written.isRead = true;
           return true;
         }, { loop: parts.loop, what: "reading schemas" }),
+    });
+  }
+
+  /** For a process that only reads the topic, such as a command. */
+  static forReading(cluster: Cluster): SchemasTopic {
+    const client = () => cluster;
+    return new SchemasTopic({
+      loop: cluster.options,
+      reading: client,
+      writing: client,
+      replicationFactor: () => 1,
     });
   }
 

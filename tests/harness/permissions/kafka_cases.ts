@@ -381,6 +381,14 @@ async function ownFieldCases(nodes: SecuredNodes): Promise<Cases> {
       send: findings,
       shows: "lagging",
     },
+    "the findings about a topic": {
+      denied: SECRET_TOPIC,
+      send() {
+        nodes.stallCompaction(SECRET);
+        return findings();
+      },
+      shows: `${SECRET}-0 cannot be compacted`,
+    },
   };
 }
 
@@ -414,6 +422,59 @@ function faultCases(nodes: SecuredNodes): Cases {
       denied: SECRET_TOPIC,
       send: () => listOffsetsUnderFault(false),
       shows: `"errorCode":${ErrorCode.KAFKA_STORAGE_ERROR},`,
+    },
+  };
+}
+
+/** With test controls, a broker keeps no deleted topics. The registry's limit is small enough to reach. */
+export const STORAGE_CONFIGS = { "test.controls.enable": false, "schema.registry.max.bytes": 100_000 };
+
+/** The cases that need {@link STORAGE_CONFIGS}. */
+export async function storageCases(nodes: SecuredNodes): Promise<Cases> {
+  const { admin, cluster, user } = nodes;
+  await nodes.createResources("removed");
+  const [{ topicId }, secret] = [await cluster.topic("removed"), await cluster.topic(SECRET)];
+  await admin.done("DELETE", "/topics/removed");
+  const schemaOf = (bytes: number) =>
+    JSON.stringify({ type: "record", name: "r", doc: "x".repeat(bytes), fields: [] });
+  await admin.done("POST", "/subjects/large-value/versions", { schema: schemaOf(97_000) });
+  const ofOthers = [[TopicPermission.WRITE, "large"]] as const;
+  return {
+    "the list of deleted topics": {
+      denied: [[TopicPermission.DESCRIBE, "removed"]],
+      send: () => ask(nodes, "DeletedTopics", 0, { action: "list" }),
+      shows: '"name":"removed"',
+    },
+    "the note of a deleted topic": {
+      denied: [[TopicPermission.READ, "removed"]],
+      send: () => ask(nodes, "DeletedTopics", 0, { action: "describe", topicId }),
+      refusal: DENIAL,
+    },
+    "restored records": {
+      denied: [[TopicPermission.WRITE]],
+      send() {
+        const place = { topicId: secret.topicId, partition: 0, startOffset: 0, offset: 0 };
+        return ask(nodes, "RestoreRecords", 0, { ...place, records: new Uint8Array(0), isLast: false });
+      },
+      refusal: DENIAL,
+    },
+    "a user's share of a full registry, over Kafka": {
+      denied: ofOthers,
+      send: () =>
+        ask(nodes, "FindSchema", 0, {
+          subject: newName(),
+          schemaType: "AVRO",
+          schema: encodeUtf8(schemaOf(4_000)),
+        }),
+      shows: "The registry is full",
+    },
+    "a user's share of a full registry, over HTTP": {
+      denied: ofOthers,
+      async send() {
+        const body = { schema: schemaOf(4_000) };
+        return await (await user.request("POST", `/subjects/${newName()}/versions`, { body })).text();
+      },
+      shows: "The registry is full",
     },
   };
 }

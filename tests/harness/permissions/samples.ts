@@ -14,8 +14,8 @@ import {
   APPLICATION_LOGS_TOPIC,
   APPLICATIONS_TOPIC,
 } from "../../../src/common/protocol/records/stream_applications.ts";
-import { deployment } from "../../../src/stream/deploy/applications.ts";
-import { storeApplications } from "../../../src/stream/deploy/topic.ts";
+import { deployment, storeApplications } from "../../../src/client/stream_applications.ts";
+import { setThrottle } from "../../../src/client/admin/moves/throttle.ts";
 import { openTransaction } from "../open_transaction.ts";
 import type { Grant, SecuredNodes } from "./secured_nodes.ts";
 
@@ -179,6 +179,24 @@ export const SAMPLES: Readonly<Record<string, Prepare>> = {
   "GET /cluster/findings": () => ({ filtersBy: [TopicPermission.DESCRIBE] }),
   "GET /cluster/status": () => ({ filtersBy: [TopicPermission.DESCRIBE] }),
   "POST /admin/rebalance": (name) => ({ body: { moves: [{ topic: name, partition: 0, to: [2] }] } }),
+  "POST /admin/reassignments/cancel": (name) => ({
+    body: { partitions: [{ topic: name, partition: 0 }] },
+    status: 409,
+    lines: 0,
+  }),
+  "GET /admin/leftover-throttles": () => ({
+    filtersBy: [TopicPermission.DESCRIBE, TopicPermission.DESCRIBE_CONFIGS],
+  }),
+  "DELETE /admin/leftover-throttles": async (name, { admin, cluster }) => {
+    await admin.done("DELETE", "/admin/leftover-throttles");
+    await setThrottle(cluster, [{ topic: name, partition: 0, sources: [1], adding: [2] }], 1_000_000);
+    // The attempt without ALTER_CONFIGS on the cluster has already removed the throttle of the topic.
+    return {
+      filtersBy: [TopicPermission.DESCRIBE, TopicPermission.DESCRIBE_CONFIGS, TopicPermission.ALTER_CONFIGS],
+      lines: "some",
+      stopsPartway: true,
+    };
+  },
   "POST /brokers/{broker}/drain": () => ({
     params: { broker: "2" },
     body: { fewerReplicas: true },

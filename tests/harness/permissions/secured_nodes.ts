@@ -6,7 +6,7 @@
 import { addAcls, removeAcls } from "../../../src/client/admin/access/acls.ts";
 import { ANY_ACL } from "../../../src/tools/admin/access/resource.ts";
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
-import { createApplicationTopics } from "../../../src/stream/deploy/topic.ts";
+import { createApplicationTopics } from "../../../src/client/stream_applications.ts";
 import { bootstrapOf, LATE_RETENTION } from "../broker.ts";
 import { clientOf } from "../client.ts";
 import { until } from "../eventually.ts";
@@ -48,9 +48,9 @@ const CONFIGS = {
   "transaction.partition.verification.enable": false,
 };
 
-export async function startSecuredNodes() {
+export async function startSecuredNodes(configs: Readonly<Record<string, number | boolean>> = {}) {
   await using stack = new AsyncDisposableStack();
-  const first = stack.use(await startNode(CONFIGS));
+  const first = stack.use(await startNode({ ...CONFIGS, ...configs }));
   const cluster = stack.use(clientOf([first.address]));
   const wire = stack.use(await WireClient.connect(first.address));
   const admin = new Rest(first.node.httpAddress!, "admin:admin");
@@ -71,7 +71,7 @@ export async function startSecuredNodes() {
   await createApplicationTopics(cluster, 1);
   await admin.done("POST", `/subjects/${SECRET}-value/versions`, { schema: '"string"' });
   const second = stack.use(
-    await startNode({ ...CONFIGS, "node.id": 2, "cluster.join": bootstrapOf(first.address) }),
+    await startNode({ ...CONFIGS, ...configs, "node.id": 2, "cluster.join": bootstrapOf(first.address) }),
   );
   const source = stack.use(await startNode({ "offsets.topic.num.partitions": 1 }));
   await stack.use(clientOf([source.address])).topic(SECRET, { allowAutoCreate: true });
@@ -95,6 +95,11 @@ export async function startSecuredNodes() {
     takeOffline(name: string): void {
       const { log } = first.replicas().find(({ topic }) => topic === name)!;
       log.takeOffline(new DiskError("io", log.directory, "the disk has failed"));
+    },
+    /** Makes the first node report that the log of a topic cannot be compacted. */
+    stallCompaction(name: string): void {
+      const { log } = first.replicas().find(({ topic }) => topic === name)!;
+      first.broker()!.metrics.uncleanableLogs = () => [{ log, reason: "the disk is full" }];
     },
     /** Replaces the ACLs of the user, and waits until both nodes have all metadata. */
     async setAcls(allowed: readonly Grant[], denied: readonly Grant[] = []): Promise<void> {

@@ -16,7 +16,7 @@ acls:
     resources: ["topic:shop.*", "topic:dlq.shop.*", "group:shop.*", "transaction:shop.*"]
 `;
 
-export async function startTeam() {
+export async function startTeam({ isTestBroker = true } = {}) {
   await using stack = new AsyncDisposableStack();
   const node = stack.use(
     await startNode({
@@ -29,6 +29,7 @@ export async function startTeam() {
       "super.users": "User:admin;User:ANONYMOUS",
       "transaction.partition.verification.enable": false,
       ...QUICK_COORDINATORS,
+      "test.controls.enable": isTestBroker,
     }),
   );
   const as = (user: string) => commands(node, { flags: ["--user", user], env: { SLUICE_PASSWORD: user } });

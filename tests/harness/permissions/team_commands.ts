@@ -7,7 +7,7 @@ import { eventually, until } from "../eventually.ts";
 import { openTransaction } from "../open_transaction.ts";
 import { Rest } from "../rest.ts";
 import { runSluice, spawnCommand } from "../sluice_command.ts";
-import type { Team } from "./team.ts";
+import { startTeam, type Team } from "./team.ts";
 
 /** A command line that must succeed, or a function that runs the command. */
 type Work = string | ((cluster: Team) => Promise<unknown>);
@@ -179,6 +179,9 @@ schemas: { shop.file-value: { schema: '"string"' } }`;
 /** The arguments of the commands that need a permission on the cluster, or on one of its own topics. */
 export const OPERATOR_COMMANDS: Readonly<Record<string, string>> = {
   "topic accept-loss": "shop.orders",
+  "topic undelete": "shop.orders",
+  "backup create": "BACKUP",
+  "backup restore": "BACKUP --topic shop.orders --as shop.restored",
   "mirror create": "m --source SOURCE",
   "mirror status": "",
   "mirror verify": "m",
@@ -227,11 +230,19 @@ export const OPERATOR_COMMANDS: Readonly<Record<string, string>> = {
 };
 
 /** Runs one of {@link OPERATOR_COMMANDS} as the team. */
-export function runAsTeam(cluster: Team, name: string) {
+export async function runAsTeam(cluster: Team, name: string) {
+  const backup = OPERATOR_COMMANDS[name]!.includes("BACKUP") ? temporaryDirectory() : "";
+  if (name === "backup restore") await cluster.admin.succeed(`backup create ${backup} --topic shop.orders`);
+  if (name === "topic undelete") {
+    // A test broker keeps no deleted topic.
+    await using own = await startTeam({ isTestBroker: false });
+    await own.admin.succeed("topic delete shop.orders");
+    return await own.team.run(`${name} ${OPERATOR_COMMANDS[name]}`);
+  }
   const line = `${name} ${OPERATOR_COMMANDS[name]}`.trim().replace(
     "SOURCE",
     bootstrapOf(cluster.node.address),
-  );
+  ).replace("BACKUP", backup);
   // Bundling an application needs a real process.
   return name === "stream deploy"
     ? runSluice(wordsOf(cluster, `${line} ${fileWith("count.ts", COUNTING)}`), { env: PASSWORD })
@@ -247,6 +258,8 @@ export const LOCAL_COMMANDS: readonly string[] = [
   "cluster format",
   "cluster recover",
   "cluster handover",
+  "backup list",
+  "backup verify",
   "log dump",
   "log verify",
   "stream test",

@@ -51,7 +51,8 @@ class Talk {
   /** The number of the endpoints' epoch means nothing to a client, and neither does the order of the endpoints. */
   async beat(step: string, thread: StreamThread, fields: Fields = {}, version = 1): Promise<void> {
     const { endpointInformationEpoch: _, ...answer } = await thread.beat(this.client, fields, version);
-    answer.partitionsByUserEndpoint?.sort((one, other) => one.userEndpoint.port - other.userEndpoint.port);
+    answer.partitionsByUserEndpoint &&= answer.partitionsByUserEndpoint
+      .toSorted((one, other) => one.userEndpoint.port - other.userEndpoint.port);
     this.answers[step] = answer;
   }
 
@@ -92,7 +93,7 @@ class Talk {
       includeTopologyDescription: version > 0,
     };
     const { groups } = await this.client.send(streamsGroupDescribe, version, request);
-    groups[0]!.members.sort((one, other) => one.memberId < other.memberId ? -1 : 1);
+    groups[0]!.members = groups[0]!.members.toSorted((one, other) => one.memberId < other.memberId ? -1 : 1);
     // Only Sluice has this field.
     const { problems: _problems, ...group } = groups[0]!;
     this.answers[step] = group;

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { alertRules } from "../../../scripts/monitoring/alerts.ts";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { busyTopicFindings } from "../../../src/tools/admin/health/busy_topics.ts";
+import { busyTopicFindings } from "../../../src/tools/admin/health/checks.ts";
 import type { Finding } from "../../../src/tools/admin/health/finding.ts";
 import { storageFindings } from "../../../src/tools/admin/health/storage_checks.ts";
 import type { LogDirDescription } from "../../../src/client/admin/cluster.ts";
@@ -42,6 +42,7 @@ const EXPECTED = {
     SluiceGroupLags: /^note consumer lag of broker 1: group "g" is 6\d minutes behind/m,
     SluiceMetricsLeftOut: /^note metrics of broker 1: metrics.max.partitions/m,
     SluiceMirrorStalled: /^wrong mirrors: .*stalled/m,
+    SluiceBackupsStopped: /^wrong backups: they have stopped/m,
   },
   certificate: { SluiceCertificateExpires: /^note +certificate of broker 1: .*CN=Test authority" expires/m },
   storage: {
@@ -106,7 +107,7 @@ Deno.test("doctor reports the findings that correspond to the Prometheus alerts 
   await eventually(async () => assertFinds(await doctor(nodes.bootstrap), EXPECTED.controllerDown));
 });
 
-Deno.test("doctor and GET /cluster/findings report consumer lag, omitted metrics and a stalled mirror", async () => {
+Deno.test("doctor and GET /cluster/findings report consumer lag, omitted metrics, a stalled mirror and stopped backups", async () => {
   await using source = await startBroker();
   await using broker = await startBroker({ http: "127.0.0.1:0", configs: { "metrics.max.partitions": 1 } });
   const [from, to] = [bootstrapOf(source.address), bootstrapOf(broker.address)];
@@ -118,6 +119,15 @@ Deno.test("doctor and GET /cluster/findings report consumer lag, omitted metrics
   await rest.done("POST", "/consumer-groups/g/reset", { topics: [{ topic: "t" }], to: "earliest" });
   await eventually(() => rest.done("GET", "/topics/orders"));
   await source.kill();
+  await runCommand([
+    "config",
+    "set",
+    "--all-brokers",
+    "backup.last.time.ms=1000",
+    "backup.due.time.ms=2000",
+    "-b",
+    to,
+  ]);
   await eventually(async () => {
     assert.match(await (await rest.request("GET", "/health")).text(), /"mirrors","status":"down"/);
     await rest.done("GET", "/health/ready");

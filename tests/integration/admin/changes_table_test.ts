@@ -71,6 +71,8 @@ const TESTED_ELSEWHERE = {
     `mirror ${name}`
   ),
   "cluster_commands_test.ts": ["quorum", "elect", "balance", "upgrade"].map((name) => `cluster ${name}`),
+  "storage/backup_test.ts": ["backup restore"],
+  "storage/undelete_test.ts": ["topic undelete"],
   "log_directories_test.ts": ["cluster disks"],
   "client_telemetry_test.ts": ["telemetry unsubscribe"],
   "remove_member_test.ts": ["group remove-member"],
@@ -88,7 +90,7 @@ const TESTED_ELSEWHERE = {
 const WITHOUT_PLAN = new RegExp(
   "^(broker|controller|produce|consume|work|export|certificate|dashboard|bench|doctor|demo|help|completions|" +
     "(log|context) .*|.* (list|describe|export)|topic (producers|analyze)|group (jobs|wait)|schema (show|check)|config get|" +
-    "mirror (status|verify)|" +
+    "mirror (status|verify)|backup (create|verify)|" +
     "acl explain|cluster (status|connections|features|can-stop|format|recover|handover)|stream (run|test|query|logs))$",
 );
 

@@ -238,7 +238,6 @@ Deno.test("no view shows a group as caught up while a partition with records has
   );
   const views = [
     await rest.done("GET", "/consumer-groups/g"),
-    (await rest.done("GET", "/live")).groups[0],
     totalLag(data.groups[0]),
   ];
   for (const { lag, isLagComplete } of views) assert.deepEqual([lag, isLagComplete], [0, false]);

@@ -175,7 +175,7 @@ Deno.test("topic trim that deletes all but the last N records counts only commit
   const endsAt = (offset: number) =>
     until(async () => (await plan("latest")).changes[0]!.details[0]!.endsWith(` ${offset}`), "the marker");
   await endsAt(5);
-  const aborted = await sluice("produce kept --format csv --transaction", "id,n\n1,a\n2\n");
+  const aborted = await sluice("produce kept --format csv --json-column n --transaction", "id,n\n1,2\n2,a\n");
   assert.match(aborted.stderr, /the transaction was aborted/);
   await endsAt(7);
   const shown = await plan("-2");

@@ -73,7 +73,12 @@ Deno.test("produce stores nothing of a malformed file, and reports the row or li
   const cases: readonly (readonly [readonly string[], string | Uint8Array, RegExp])[] = [
     [CSV, "id,n\n1,2\n1,2,3\n4,5", /row 3: the header line has 2 columns, and this row has 3/],
     [CSV, "id;n\n1;2,5", /row 2: column "n": "2,5" is not JSON/],
-    [CSV, 'id,n\n1,2\n"3,4\n5,6', /row 3: a cell has no closing quote.*all later ones were not sent/],
+    [CSV, 'id,n\n1,2\n"3,4\n5,6', /row 3: a cell has no closing quote/],
+    [
+      CSV,
+      `id,n\n${"1,2\n".repeat(20)}"3,4`,
+      /row 22: a cell has no closing quote.*all later ones were not sent/,
+    ],
     [CSV, 'id,n\n1,2\n3"x,4\n5,6\n', /row 3: a cell has a quote/],
     [CSV, Uint8Array.from('id,n\n1,"2"\n\xfc,4\n5,6', (one) => one.charCodeAt(0)), /row 3: .*UTF-8/],
     [json, '[{"id":1}]', /field "id" is an unknown field.*wrap it/],

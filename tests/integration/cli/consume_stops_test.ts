@@ -1,9 +1,8 @@
 /** The options with which `sluice consume` stops by itself: --latest-per-key, --idle-timeout and a relative --until. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
-import { LatestSelection } from "../../../src/cli/consume/latest_offsets.ts";
-import { LatestRanges } from "../../../src/cli/consume/latest_ranges.ts";
+import * as fc from "fast-check";
+import { LatestRanges, LatestSelection } from "../../../src/cli/consume/latest_per_key.ts";
 import { TransactionalProducer } from "../../../src/client/transactions/transactional_producer.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
@@ -22,7 +21,7 @@ Deno.test("consume --latest-per-key prints the newest value of each key that is 
     isTombstone: fc.boolean(),
     partition: fc.nat(2),
   });
-  const histories = fc.sample(fc.array(record, { maxLength: 40, size: "max" }), {
+  const histories = await fc.sample(fc.array(record, { maxLength: 40, size: "max" }), {
     seed: TEST_SEED,
     numRuns: sized({ gate: 8, long: 80 }),
   });

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
@@ -122,7 +122,7 @@ Deno.test("produce from a fast or slow pipe, produce from a file and REST produc
   for (const name of PARTITIONER_NAMES) sources.set(name, await createSource(name));
   const file = `${temporaryDirectory()}/export.jsonl`;
   const numRuns = sized({ gate: 25, long: 200 });
-  for (const [id, given] of fc.sample(cases, { seed: 1, numRuns, unbiased: true }).entries()) {
+  for (const [id, given] of (await fc.sample(fc.noBias(cases), { seed: 1, numRuns })).entries()) {
     const { from, flag, edits, writes, isSourceGone } = given;
     const records = sources.get(from)!.map((line, at) =>
       edited({ ...line, ...isSourceGone && { topic: "gone" } }, edits[at]!)

@@ -201,7 +201,7 @@ Deno.test("dashboard requests are authorized as the logged-in user, not as the u
     const own = jaas.replace('"admin" password="a"', login);
     await using one = await startDashboard(["-b", bootstrapOf(broker.address), "--set", own]);
     const { data } = await eventWhere(`${one.url}/dashboard/events`, ({ data }) => data.groups?.length > 0);
-    assert.equal(data.groups[0].mayHideTopics, mayHideTopics);
+    assert.equal(data.groups[0].mayHideTopics ?? false, mayHideTopics);
     assert.equal(data.mayHideGroups ?? false, mayHideTopics);
   }
 });
@@ -222,4 +222,46 @@ Deno.test("dashboard refuses all logins if the cluster does not check passwords"
     ]);
     assert.deepEqual([code, stderr.includes(`because the cluster uses ${setting}`)], [2, true], stderr);
   }
+});
+
+Deno.test("a login to the dashboard command over HTTPS sets a secure cookie, whose session ends at logout", async () => {
+  await using broker = await startBroker({
+    configs: {
+      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+      "cluster.first.users": "admin:a",
+    },
+  });
+  const authority = await TestAuthority.make();
+  const { key, certificate } = await authority.issue("web", { hosts: ["127.0.0.1"] });
+  const file = `${temporaryDirectory()}/web.pem`;
+  Deno.writeTextFileSync(file, key + certificate);
+  await using dashboard = await startDashboard([
+    "-b",
+    bootstrapOf(broker.address),
+    "--login",
+    "--http-tls",
+    file,
+  ]);
+  assert.match(dashboard.url, /^https:/);
+  using client = Deno.createHttpClient({ caCerts: [authority.identity.certificate] });
+  const request = (path: string, init: RequestInit) =>
+    fetch(dashboard.url + path, { client, redirect: "manual", ...init });
+  const logIn = async (password: string) => {
+    const body = new URLSearchParams({ name: "admin", password });
+    const response = await request("/login", { method: "POST", headers: { origin: dashboard.url }, body });
+    await response.body?.cancel();
+    return response.headers.get("set-cookie");
+  };
+  assert.equal(await logIn("wrong"), null);
+  const cookie = (await logIn("a"))!;
+  assert.match(cookie, /; HttpOnly; SameSite=Strict; Secure$/);
+  const headers = { cookie: cookie.split(";")[0]!, origin: dashboard.url };
+  assert.equal((await (await request("/dashboard/session", { headers })).json()).user, "admin");
+  const events = (await request("/dashboard/events", { headers })).body!.getReader();
+  assert.match(new TextDecoder().decode((await events.read()).value), /^event: layout/);
+  await (await request("/logout", { method: "POST", headers })).body?.cancel();
+  while (!(await events.read()).done);
+  const refused = await request("/dashboard/session", { headers });
+  await refused.body?.cancel();
+  assert.equal(refused.status, 401);
 });

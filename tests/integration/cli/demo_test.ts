@@ -1,6 +1,7 @@
 /** `sluice demo` from outside: its laboratory, and that it leaves nothing behind whatever happens to it. */
 
 import assert from "node:assert/strict";
+import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { readdirSync } from "node:fs";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { DemoProcess } from "../../harness/demo.ts";
@@ -11,6 +12,7 @@ import { runSluice } from "../../harness/sluice_command.ts";
 interface Node {
   readonly id: number;
   readonly isRunning: boolean;
+  readonly httpUrl: string | null;
   readonly actions: readonly string[];
 }
 
@@ -48,8 +50,22 @@ Deno.test("the demo's HTTP API kills and starts nodes, and returns 409 for an ac
   assert.match((await impossible.json()).detail, /cannot isolate node 1 in its current state/);
   assert.equal((await act(demo, 9, "kill")).status, 409);
   assert.equal((await act(demo, 2, "explode")).status, 404);
-  assert.equal((await act(demo, 1, "start")).status, 204);
+  const started = await act(demo, 1, "start");
+  assert.equal(started.status, 204, await started.text());
   assert.equal((await nodes(demo))[0]!.isRunning, true);
+});
+
+Deno.test("a demo node has no port that the system may give to another program while the node is down", {
+  ignore: Deno.build.os !== "linux",
+}, async () => {
+  await using demo = await DemoProcess.start(["--brokers", "1", "--idle", "--port", "0"]);
+  const [firstGiven] = Deno.readTextFileSync("/proc/sys/net/ipv4/ip_local_port_range").split("\t").map(
+    Number,
+  );
+  const [{ httpUrl }] = await nodes(demo) as [Node];
+  for (const url of [httpUrl!, `tcp://${demo.bootstrap}`]) {
+    assert.ok(Number(new URL(url).port) < firstGiven!, url);
+  }
 });
 
 Deno.test("a cross-origin request to kill a demo node gets 403, and the node keeps running", async () => {
@@ -149,3 +165,11 @@ function commandLineOf(id: string): string {
     return "";
   }
 }
+
+Deno.test("demo --port gives the first node that port, and refuses a port that is in use", async () => {
+  const port = freePort();
+  await using demo = await DemoProcess.start(["--brokers", "1", "--idle", "--port", String(port)]);
+  assert.equal(demo.bootstrap, `127.0.0.1:${port}`);
+  const second = await runSluice(["demo", "--brokers", "1", "--http", "127.0.0.1:0", "--port", String(port)]);
+  assert.match(second.stderr, new RegExp(`port ${port} is in use`));
+});

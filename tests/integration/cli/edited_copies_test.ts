@@ -252,3 +252,35 @@ Deno.test("an edited export of a Protobuf record keeps its message type instead 
   const stored = await lines("consume refunds --exit --no-decode --format %v{hex}");
   assert.deepEqual(stored.map((hex) => hex.slice(10)), ["02020801", "02020802"]);
 });
+
+Deno.test("produce stores nothing from a file with a record whose size or timestamp the broker would refuse", async () => {
+  await sluice("topic create small -c max.message.bytes=1000");
+  const file = await Deno.makeTempFile();
+  try {
+    for (const [flags, large] of [["--format csv", 2_000], ["--format line", 990]] as const) {
+      await Deno.writeTextFile(file, `id\na\nb\n${"x".repeat(large)}\nc\n`);
+      const { stderr } = await sluice(`produce small ${flags} -z none -f ${file}`);
+      assert.match(stderr, /\d: the record has .* max.message.bytes is 1000\n.*nothing of .* was stored/);
+    }
+    const future = await Deno.makeTempFile();
+    await Deno.writeTextFile(future, `{"value":"a"}\n{"value":"b","timestamp":${Date.now() * 1000}}\n`);
+    const { stderr } = await sluice(`produce small --format json -f ${future}`).finally(() =>
+      Deno.remove(future)
+    );
+    assert.match(stderr, /line 2: the timestamp \d+ is further .* message.timestamp.after.max.ms/);
+    assert.equal((await sluice("consume small --exit")).stdout, "");
+    assert.equal((await sluice(`produce small -z gzip -f ${file}`)).code, 0);
+  } finally {
+    await Deno.remove(file);
+  }
+});
+
+Deno.test("a value with a repeated name is refused by the schemas that would keep only one", async () => {
+  for (const type of ["AVRO", "PROTOBUF"] as const) {
+    await post(`twice-${type}`, { value: { total: 1 }, valueSchema: { type, schema: schemas[type] } });
+    const { stderr } = await commands(shared).run(`produce twice-${type} --schema twice-${type}-value`, {
+      input: '{"total":1,"total":2}',
+    });
+    assert.match(stderr, /has the name "total" twice/);
+  }
+});

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sharedBroker } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
 import { Rest } from "../../harness/rest.ts";
@@ -130,10 +130,9 @@ Deno.test("importing an edited export stores exactly the edited data or refuses 
     fc.nat(),
     fc.constantFrom(...FILTERS),
   );
-  const edits = fc.sample(edit, {
+  const edits = await fc.sample(fc.noBias(edit), {
     seed: TEST_SEED,
     numRuns: sized({ gate: 600, long: 6_000 }),
-    unbiased: true,
   });
   const cases = [
     ...[...exported, ...exported.map(withoutNewFields)].map(unedited),

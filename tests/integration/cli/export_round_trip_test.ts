@@ -1,7 +1,7 @@
 /** The seeded property of exports: a copy equals its source or a note says otherwise, and a prune does what it lists. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ChangeResult } from "../../../src/tools/admin/change.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";

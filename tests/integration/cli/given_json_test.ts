@@ -1,7 +1,7 @@
 /** Every way in stores the JSON that a user gives, or says how the stored record differs. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { commands } from "../../harness/command.ts";
 import { holds } from "../../harness/plan_properties.ts";
 import { freshTopic } from "../../harness/requests.ts";

@@ -1,7 +1,7 @@
 /** A seeded property of `sluice produce`: every complete input record is stored or reported, however the input ends. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { main } from "../../../src/cli/main.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
@@ -17,6 +17,8 @@ const wordsOf = (line: string) => [...line.split(" "), "-b", bootstrapOf(shared.
 interface Format {
   readonly flags: string;
   readonly head?: string;
+  /** The values of the records in `head`. */
+  readonly first?: readonly string[];
   /** The input for a text, without its line break, and the value that it stands for. */
   record(text: string): readonly [input: string, value: string];
   /** Input that is complete, but is not sent. */
@@ -27,6 +29,14 @@ const oneLine = (text: string) => text.replace(/[\r\n]/g, "");
 const cell = (text: string) => /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 const csvRow = (text: string) => [`1,${cell(text)}`, JSON.stringify({ id: "1", text })] as const;
 
+/** The header and the rows that are checked before any is sent. */
+const CSV = {
+  flags: "-o csv",
+  head: `id,text\n${"1,a\n".repeat(19)}`,
+  first: Array<string>(19).fill(csvRow("a")[1]),
+  record: csvRow,
+};
+
 const FORMATS: Readonly<Record<string, Format>> = {
   lines: { flags: "-o line", record: (text) => [`.${oneLine(text)}`, `.${oneLine(text)}`] },
   keyed: { flags: "-k:", record: (text) => [`k:${oneLine(text)}`, oneLine(text)], invalid: "no key" },
@@ -36,8 +46,8 @@ const FORMATS: Readonly<Record<string, Format>> = {
     record: (text) => [JSON.stringify({ value: { text } }, null, 1), JSON.stringify({ text })],
     invalid: '{\n"vaule": 1}',
   },
-  csv: { flags: "-o csv", head: "id,text\n", record: csvRow, invalid: "1,2,3" },
-  sparse: { flags: "-o csv", head: "id,text\n", record: csvRow, invalid: "," },
+  csv: { ...CSV, invalid: "1,2,3" },
+  sparse: { ...CSV, invalid: "," },
 };
 
 const scenario = fc.record({
@@ -71,9 +81,9 @@ async function valuesOf(topic: string): Promise<string[]> {
   return stdout.split("\0").slice(0, -1);
 }
 
-for (const [name, { flags, head = "", record, invalid }] of Object.entries(FORMATS)) {
+for (const [name, { flags, head = "", first = [], record, invalid }] of Object.entries(FORMATS)) {
   Deno.test(`${name}: produce stores or reports as invalid each complete input record, on end of input and on an interrupt`, async () => {
-    const scenarios = fc.sample(scenario, { seed: TEST_SEED, numRuns: sized({ gate: 5, long: 100 }) });
+    const scenarios = await fc.sample(scenario, { seed: TEST_SEED, numRuns: sized({ gate: 5, long: 100 }) });
     for (const [index, { texts, lineBreak, chunkLength }] of scenarios.entries()) {
       const records = texts.map((text) => text === null && invalid ? [invalid] as const : record(text ?? ""));
       const expected = records.flatMap(([, value]) => value ?? []);
@@ -86,7 +96,7 @@ for (const [name, { flags, head = "", record, invalid }] of Object.entries(FORMA
           isClosed: ending !== "interrupted",
         });
         const context = `${ending} ${JSON.stringify(text)}: ${stderr}`;
-        assert.deepEqual(await valuesOf(topic), expected, context);
+        assert.deepEqual(await valuesOf(topic), [...first, ...expected], context);
         const reported = Number(
           /(\d+) (of \d+ records were not|rows? with only empty)/.exec(stderr)?.[1] ?? 0,
         );
@@ -95,6 +105,33 @@ for (const [name, { flags, head = "", record, invalid }] of Object.entries(FORMA
     }
   });
 }
+
+Deno.test("a piped CSV file with a title or an unclear delimiter stores nothing, however it is split", async () => {
+  const table = `id,name,amount\n${"1,ann,5\n".repeat(30)}`;
+  const cases = [
+    [
+      `Report,Orders\nCreated,2026-03-04\n${table}`,
+      /row 3: .* 2 columns, .* has 3; if the first line is a title/,
+    ],
+    [`Orders\r\nMarch\r\n\r\n${table}`, /row 4: .* if the first line is a title/],
+    [`Orders\n${table.replaceAll(",", ";")}`, /row 2: the delimiter is unclear: .* has ";"/],
+    [table.replaceAll(",", "|"), /row 1: the delimiter is unclear: .* has "\|"; pass --delimiter/],
+    [`"a\nb",c;d\n1,2\n`, /row 1: the delimiter is ambiguous/],
+  ] as const;
+  for (const [text, reason] of cases) {
+    for (const chunks of [[text], text.split(/(?<=\n)/), [...text]]) {
+      const { code, stderr } = await produce("produce titled -o csv", chunks, { isClosed: true });
+      assert.match(stderr, reason);
+      assert.deepEqual([code, await valuesOf("titled")], [1, []]);
+    }
+  }
+});
+
+Deno.test("an interrupt reports the first rows of a CSV pipe, which wait for their check", async () => {
+  const { code, stderr } = await produce("produce held -o csv", ["n\n1\n"], { isClosed: false });
+  assert.match(stderr, /row 1 and all later ones were not sent/);
+  assert.deepEqual([code, await valuesOf("held")], [130, []]);
+});
 
 Deno.test("produce interrupted by SIGINT exits with 130 and reports the first input row that was not sent", async () => {
   await runCommand(wordsOf("topic create paced"));

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands } from "../../harness/command.ts";
+import { becomes } from "../../harness/eventually.ts";
 import { Rest } from "../../harness/rest.ts";
 import { writeTransactions } from "../../harness/transaction_states.ts";
 import { checkExports, checkSearches } from "../../harness/record_properties.ts";
@@ -54,6 +55,8 @@ async function filled(topic: string): Promise<void> {
     );
     await rest().done("POST", "/transactions", { topics: { [topic]: records } });
   }
+  // A commit is acknowledged before its markers are written, and a search ends at the first open transaction.
+  await becomes(async () => (await search(topic, { filter: FILTER })).scanned, COUNT);
 }
 
 Deno.test("a record search in partition, oldest-first or newest-first order returns each match once and counts each record once", async () => {

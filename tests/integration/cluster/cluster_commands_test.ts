@@ -798,3 +798,11 @@ cluster("a reassignment from three replicas to one prints warnings, and keeps al
   await done(nodes, "cluster reassign -p orders:0=2 --execute --wait");
   await untilValuesAre(nodes, "orders", values);
 });
+
+Deno.test("the first group of a cluster starts although a broker is drained", async () => {
+  await using cluster = await startCluster();
+  const { succeed, output } = commands(cluster);
+  await succeed("cluster drain 3 --fewer-replicas");
+  await succeed("produce t", "a\n");
+  assert.equal(await output("consume t --group g --from start -n 1"), "a\n");
+});

@@ -141,6 +141,16 @@ test("a topic name with quotes and newlines is escaped in the broker log, and a 
   assert.doesNotMatch(shared.broker.stderr, /hunter2/);
 });
 
+test("the name of a refused topic config is logged, and its value is not", async (client) => {
+  await createTopic(client, "configured");
+  assert.match(
+    await setConfigs(client, { topic: "configured" }, { "retention.ms": "hunter3" }) ?? "",
+    /hunter3/,
+  );
+  await logged({ topic: "configured", error: "INVALID_CONFIG", reason: /^retention\.ms / });
+  assert.doesNotMatch(shared.broker.stderr, /hunter3/);
+});
+
 test("a transaction that is aborted after its timeout is logged", async (client) => {
   const transactionalId = "slow";
   await client.send(findCoordinator, 4, { keyType: 1, coordinatorKeys: [transactionalId] });

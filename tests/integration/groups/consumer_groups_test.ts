@@ -19,7 +19,12 @@ import { GroupMember, subscriptionTo } from "../../harness/group_member.ts";
 import { startNode } from "../../harness/node.ts";
 import { createTopic, setConfigs } from "../../harness/requests.ts";
 import { WireClient } from "../../harness/wire.ts";
-import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/common/security/acl/names.ts";
+import {
+  AclOperation,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from "../../../src/common/security/acl/names.ts";
 
 const settings = {
   "group.consumer.min.session.timeout.ms": 100,

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { main } from "../../../src/cli/main.ts";
-import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import { currentPlatform } from "../../../src/common/platform/adapters/current.ts";
+import { DELIVER_AT_HEADER } from "../../../src/common/protocol/records/queue_headers.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
@@ -95,6 +95,100 @@ for (const [kind, [settings, expected, gone]] of Object.entries(kinds)) {
     assert.deepEqual(again, expected);
   });
 }
+
+test("group redrive --job resends only the chosen jobs, and a later redrive sends each other job once", async (client) => {
+  const letters = `dlq.${freshTopic()}`;
+  await createTopic(client, letters, { configs: { "errors.deadletterqueue.group.enable": "true" } });
+  const queue = await newQueue(client, { "errors.deadletterqueue.topic.name": letters });
+  await send(client, queue, 6);
+  const member = new ShareMember(client, queue);
+  await member.take();
+  await member.acknowledge([[0, 5, REJECT]]);
+  await becomes(async () => (await progressOf(client, queue))[1], 0);
+  const flagsOf = (offsets: number[]) =>
+    offsets.map((offset) => ` --job ${queue.topic}-0@${offset}`).join("");
+  const sent = async (flags: string) =>
+    JSON.parse(await group(`redrive ${queue.groupId} -o json${flags}`)).sent;
+  const dead = async () =>
+    JSON.parse(await group(`jobs ${queue.groupId} --state dead -o json`)).jobs.map((
+      job: { offset: number },
+    ) => job.offset);
+  assert.deepEqual([await sent(`${flagsOf([2, 4])} --dry-run`), await dead()], [2, [0, 1, 2, 3, 4, 5]]);
+  assert.deepEqual([await sent(flagsOf([2, 4])), await dead()], [2, [0, 1, 3, 5]]);
+  assert.equal((await group(`jobs ${queue.groupId} --limit 1`)).trimEnd().split("\t").length, 9);
+  const preview = await commands(shared.broker).run(`group redrive ${queue.groupId} --dry-run`, {
+    isTerminal: true,
+  });
+  assert.match(preview.stderr, /^This creates 4 records\.$/m);
+  const repeated = await run(`redrive ${queue.groupId}${flagsOf([1, 2])}`);
+  assert.match(repeated.stderr, /has no dead job \S+@2\n/);
+  assert.deepEqual([await sent(flagsOf([0])), await dead()], [1, [1, 3, 5]]);
+  assert.deepEqual([await sent(" --limit 1"), await dead()], [1, [3, 5]]);
+  assert.deepEqual([await sent(""), await dead()], [2, []]);
+  assert.equal(
+    await commands(shared.broker).output(`consume ${queue.topic} --from 6 --exit`),
+    [2, 4, 0, 1, 3, 5].map((index) => `job ${index}\n`).join(""),
+  );
+});
+
+test("the start offset and the time lag of a queue leave out its finished jobs", async (client) => {
+  const queue = await newQueue(client);
+  await send(client, queue, Array(8).fill({ value: "done", timestamp: Date.now() - 3_600_000 }));
+  const member = new ShareMember(client, queue);
+  await member.take();
+  await member.acknowledge([[0, 7, ACCEPT]]);
+  await send(client, queue, [{ value: "waiting", timestamp: Date.now() }]);
+  const [{ partitions: [{ committedOffset, lag, lagMs }] }] = JSON.parse(
+    await group(`describe ${queue.groupId} --times -o json`),
+  );
+  assert.deepEqual([committedOffset, lag, lagMs < 1_800_000], [8, 1, true]);
+});
+
+test("a job that is not due yet gives a queue no time lag, and a reset skips only unfinished jobs", async (client) => {
+  const queue = await newQueue(client, { "share.delayed.delivery.enable": true });
+  const timestamp = Date.now() - 3_600_000;
+  const headers: [string, string][] = [[DELIVER_AT_HEADER, `${Date.now() + 3_600_000}`]];
+  await send(client, queue, [
+    { value: "later", timestamp, headers },
+    ...Array(8).fill({ value: "done", timestamp }),
+  ]);
+  const member = new ShareMember(client, queue);
+  await member.take();
+  await member.acknowledge([[1, 8, ACCEPT]]);
+  const [{ partitions: [{ lag, lagMs }] }] = JSON.parse(
+    await group(`describe ${queue.groupId} --times -o json`),
+  );
+  assert.deepEqual([lag, lagMs], [1, 0]);
+  const preview = await commands(shared.broker).run(
+    `group reset ${queue.groupId} --all-topics --to end --dry-run`,
+    {
+      isTerminal: true,
+    },
+  );
+  assert.match(preview.stderr, /up to 1 record is skipped/);
+});
+
+test("group redrive --job refuses a name that two dead jobs share, and takes the full name of one", async (client) => {
+  const letters = `dlq.${freshTopic()}`;
+  await createTopic(client, letters);
+  const { groupId, topic } = await newQueue(client, { "errors.deadletterqueue.topic.name": letters });
+  const letter = (value: string) => {
+    const facts = Object.entries({
+      topic,
+      partition: "0",
+      offset: "0",
+      group: groupId,
+      origin: `${value} 1`,
+    });
+    return { value, headers: facts.map(([name, text]): [string, string] => [`__dlq.errors.${name}`, text]) };
+  };
+  await send(client, { topic: letters }, [letter("old"), letter("new")]);
+  const refused = await run(`redrive ${groupId} --job ${topic}-0@0`);
+  assert.match(refused.stderr, /2 dead jobs have the name \S+@0, .* among \S+@0:old:1, \S+@0:new:1/);
+  const { jobs } = JSON.parse(await group(`jobs ${groupId} --state dead -o json`));
+  await group(`redrive ${groupId} --job ${jobs[1].deadLetter.jobName}`);
+  assert.equal(await commands(shared.broker).output(`consume ${topic} --exit`), "new\n");
+});
 
 for (const [copies, expected] of [[false, ["new"]], [true, ["old", "new"]]] as const) {
   test(`group redrive does not mistake a recreated source topic's records for the failed ones, ${copies ? "with" : "without"} record copies`, async (client) => {
@@ -187,7 +281,7 @@ test("group redrive resends exactly the planned dead-letter records, and on a fa
     (await run(`redrive ${groupId} --dry-run --limit 1`)).stderr,
     /limit of 1 dead-letter record leaves the rest/,
   );
-  const large = toBase64(crypto.getRandomValues(new Uint8Array(60_000)));
+  const large = crypto.getRandomValues(new Uint8Array(60_000)).toBase64();
   await send(client, { topic: letters }, [letter(2), letter(3, large), letter(4)]);
   await assert.rejects(kafka.admin.redriveGroup({ group: groupId }, { ifPlan: id }), /has changed since/);
   const { sent, left } = await kafka.admin.redriveGroup({ ...input as object, group: groupId }, {
@@ -220,7 +314,7 @@ test("group redrive resends exactly the planned dead-letter records, and on a fa
 });
 
 test("when the source topic refuses one record, group redrive sends no other record twice, and --dry-run predicts the refusal", async (client) => {
-  const random = toBase64(crypto.getRandomValues(new Uint8Array(4_000)));
+  const random = crypto.getRandomValues(new Uint8Array(4_000)).toBase64();
   const cases = [[{ "max.message.bytes": "2000" }, { key: "b", value: random }], [{
     "cleanup.policy": "compact",
   }, { value: "b" }]] as const;
@@ -420,7 +514,7 @@ test("doctor reports a job that is blocked because its dead-letter record exceed
     "errors.deadletterqueue.whole.record.enable": true,
   };
   const [queue, unused] = [await newQueue(client, settings), await newQueue(client, settings)];
-  await send(client, queue, [toBase64(crypto.getRandomValues(new Uint8Array(4_000)))]);
+  await send(client, queue, [crypto.getRandomValues(new Uint8Array(4_000)).toBase64()]);
   const member = new ShareMember(client, queue);
   await member.take();
   await member.close([[0, 0, REJECT]]);

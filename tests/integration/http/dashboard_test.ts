@@ -134,18 +134,18 @@ Deno.test("creating a topic sends connected dashboards a layout event that inclu
   }
 });
 
-Deno.test("the dashboard history includes a partition's end offset that was sampled before any dashboard was opened", async () => {
+Deno.test("the dashboard history includes a group's lag that was sampled before any dashboard was opened", async () => {
+  const startedSeconds = Date.now() / 1_000;
   await using broker = await startBroker({ http: "127.0.0.1:0" });
   const bootstrap = ["--bootstrap", `${broker.address.host}:${broker.address.port}`];
   await runSluice(["produce", "early", ...bootstrap], { input: "one\ntwo\nthree\n" });
+  await runSluice(["consume", "early", "--group", "g", "--count", "1", "--from", "start", ...bootstrap]);
   let past: Past = { times: [], series: {} };
-  const startedSeconds = Date.now() / 1_000;
   const isKept = async () => {
     past = await (await fetch(`${broker.httpUrl}/dashboard/history`)).json();
-    return past.times.length > 0;
+    return past.series["lag:g"]?.at(-1) === 2;
   };
   await until(isKept, "the history");
-  assert.deepEqual(past.series["end:early/0"], [3]);
   assert(past.times[0]! > startedSeconds - 1 && past.times[0]! < Date.now() / 1_000 + 1);
 });
 

@@ -129,7 +129,7 @@ Deno.test("http login: metrics, dashboard events and dashboard history omit grou
     const { code, stderr } = await runCommand(["acl", "add", "erin", ...rule, ...bootstrap]);
     assert.equal(code, 0, stderr);
   }
-  for (const path of ["/metrics", "/live"]) {
+  for (const path of ["/metrics", "/dashboard/history"]) {
     await becomes(async () => (await (await ask(path, alice)).text()).includes("of-others"), true);
     const seen = await (await ask(path, basic("erin:e"))).text();
     assert.deepEqual([seen.includes("of-erin"), seen.includes("of-others")], [true, false], path);

@@ -33,7 +33,7 @@ Deno.test("http permissions: without authentication, the ACLs of User:ANONYMOUS 
   const refused = await ask("POST", "/topics/orders");
   assert.equal(refused.status, 403);
   assert.match(refused.text, /User:ANONYMOUS may not CREATE topic orders\..*http\.login=true/);
-  for (const path of ["/metrics", "/live", "/cluster/status"]) {
+  for (const path of ["/metrics", "/cluster/status"]) {
     assert.equal((await ask("GET", path)).status, 403, path);
   }
   for (const path of ["/health/live", "/openapi.json"]) {

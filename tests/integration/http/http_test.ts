@@ -86,7 +86,7 @@ http(
       connection.close();
       return Number(new TextDecoder().decode(target).slice(9));
     };
-    for (const path of ["/", "/live", "/topics", "/metrics", "/openapi.json"]) {
+    for (const path of ["/", "/topics", "/metrics", "/openapi.json"]) {
       assert.equal(await status("evil.example", path), 421, path);
       assert.equal(await status(`localhost:${port}`, path), 200, path);
       assert.equal(await status("console.example", path), 200, path);
@@ -116,18 +116,6 @@ http(
     assert.match(open.type, /^application\/openmetrics-text; version=1\.0\.0/);
     assert.match(open.text, /# TYPE sluice_broker_bytes_in counter\nsluice_broker_bytes_in_total 0\n/);
     assert(open.text.endsWith("# EOF\n"));
-  },
-);
-
-http(
-  "GET /live reports windowMs 0 for its first rate sample, and a positive windowMs for later samples",
-  async () => {
-    await using broker = await startBroker({ http: "127.0.0.1:0" });
-    const look = async () => await (await fetch(`${broker.httpUrl}/live`)).json();
-    assert.equal((await look()).windowMs, 0);
-    await becomes(async () => (await look()).windowMs > 0, true);
-    const { brokers, quorum, nodeId } = await look();
-    assert.deepEqual([brokers.length, quorum.state, nodeId], [1, "leader", 1]);
   },
 );
 

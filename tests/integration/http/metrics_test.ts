@@ -715,6 +715,8 @@ const unmoved: Readonly<Record<string, string>> = {
   sluice_broker_scrubbed_bytes_total: "the same",
   sluice_partitions_with_late_transactions: "a transaction is late after more than five minutes",
   sluice_stream_program_failing: "it takes a deployed program: see the tests of stream deploy",
+  sluice_backup_last_time_seconds: "it takes a backup: see storage/backup_test.ts",
+  sluice_backup_overdue: "the same",
   sluice_machine_broker_up: "it takes --cores: see cores_monitoring_test.ts",
   sluice_group_unknown_lag_partitions: "it takes an offline partition: see same_answers_test.ts",
   sluice_schema_helper_jobs_waiting: "a job waits only while all helpers are busy",

@@ -6,7 +6,7 @@ import { describeGroup } from "../../../src/tools/admin/groups/describe.ts";
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
 import { silentLogger } from "../../../src/common/core/logger.ts";
-import { ChangeSampler } from "../../../src/tools/http/dashboard/history/change_sampler.ts";
+import { Sampler } from "../../../src/tools/http/dashboard/sampling/sampler.ts";
 import type { HttpContext } from "../../../src/tools/http/context.ts";
 import { NextTimestamps } from "../../../src/node/http/next_timestamps.ts";
 import { batch } from "../../harness/batches.ts";
@@ -39,10 +39,16 @@ Deno.test("a node's history queries no offsets while nothing changes, and otherw
   const { context, time } = fakeContext({
     offsetsOf: (topic, index) => node.replicas().find((one) => one.topic === topic && one.index === index),
   });
-  const sampler = new ChangeSampler(
-    { ...context, image: node.image, cluster: () => cluster } as unknown as HttpContext,
+  const stop = new AbortController();
+  const sampler = new Sampler(
+    {
+      ...context,
+      image: node.image,
+      cluster: () => cluster,
+      stopping: stop.signal,
+    } as unknown as HttpContext,
   );
-  using _ = { [Symbol.dispose]: () => sampler.close() };
+  using _ = { [Symbol.dispose]: () => stop.abort() };
   const sample = async () => {
     time.nowMs += 10_000;
     return (await sampler.sample()).pulse.groups?.map(({ lags }) => lags[0]);

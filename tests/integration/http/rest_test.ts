@@ -742,7 +742,7 @@ Deno.test("REST and the dashboard accept a Host header with the node's advertise
   });
   const statusFor = (path: string, host: string) =>
     statusOf([`GET ${path} HTTP/1.1`, `host: ${host}`], "", named);
-  for (const path of ["/topics", "/", "/live"]) {
+  for (const path of ["/topics", "/"]) {
     assert.equal(await statusFor(path, "broker-1.example:8080"), 200, path);
     assert.equal(await statusFor(path, "console.example"), 200, path);
     assert.equal(await statusFor(path, "broker-2.example"), 421, path);

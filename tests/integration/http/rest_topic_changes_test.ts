@@ -1,7 +1,7 @@
 /** A seeded property of REST writes between and during changes of their topic. It holds for every interleaving. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { Rest, startRestNode } from "../../harness/rest.ts";
@@ -51,7 +51,8 @@ for (const server of ["a node", "sluice dashboard"]) {
     let count = 1;
     await rest.done("POST", "/topics/t", { partitions: count });
     for (
-      const [index, { change, size, hash, during }] of fc.sample(step, { seed: 1, numRuns: 12 }).entries()
+      const [index, { change, size, hash, during }] of (await fc.sample(step, { seed: 1, numRuns: 12 }))
+        .entries()
     ) {
       const placesIn = (partitions: number) =>
         KEYS.map((key) => `${key}:${PARTITIONERS[hash](new TextEncoder().encode(key), partitions)}`);

@@ -13,7 +13,7 @@ import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import { silentLogger } from "../../../src/common/core/logger.ts";
 import { configuredListeners } from "../../../src/node/listeners/listeners.ts";
-import { warnOfOpenListeners } from "../../../src/node/listeners/open_listeners.ts";
+import { warnOfOpenListeners } from "../../../src/node/listeners/client_listeners.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { sluiceProgram } from "../../harness/sluice_command.ts";

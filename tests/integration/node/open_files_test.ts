@@ -2,7 +2,11 @@
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { CLEAN_SHUTDOWN_MARKER, offsetPath, SNAPSHOT_SUFFIX } from "../../../src/engine/log/files/file_names.ts";
+import {
+  CLEAN_SHUTDOWN_MARKER,
+  offsetPath,
+  SNAPSHOT_SUFFIX,
+} from "../../../src/engine/log/files/file_names.ts";
 import { batch } from "../../harness/batches.ts";
 import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
 import { until } from "../../harness/eventually.ts";

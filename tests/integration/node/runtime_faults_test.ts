@@ -10,7 +10,7 @@ import { becomes, until } from "../../harness/eventually.ts";
 import { createTopic, produceTo, tryFetch } from "../../harness/requests.ts";
 import { debianPackage } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
-import { allPrograms, programs } from "../../harness/runtimes.ts";
+import { programs } from "../../harness/runtimes.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const MIB = 1024 * 1024;
@@ -99,7 +99,7 @@ async function endsConsumeWithStalledReader(broker: BrokerProcess): Promise<void
   clearTimeout(timer);
 }
 
-for (const [runtime, program] of Object.entries(await allPrograms())) {
+for (const [runtime, program] of Object.entries(programs)) {
   Deno.test(`on ${runtime}, clients that stall or leave hold up nothing`, LOOSE, async (test) => {
     await using broker = await startBroker({ program, http: "127.0.0.1:0", readyTimeoutMs: 180_000 });
     await fill(broker);

@@ -14,7 +14,11 @@ import {
   setMaxTimestamp,
   writeCrc,
 } from "../../../src/common/records/batch.ts";
-import { compress, type CompressionName, compressionNames } from "../../../src/common/records/compression/codec.ts";
+import {
+  compress,
+  type CompressionName,
+  compressionNames,
+} from "../../../src/common/records/compression/codec.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { batch, recordsIn, valuesIn } from "../../harness/batches.ts";
 import { offsetOf, produceTo, topicWith, tryFetch, tryProduce } from "../../harness/requests.ts";

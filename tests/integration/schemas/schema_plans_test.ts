@@ -1,13 +1,22 @@
 /** The seeded properties of the plans that change a schema registry. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { carryOut, changesIn, type Plan, type Result } from "../../../src/tools/admin/plan.ts";
-import { planDeletion, planLevel, planMode, planRegistration } from "../../../src/tools/admin/schemas/change.ts";
+import {
+  planDeletion,
+  planLevel,
+  planMode,
+  planRegistration,
+} from "../../../src/tools/admin/schemas/change.ts";
 import type { ExportedSchema } from "../../../src/tools/admin/schemas/export.ts";
 import { planImport } from "../../../src/tools/admin/schemas/import.ts";
-import { type RegistryApi, settingPath, unlessMissing } from "../../../src/tools/admin/schemas/registry_api.ts";
-import { versionsOf } from "../../../src/tools/admin/schemas/versions.ts";
+import {
+  type RegistryApi,
+  settingPath,
+  unlessMissing,
+} from "../../../src/tools/admin/schemas/registry_api.ts";
+import { versionsOf } from "../../../src/tools/admin/schemas/registry_reader.ts";
 import { RegistryClient } from "../../../src/tools/access/schemas/registry_client.ts";
 import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
 import { holds } from "../../harness/plan_properties.ts";

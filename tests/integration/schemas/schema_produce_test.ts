@@ -123,7 +123,7 @@ Deno.test("cli produce: a line that violates the schema is reported with its lin
     ["json", /line 2: the value does not match its schema: "\/id" is "x", but must be of type integer/],
     [
       "proto",
-      /line 2: the value does not match its schema: .*acme\.Order\.id .*expected number \(int32\), got "x"/,
+      /line 2: the value does not match its schema: id: expected int32, not "x"/,
     ],
   ] as const;
   const csv = await run("produce csv --format csv --schema DIR/order.avsc", "id\nx\n");

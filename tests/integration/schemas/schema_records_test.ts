@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { parserOf } from "../../../src/common/schemas/parse.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
@@ -22,7 +21,7 @@ function framed(id: number, data: Uint8Array): Uint8Array {
   return new Uint8Array([0, 0, 0, 0, id, ...data]);
 }
 
-const hexToBase64 = (hex: string) => toBase64(Uint8Array.fromHex(hex));
+const hexToBase64 = (hex: string) => Uint8Array.fromHex(hex).toBase64();
 
 /** Registers a schema of each type, and gives the record of `{"id":N}` that each one makes. */
 async function registered(node: RestNode): Promise<Uint8Array[]> {
@@ -42,7 +41,7 @@ async function registered(node: RestNode): Promise<Uint8Array[]> {
 
 async function produce(env: Record<string, string>, values: readonly Uint8Array[], key: Uint8Array) {
   const lines = values.map((value) =>
-    JSON.stringify({ keyBase64: toBase64(key), valueBase64: toBase64(value) })
+    JSON.stringify({ keyBase64: key.toBase64(), valueBase64: value.toBase64() })
   );
   const sent = await runCommand(["produce", "t", "--format", "json"], { env, input: lines.join("\n") });
   assert.equal(sent.code, 0, sent.stderr);

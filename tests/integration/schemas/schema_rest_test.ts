@@ -1,7 +1,8 @@
 /** Records that have schemas, over the REST interface: readable for those who may describe the subject. */
 
 import assert from "node:assert/strict";
-import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
+import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
+import { crc32c } from "../../../src/common/records/checksums/crc32c.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
@@ -60,9 +61,9 @@ Deno.test("rest: an undecodable record is returned as bytes, with the reason if 
   await rest.done("POST", "/topics/t", { configs: { "retention.ms": -1 } });
   const lines = [
     { key: "k", valueBase64: btoa(`{"a":1.0}`), headers: { h: "x" }, timestamp: 5 },
-    { valueBase64: toBase64(Uint8Array.of(0, 0, 0, 0, 9, 1)), timestamp: 5 },
+    { valueBase64: Uint8Array.of(0, 0, 0, 0, 9, 1).toBase64(), timestamp: 5 },
     // It begins with the id of a schema, and is no record of it.
-    { valueBase64: toBase64(Uint8Array.of(0, 0, 0, 0, 1, 255)), timestamp: 5 },
+    { valueBase64: Uint8Array.of(0, 0, 0, 0, 1, 255).toBase64(), timestamp: 5 },
   ];
   await produce(node, "t --format json", lines.map((one) => JSON.stringify(one)).join("\n"));
   const place = (offset: number) => `{"topic":"t","partition":0,"offset":${offset},"timestamp":5,`;
@@ -80,6 +81,16 @@ Deno.test("rest: an undecodable record is returned as bytes, with the reason if 
       '"valueChecksum":"e9f5b7ac-none","headers":[],"valueProblem":"schema 1: id: ' +
       'cannot read 1 bytes: only 0 remain"}],"nextOffset":3,"startOffset":0,"endOffset":3}\n',
   );
+});
+
+Deno.test("rest: the checksum of a long undecodable record covers its bytes", async () => {
+  await using node = await startRestNode();
+  const value = `\0\0\0\0\t${"x".repeat(100_000)}`;
+  await node.rest.done("POST", "/topics/t", {});
+  await produce(node, "t --format json", JSON.stringify({ value }));
+  const { records: [record] } = await node.rest.done("GET", "/topics/t/partitions/0/consume");
+  assert.equal(record.value, value);
+  assert.equal(record.valueChecksum, `${crc32c(encodeUtf8(value)).toString(16)}-none`);
 });
 
 Deno.test("rest: records are decoded only for users who may describe the schema's subject", async () => {
@@ -287,7 +298,7 @@ Deno.test("rest: a read returns fewer records per page if small records decode t
   const { id } = await rest.done("POST", "/subjects/t-value/versions", { schema });
   // 100,000 nulls, in 4 bytes.
   const value = Uint8Array.of(0, 0, 0, 0, id, 0xc0, 0x9a, 0x0c, 0);
-  const records = Array.from({ length: 12 }, () => ({ valueBase64: toBase64(value) }));
+  const records = Array.from({ length: 12 }, () => ({ valueBase64: value.toBase64() }));
   await rest.done("POST", "/topics/t/produce", { records });
   const first = await rest.done("GET", "/topics/t/partitions/0/consume");
   assert.equal(first.records[0].decodedValue.length, 100_000);

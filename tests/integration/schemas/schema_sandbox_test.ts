@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { costlyRecords } from "../../../scripts/bench/limits/schema_offenders.ts";
-import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { withId } from "../../../src/common/schemas/wire_format.ts";
@@ -72,7 +71,7 @@ Deno.test("sandbox: a record that exceeds schema.job.max.ms fails alone, and oth
 
   for (const json of [`"slow"`, "5"]) {
     await node.rest.done("POST", "/topics/t/produce", {
-      valueBase64: toBase64(withId(id, encodeUtf8(json))),
+      valueBase64: withId(id, encodeUtf8(json)).toBase64(),
     });
   }
   const read = await runCommand(["consume", "t", "--exit"], { env });
@@ -101,7 +100,7 @@ Deno.test("cli: consume decodes keys as --key-as specifies, and does not mistake
       /odd.avsc: .* at line 4, column 1/,
     );
     assert.equal((await run(`produce other --schema ${folder}/long.avsc`, "7\n")).code, 0);
-    const key = toBase64(Uint8Array.of(0, 0, 0, 0, 1, 0x80, 0x80, 1));
+    const key = Uint8Array.of(0, 0, 0, 0, 1, 0x80, 0x80, 1).toBase64();
     await run("produce accounts --format json", `{"keyBase64":"${key}","value":"a"}\n`.repeat(2));
     const guessed = await run("consume accounts --exit --format json");
     assert.doesNotMatch(guessed.stdout, /decodedKey/);

@@ -21,6 +21,8 @@ const EXEMPT = /^(ApiVersions|Sasl|FindSchema)|Telemetry|DelegationToken/;
 /** Fields without which a request is invalid before it is authorized. */
 const FIELDS: Readonly<Record<string, unknown>> = {
   "action": "list",
+  // Its list is filtered instead of refused.
+  "DeletedTopics.action": "describe",
   "resources[].resourceType": 2,
   "topics[].topicId": "AAAAAAAAAAAAAAAAAAAAAA",
 };
@@ -39,7 +41,8 @@ Deno.test("each protocol API on the broker and controller listeners returns an a
       const request = requestOf(
         api.request,
         version,
-        (_, path) => path === "source" ? bootstrapOf(node.address) : FIELDS[path],
+        (_, path) =>
+          path === "source" ? bootstrapOf(node.address) : FIELDS[`${api.name}.${path}`] ?? FIELDS[path],
       );
       await probe(async () => {
         using client = await connect(onController ? target.controller : target.broker, "none");

@@ -2,7 +2,12 @@
 
 import assert from "node:assert/strict";
 import { createAcls } from "../../../src/common/protocol/messages/30_create_acls.ts";
-import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/common/security/acl/names.ts";
+import {
+  AclOperation,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from "../../../src/common/security/acl/names.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { commands } from "../../harness/command.ts";

@@ -14,7 +14,6 @@ import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/4
 import { alterUserScramCredentials } from "../../../src/common/protocol/messages/51_alter_user_scram_credentials.ts";
 import type { PasswordLogin } from "../../../src/common/security/sasl/client_login.ts";
 import { passwordLogin } from "../../../src/common/security/sasl/login_choice.ts";
-import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 
@@ -75,7 +74,7 @@ Deno.test("a client that logs in with a delegation token acts as the token's own
   const tokens = async (connection: ClientConnection) =>
     (await connection.send(describeDelegationToken, { owners: null })).tokens.length;
   await becomes(() => tokens(bob), 1);
-  const login = { user: token.tokenId, password: toBase64(hmac), isToken: true };
+  const login = { user: token.tokenId, password: hmac.toBase64(), isToken: true };
   const holder = await connect(login, "SCRAM-SHA-256");
   assert.equal((await holder.send(metadata, anyTopic)).brokers.length, 1);
   // It cannot make more of itself.

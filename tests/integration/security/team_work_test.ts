@@ -10,7 +10,7 @@ import type { Group } from "../../../src/cli/command_tree.ts";
 import { nodeEndpoints } from "../../../src/tools/http/login/needs.ts";
 import { registryRoutes } from "../../../src/tools/http/registry/routes/routes.ts";
 import { ResourceType } from "../../../src/common/security/acl/names.ts";
-import { createApplicationTopics } from "../../../src/stream/deploy/topic.ts";
+import { createApplicationTopics } from "../../../src/client/stream_applications.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { startNode } from "../../harness/node.ts";
 import { type Sample, SAMPLES } from "../../harness/permissions/samples.ts";

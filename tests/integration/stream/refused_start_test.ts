@@ -33,7 +33,7 @@ Deno.test("a join of topics with different partitioners is refused before any in
   await using refused = await startInstance([shared.address], "mixed", () => {
     stream("java").leftJoin(table("librdkafka"), () => 1).groupByKey().count().to("joined");
   });
-  await assert.rejects(refused.ended, /their partitioners differ/);
+  await assert.rejects(refused.ended, /of "librdkafka", but the partitioner in use \(java\) selects another/);
   assert.deepEqual(await topicsOf(cluster, "mixed"), []);
 });
 
@@ -48,7 +48,7 @@ Deno.test("a join of a rekeyed stream with a custom-partitioned table is refused
   await using refused = await startInstance([shared.address], "rekeyed", () => {
     stream("orders").selectKey(() => "k1").leftJoin(table("custom"), () => 1).to("missed");
   });
-  await assert.rejects(refused.ended, /the new keys of the application have java/);
+  await assert.rejects(refused.ended, /of "custom", but the partitioner in use .* selects another/);
   assert.deepEqual(await topicsOf(cluster, "rekeyed"), []);
 });
 

@@ -41,7 +41,12 @@ async function world(records: number, difference: Difference, configs = {}) {
   }));
   const directory = temporaryDirectory();
   const start = async () =>
-    (await startTieredNode({ ...bucketConfigs(bucket), ...configs, "log.dirs": directory })).node;
+    (await startTieredNode({
+      ...bucketConfigs(bucket),
+      "remote.fetch.max.wait.ms": 30_000,
+      ...configs,
+      "log.dirs": directory,
+    })).node;
   let node = await start();
   stack.defer(() => node[Symbol.asyncDispose]());
   const client = stack.use(await WireClient.connect(node.address));

@@ -7,8 +7,9 @@ import { listOffsets } from "../../../src/common/protocol/messages/02_list_offse
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { writeTxnMarkers } from "../../../src/common/protocol/messages/27_write_txn_markers.ts";
+import { TIER_TIMES } from "../../../src/engine/tier/tier_times.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
-import { becomes, eventually } from "../../harness/eventually.ts";
+import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
 import { parseMetrics } from "../../harness/metrics.ts";
 import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
@@ -19,6 +20,7 @@ import { requires } from "../../harness/requires.ts";
 import {
   createTiered,
   deleteBelow,
+  DELETES_AT_ONCE,
   fill,
   filled,
   readTiered,
@@ -175,7 +177,7 @@ Deno.test("tiered: records deleted before their segment was uploaded do not reap
 });
 
 Deno.test("tiered: deleting a topic removes all its objects from remote storage", async () => {
-  await using tiered = await tieredTopic(5);
+  await using tiered = await tieredTopic(5, {}, DELETES_AT_ONCE);
   const { client, place, folder } = tiered;
   await client.send(deleteTopics, 6, {
     topics: [{ name: place.topic, topicId: ZERO_UUID }],
@@ -203,10 +205,11 @@ Deno.test("tiered: while object storage fails, local segments are not deleted an
   const bootstrap = ["-b", bootstrapOf(node.address)];
   const described = await runSluice(["topic", "describe", "orders", "-o", "json", ...bootstrap]);
   const [{ partitions: [{ remote }] }] = JSON.parse(described.stdout);
-  assert.match(remote.failure, /^(list|store|remove) .*orders-/);
+  // The last operation that failed may concern a segment or the cluster's write lease.
+  assert.match(remote.failure, /^(read|list|store|remove) .*not a directory/);
   assert.ok(remote.copyLagBytes > 0);
   const { stdout: found } = await runSluice(["doctor", ...bootstrap]);
-  assert.match(found, /remote storage: it is failing for 1 of 1 partitions.*orders-/);
+  assert.match(found, /remote storage: it is failing for 1 of 1 partitions.*not a directory/);
   Deno.removeSync(folder);
   Deno.renameSync(`${folder}-away`, folder);
   await becomes(() => offsetOf(client, place, EARLIEST_LOCAL), 90);
@@ -215,7 +218,7 @@ Deno.test("tiered: while object storage fails, local segments are not deleted an
 
 Deno.test("tiered: a fetch from a truncated segment object returns KAFKA_STORAGE_ERROR until the object is restored", async () => {
   await using tiered = await tieredTopic(5);
-  const { client, place, folder } = tiered;
+  const { node, client, place, folder } = tiered;
   const [, second] = storedFiles(folder, ".log");
   const whole = Deno.readFileSync(second!);
   Deno.writeFileSync(second!, whole.subarray(0, whole.length / 2));
@@ -223,7 +226,12 @@ Deno.test("tiered: a fetch from a truncated segment object returns KAFKA_STORAGE
     const { errorCode } = await tryFetch(client, place, 10, { maxWaitMs: 1_000 });
     assert.equal(errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
   });
+  await until(
+    () => node.log.some((line) => line.includes("offsets 10 to 19 of orders-0 are missing")),
+    "the listing that finds the object too short",
+  );
   Deno.writeFileSync(second!, whole);
+  node.skipTime(TIER_TIMES.listingMs);
   await eventually(async () => assert.deepEqual(await readTiered(client, place, 0), filled(0, 50)));
 });
 
@@ -342,7 +350,7 @@ requires(S3_SERVER).test({
     "tiered: with an S3 bucket as remote storage, records can be fetched, and DeleteRecords removes their objects",
   async fn() {
     await using server = await startS3Server();
-    await using tiered = await tieredTopic(10, {}, bucketConfigs(server));
+    await using tiered = await tieredTopic(10, {}, { ...bucketConfigs(server), ...DELETES_AT_ONCE });
     const { client, place } = tiered;
     assert.deepEqual(await readTiered(client, place, 0), filled(0, 100));
     assert.equal((await deleteBelow(client, place.topic, 35)).lowWatermark, 35);

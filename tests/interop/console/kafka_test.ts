@@ -73,7 +73,7 @@ requires(KAFKA_TOOLS).test(
     await eventually(async () =>
       assert.equal((await rest.done("GET", "/cluster/status")).quorum.leaderId, 1)
     );
-    await checkOperations(t, rest);
+    await checkOperations(t, rest, { keepsTopics: false });
     if (requires(BROWSER).areAvailable()) {
       await using browser = await TestBrowser.open(browserPath!);
       await checkPages(t, browser, {

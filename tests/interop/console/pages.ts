@@ -61,7 +61,7 @@ const visits = ({ isKafka }: Target): readonly Visit[] => [
   ["#/programs/classified-job", /failing.*onerror.*Output.*onerror/, REFUSED],
   ["#/access", /bob.*onerror/, REFUSED],
   ["#/access/acls", /onerror.*topic:pages/, REFUSED],
-  ["#/access/quotas", /onerror.*5,000/, REFUSED],
+  ["#/access/quotas", /onerror.*4.9 KiB\/s/, REFUSED],
   ["#/access/check?resource=topic:pages", /allow bob read topic:pages.*onerror/, REFUSED],
   ["#/flow", /As a table.*pages.*onerror/, /As a table.*pages.*onerror/],
   ["#/quorum", /Leader\s*Node 1/, /not visible.*The quorum is not visible/],
@@ -162,6 +162,8 @@ export async function checkPages(t: Deno.TestContext, browser: TestBrowser, targ
   // Only admin may see the failing stream application.
   await enter("admin", "a", "Degraded");
   const seenDialogs = new Set<string>();
+  // A dialog that stays open for long enough requests its plan, and the drain of the only broker is refused.
+  const refusedPlan = /status of 409/;
   for (const [index, [at, text]] of all.entries()) {
     await step(`admin at ${at.slice(0, 50)}`, async () => {
       await open(page, at, text);
@@ -169,7 +171,7 @@ export async function checkPages(t: Deno.TestContext, browser: TestBrowser, targ
       await (!target.isKafka || isSampled(index, 5) ? isSound(page) : fitsAndEscapes(page));
       // The dialogs are the same for every cluster; the tasks use them with Kafka too.
       if (!target.isKafka) await checkDialogs(page, seenDialogs);
-    });
+    }, refusedPlan);
   }
   // The tasks provoke an invalid filter and an impossible drain.
   for (const task of tasks) await step(task.name, () => task(page, rest), /status of (400|409)/);

@@ -11,8 +11,12 @@ import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
 import { syncGroup } from "../../../src/common/protocol/messages/14_sync_group.ts";
 import { APPLICATION_LOGS_TOPIC } from "../../../src/common/protocol/records/stream_applications.ts";
-import { deployment, report } from "../../../src/stream/deploy/applications.ts";
-import { createApplicationTopics, storeApplications } from "../../../src/stream/deploy/topic.ts";
+import {
+  createApplicationTopics,
+  deployment,
+  report,
+  storeApplications,
+} from "../../../src/client/stream_applications.ts";
 import { eventually } from "../../harness/eventually.ts";
 import type { Rest } from "../../harness/rest.ts";
 import { writeTransactions } from "../../harness/transaction_states.ts";

@@ -71,6 +71,7 @@ requires(BROWSER).test("a dashboard search finds one record among a million", as
     (route) => route.continue({ url: route.request().url().replace(/limit=\d+/, "limit=300") }),
   );
   await page.getByLabel("Value contains").fill("paid");
+  await page.getByLabel("Start at").selectOption("earliest");
   for (const name of ["Search", "Continue the search"]) {
     await page.getByRole("button", { name, exact: true }).click();
   }
@@ -118,20 +119,18 @@ requires(BROWSER).test(
     ) {
       await page.goto(`${dashboard.url}/${hash}`);
       await click(action);
-      await click("Preview");
-      await page.getByText("2 partitions to change").waitFor();
+      await page.getByText(/This changes .*2 partitions/).waitFor();
       assert.equal(await replicasOn2(), before);
       await click("Start");
-      assert.match(await page.locator("dialog .note").innerText(), /The reassignments have started/);
+      await shows(page, ".notice", "The reassignments have started");
       await becomes(replicasOn2, after);
       await becomes(async () => (await rest.done("GET", "/cluster/status")).totals.reassigning, 0);
-      await click("Close");
       await rest.done("PATCH", "/brokers/2/configs", { configs: { "cordoned.log.dirs": null } });
       await becomes(async () => (await rest.done("GET", "/cluster/status")).brokers[1].state, "alive");
     }
     const aborted = await runCommand(
-      ["produce", "moved", "--format", "csv", "--transaction", "-b", cluster.bootstrap],
-      { input: "id,n\n1,a\n2\n" },
+      ["produce", "moved", "--format", "csv", "--json-column", "n", "--transaction", "-b", cluster.bootstrap],
+      { input: "id,n\n1,2\n2,a\n" },
     );
     assert.match(aborted.stderr, /the transaction was aborted/);
     await page.goto(`${dashboard.url}/#/topics/moved/records?isolation=read_uncommitted`);
@@ -275,11 +274,11 @@ requires(BROWSER).test(
     await becomes(async () => (await progressOf(client, queue))[1], 0);
     const { page, complaints } = await browser.show();
     await page.goto(`${broker.httpUrl}/#/groups/${queue.groupId}`);
-    await page.getByRole("button", { name: "Redrive dead letters" }).click();
+    await page.getByRole("button", { name: "Redrive dead-letter records" }).click();
     await page.getByText("offsets 0 to 2, 3 dead-letter records sent back").waitFor();
     await page.getByRole("button", { name: "Redrive", exact: true }).click();
     // The marker of the transaction has an offset too.
-    await page.locator(".figures dd").first().filter({ hasText: /^4/ }).waitFor();
+    await page.locator(".figures dd").first().filter({ hasText: /^up to 4/ }).waitFor();
     await page.reload();
     await page.getByRole("button", { name: /^Cancel job: .*@3$/ }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Cancel job" }).click();

@@ -38,3 +38,11 @@ export async function logIn(page: Page, name: string, password: string): Promise
   await page.getByLabel("Password").fill(password);
   await page.keyboard.press("Enter");
 }
+
+/** The texts in the columns `heads` of a table, row by row; none if the page has no such table. */
+export function rowsOf(page: Page, table: string, heads: readonly string[]): Promise<string[][]> {
+  return page.getByRole("region", { name: table, exact: true }).locator("tr").evaluateAll((rows, heads) => {
+    const [names = [], ...texts] = rows.map((row) => [...row.children].map((cell) => cell.textContent));
+    return texts.map((cells) => heads.map((head) => cells[names.indexOf(head)]!));
+  }, heads);
+}

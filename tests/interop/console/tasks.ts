@@ -66,7 +66,7 @@ async function topic(page: Page, rest: Rest): Promise<void> {
   await shows(page, "h1:focus", "onerror");
   await go(page, "#/topics/pages");
   await press(page, "Trim");
-  await submit(page, "Preview", { "Delete": "tail", "Records to keep in each partition": "5" });
+  await submit(page, "Preview", { Before: "-5" });
   await shows(page, "dialog tr", /pages-0.*offsets 0 to \d+.*loses data/);
   await submit(page, "Delete records", { "Type pages to confirm": "pages" });
   await dialog(page).waitFor({ state: "detached" });
@@ -97,12 +97,12 @@ async function access(page: Page): Promise<void> {
   const isGone = () => page.locator("tr", { hasText: "new=" }).waitFor({ state: "detached" });
   for (
     const [at, add, action, fields, row, remove] of [
-      ["#/access", "Create a user", "Save", { Name: user, Password: "b" }, /new=<img/, "Delete"],
+      ["#/access", "Create a user", "Save", { User: user, Password: "b" }, /new=<img/, "Delete"],
       [
         "#/access/acls",
         "Add an ACL",
         "Add",
-        { User: user, Resource: `group:${HOSTILE}` },
+        { User: user, Resources: `group:${HOSTILE}` },
         /new=<img.*group:=<img/,
         "Remove",
       ],
@@ -110,8 +110,8 @@ async function access(page: Page): Promise<void> {
         "#/access/quotas",
         "Set a quota",
         "Set",
-        { "Client id": user, "Limit": "1000000" },
-        /new=<img.*producer_byte_rate\s*1,000,000/,
+        { "Client id": user, "Limits": "producer_byte_rate=10MiB" },
+        /new=<img.*producer_byte_rate\s*10(\.0)? MiB\/s/,
         "Remove",
       ],
     ] as const
@@ -131,16 +131,26 @@ async function access(page: Page): Promise<void> {
   await shows(page, "tr", /bob\s*describe\s*allow.*allow bob read topic:pages/);
 }
 
-async function programs(page: Page): Promise<void> {
+async function programs(page: Page, rest: Rest): Promise<void> {
   await go(page, "#/programs/classified-job");
-  for (const action of ["Pause", "Resume"]) {
-    await press(page, `${action} classified-job`);
+  // The dialog keeps its action when the application is paused elsewhere.
+  await press(page, "Pause");
+  await rest.done("POST", "/programs/classified-job/pause", {});
+  await shows(page, ".page-head", "Resume");
+  await shows(page, "dialog h2", "Pause classified-job");
+  await go(page, "#/groups/classified-job");
+  await shows(page, ".note", "classified-job is paused");
+  await go(page, "#/programs/classified-job");
+  for (const action of ["Resume", "Pause"]) {
+    await press(page, action);
     await submit(page, action);
+    await dialog(page).waitFor({ state: "detached" });
   }
-  await page.getByRole("button", { name: "Pause classified-job" }).waitFor();
   await press(page, "Remove");
-  await submit(page, "Delete permanently", { "Type classified-job to confirm": "classified-job" });
+  await submit(page, "Confirm deletion", { "Type classified-job to confirm": "classified-job" });
   await shows(page, "main", "No applications");
+  await go(page, "#/programs/classified-job");
+  await shows(page, ".note", "This application is not deployed");
 }
 
 async function manual(page: Page): Promise<void> {

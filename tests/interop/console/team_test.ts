@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { Request } from "playwright-core";
 import { type PageName, PAGES } from "../../../src/tools/http/dashboard/client/state/pages.ts";
-import { createApplicationTopics } from "../../../src/stream/deploy/topic.ts";
+import { createApplicationTopics } from "../../../src/client/stream_applications.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../../harness/browser.ts";
 import { until } from "../../harness/eventually.ts";
 import { startTeam } from "../../harness/permissions/team.ts";

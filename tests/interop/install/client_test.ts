@@ -5,7 +5,7 @@ import { bunPath } from "../../../scripts/runtimes.ts";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { IS_LONG } from "../../harness/sample.ts";
-import { bytesIn, clientTarball, emptyPlace, oldestNode, run } from "./place.ts";
+import { bytesIn, clientTarball, emptyPlace, run } from "./place.ts";
 
 const HANDLER = `import { connect } from "sluice/client";
   connect(process.argv[2], { compression: "zstd", configs: JSON.parse(process.argv[4] ?? "{}") }).then(async (kafka) => {
@@ -71,12 +71,11 @@ Deno.test("install: the standalone client needs no other package and no home dir
   assert.deepEqual(names.filter((name) => !name.startsWith(".")), ["sluice"]);
   assert(bytesIn(`${place.cwd}/node_modules`) < 4.5e6);
 
-  const node = await oldestNode(place);
   const env = { HOME: "/dev/null", XDG_CACHE_HOME: "/dev/null", TMPDIR: "/dev/null" };
-  assert.equal(await run([node, "handler.mjs", bootstrap, "plain"], { ...place, env }), "tea\n");
+  assert.equal(await run(["node", "handler.mjs", bootstrap, "plain"], { ...place, env }), "tea\n");
   write("unreachable.mjs", UNREACHABLE);
   await assert.rejects(
-    run([node, "unreachable.mjs", `127.0.0.1:${freePort()}`], place),
+    run(["node", "unreachable.mjs", `127.0.0.1:${freePort()}`], place),
     ({ message }: Error) => {
       assert(message.length < 5_000, `an uncaught error has printed ${message.length} characters`);
       assert.match(message, /at throwPublic .*\[cause\]: UnreachableError/s);
@@ -84,7 +83,7 @@ Deno.test("install: the standalone client needs no other package and no home dir
     },
   );
 
-  const large = IS_LONG ? ["webpack@5.114.4", "webpack-cli@6.0.1", "vite@8.4.6"] : [];
+  const large = IS_LONG ? ["webpack@5.114.6", "webpack-cli@8.1.2", "vite@8.4.6"] : [];
   await run(["npm", "install", "esbuild@0.28.2", ...large], place);
   for (const [name, bundler] of Object.entries(BUNDLERS)) {
     if (!IS_LONG && ["webpack", "vite"].includes(name)) continue;
@@ -92,7 +91,7 @@ Deno.test("install: the standalone client needs no other package and no home dir
       const cwd = temporaryDirectory();
       const [file, command] = bundler(cwd);
       await run(command, place);
-      assert.equal(await run([node, file, bootstrap, name], { cwd, env }), "tea\n");
+      assert.equal(await run(["node", file, bootstrap, name], { cwd, env }), "tea\n");
       if (name !== "esbuild") return;
       assert(bytesIn(cwd) < 1.5e6, `${bytesIn(cwd)} bytes`);
       // A store that is neither PEM nor JKS is read as PKCS#12.
@@ -102,7 +101,7 @@ Deno.test("install: the standalone client needs no other package and no home dir
         "ssl.truststore.type": "PKCS12",
       });
       await assert.rejects(
-        run([node, file, bootstrap, name, configs], { cwd, env }),
+        run(["node", file, bootstrap, name, configs], { cwd, env }),
         /cannot read PKCS#12 key stores; use PEM/,
       );
     });

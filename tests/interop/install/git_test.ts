@@ -65,7 +65,7 @@ Deno.test("install: npx runs the sluice command from a git URL without a prior i
 
 for (
   const [name, ...add] of [
-    ["pnpm", "pnpm@10.28.0", "add", "--allow-build=sluice"],
+    ["pnpm", "pnpm@12.31.0", "add", "--allow-build=sluice@URL"],
     ["Yarn", "yarn@1.22.22", "add", "--cache-folder", "cache"],
   ] as const
 ) {
@@ -75,7 +75,8 @@ for (
     async () => {
       const place = await freshPlace();
       Deno.writeTextFileSync(`${place.cwd}/package.json`, '{ "private": true }');
-      await run(["npx", "-y", ...add, `git+file://${await cloneIn(place)}`], place);
+      const url = `git+file://${await cloneIn(place)}`;
+      await run(["npx", "-y", ...add.map((word) => word.replace("URL", url)), url], place);
       assert.match(await run([`${place.cwd}/node_modules/.bin/sluice`, "--version"], place), /^sluice \d/);
     },
   );

@@ -5,7 +5,6 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { packClient } from "../../../scripts/build/tarballs.ts";
 import { root } from "../../../scripts/checks/check.ts";
-import { oldestNodeCommand } from "../../../scripts/runtimes.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 
 export interface Place {
@@ -44,8 +43,7 @@ export function emptyPlace(): Place {
 export async function freshPlace(npmVersion?: string): Promise<Place> {
   const place = emptyPlace();
   if (npmVersion !== undefined) {
-    // --force allows an older Node.js than this npm asks for.
-    await run(["npm", "install", "--global", "--force", `npm@${npmVersion}`], place);
+    await run(["npm", "install", "--global", `npm@${npmVersion}`], place);
     assert.equal(await run(["sh", "-c", "npm --version"], place), `${npmVersion}\n`);
   }
   const home = temporaryDirectory();
@@ -61,7 +59,7 @@ export async function freshPlace(npmVersion?: string): Promise<Place> {
 }
 
 /** One release of each supported major version of npm. */
-export const NPM_VERSIONS = ["10.9.11", "11.19.1", "12.0.2"] as const;
+export const NPM_VERSIONS = ["11.21.3", "12.2.3"] as const;
 
 let packedClient: Promise<string> | undefined;
 
@@ -75,11 +73,6 @@ export async function cloneIn(place: Place): Promise<string> {
   const clone = `${place.cwd}/checkout`;
   await run(["git", "clone", "--quiet", root, clone], place);
   return clone;
-}
-
-/** The path of the oldest Node that the package is for. */
-export async function oldestNode(place: Place): Promise<string> {
-  return (await run([...oldestNodeCommand(), "--print", "process.execPath"], place)).trim();
 }
 
 /** The bytes of all files below a folder. */

@@ -89,7 +89,7 @@ Deno.test("install: in a Node.js application, the installed client emits OpenTel
   Deno.writeTextFileSync(`${place.cwd}/package.json`, '{ "private": true }');
   const client = `sluice@file:${await clientTarball()}`;
   await run(
-    ["npm", "install", client, "@opentelemetry/api@1.9.0", "@opentelemetry/sdk-trace-node@2.12.2"],
+    ["npm", "install", client, "@opentelemetry/api@1.9.1", "@opentelemetry/sdk-trace-node@2.12.2"],
     place,
   );
   for (const program of Deno.build.os === "linux" ? [QUIET, TRACED] : [TRACED]) {

@@ -6,7 +6,7 @@ import { root } from "../../../scripts/checks/check.ts";
 import { bunPath, denoPath } from "../../../scripts/runtimes.ts";
 import { tryFeatures } from "../../../scripts/trial/main.ts";
 import { IS_LONG } from "../../harness/sample.ts";
-import { bytesIn, emptyPlace, oldestNode, run } from "./place.ts";
+import { bytesIn, emptyPlace, run } from "./place.ts";
 
 let packed: Promise<string> | undefined;
 
@@ -36,7 +36,7 @@ Deno.test("install: the npm tarball takes less than 45 MB when installed, and ru
     await run(["sluice", "help", "limits"], { ...place, env: { ...place.env, ...env } }),
     /^Limits\n/,
   );
-  await tryFeatures([await oldestNode(place), `${place.cwd}/npm/bin/sluice`]);
+  await tryFeatures(["node", `${place.cwd}/npm/bin/sluice`]);
   assert.equal(bytesIn(place.cwd), installedBytes);
 });
 
@@ -48,7 +48,7 @@ Deno.test("install: the libraries load from ES modules, CommonJS, Jest, Deno and
   const place = emptyPlace();
   const write = (name: string, text: string) => Deno.writeTextFileSync(`${place.cwd}/${name}`, text);
   write("package.json", '{ "private": true, "jest": { "testMatch": ["**/jest.js"] } }');
-  await run(["npm", "install", await packedFile(), "jest@30.5.2", "vitest@3.2.7"], place);
+  await run(["npm", "install", await packedFile(), "jest@30.5.2", "vitest@5.1.2"], place);
 
   const module = `import { startBroker } from "sluice";\nconst lines = [];\n${PROGRAM}`;
   write("program.mjs", module);
@@ -144,7 +144,7 @@ Deno.test("install: the libraries load from ES modules, CommonJS, Jest, Deno and
     await broker.stop();`,
   );
   for (
-    const runtime of [[await oldestNode(place)], [bunPath()], [denoPath(), "run", "--quiet", "-A"]] as const
+    const runtime of [["node"], [bunPath()], [denoPath(), "run", "--quiet", "-A"]] as const
   ) {
     assert.equal(await run([...runtime, "service.mjs"], place), "1 1\nnull\n");
   }
@@ -180,7 +180,7 @@ Deno.test("install: the libraries load from ES modules, CommonJS, Jest, Deno and
 
 for (
   const [name, add] of [
-    ["pnpm", ["npx", "-y", "pnpm@10.28.0", "add"]],
+    ["pnpm", ["npx", "-y", "pnpm@12.31.0", "add"]],
     ["Yarn", ["npx", "-y", "yarn@1.22.22", "add", "--cache-folder", "cache"]],
     ["Bun", [bunPath(), "add"]],
   ] as const

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { smallBroker, startRealKafka } from "../../../scripts/golden/real_kafka.ts";
 import { parseAddresses } from "../../../src/common/platform/network/address.ts";
 import type { Address } from "../../../src/common/platform/network/network.ts";
-import { bootstrapOf } from "../../harness/broker.ts";
+import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { kafkaTools } from "../../harness/kafka_tools.ts";
 import { commandsFor, CONFIGS } from "../../harness/mirror_commands.ts";
@@ -27,8 +28,28 @@ async function runApplication(address: Address): Promise<void> {
 const producerIdsIn = (json: string) =>
   Array.from(json.matchAll(/"producerId": "?(\d+)/g), ([, id]) => id!).sort();
 
+/** A backup of the source, restored into Sluice, has the same records and committed offsets. */
+async function restoreFrom(address: Address): Promise<void> {
+  const [url, dataDir] = [temporaryDirectory(), temporaryDirectory()];
+  const atSource = commandsFor({ address }).done;
+  await atSource(`backup create ${url}`);
+  await commands(null).succeed(`backup restore ${url} --data-dir ${dataDir}`);
+  await using restored = await startBroker({ dataDir });
+  const linesOf = (text: string) => text.split("\n").sort();
+  const reads = ["orders", "payments", "events"].map((topic) =>
+    `consume ${topic} --from start --exit --format %p,%o,%T,%v\\n`
+  );
+  const groups = JSON.parse(await atSource("group list -o json")).map(({ groupId }: { groupId: string }) =>
+    `group export ${groupId}`
+  );
+  assert.equal(groups.length, 2);
+  for (const line of [...reads, ...groups, "config get retention.ms --topic orders"]) {
+    assert.deepEqual(linesOf(await commandsFor(restored).done(line)), linesOf(await atSource(line)), line);
+  }
+}
+
 /** Resolves with the ids of the two transactional producers, as the copied batches have them. */
-async function migrateFrom(address: Address): Promise<string[]> {
+async function migrateFrom(address: Address, beforeMirroring?: () => Promise<void>): Promise<string[]> {
   const atSource = commandsFor({ address }).done;
   await eventually(async () => void await atSource("topic list"), PATIENCE_MS);
   await atSource("topic create orders payments -p 1 -c retention.ms=-1");
@@ -45,6 +66,8 @@ async function migrateFrom(address: Address): Promise<string[]> {
   // kfake assigns producer ids above 2^53, and refuses to fetch the offsets of a new group.
   await atSource("produce payments --transaction", "own\n");
   await atSource("group reset audit --topic orders --to end");
+
+  await beforeMirroring?.();
 
   await using target = await startNode({ ...CONFIGS, "mirror.sync.interval.ms": 2_000 });
   const { done } = commandsFor(target);
@@ -69,10 +92,11 @@ async function migrateFrom(address: Address): Promise<string[]> {
 }
 
 requires(DEBIAN_LIBRDKAFKA, KAFKA_TOOLS).test(
-  "a mirror migrates records, transactions, configs and offsets from Apache Kafka",
+  "a mirror and a backup each bring records, transactions, configs and offsets from Apache Kafka",
   async () => {
     const kafka = await startRealKafka(tools!, { name: "mirror-source", properties: smallBroker });
-    await migrateFrom({ host: "127.0.0.1", port: kafka.port }).finally(() => kafka.kill());
+    const address = { host: "127.0.0.1", port: kafka.port };
+    await migrateFrom(address, () => restoreFrom(address)).finally(() => kafka.kill());
   },
 );
 

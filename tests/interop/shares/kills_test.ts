@@ -53,7 +53,7 @@ const libraries: Readonly<Record<string, Library>> = {
     ignore: !isLongRun,
     async command() {
       const program = `${temporaryDirectory()}/worker`;
-      const module = ["-C", `${here}../secure/franz`, "-modfile=newest.mod"];
+      const module = ["-C", `${here}../secure/franz`];
       await runClient("go", ["build", ...module, "-o", program, `${here}worker.go`], { timeoutMs: 600_000 });
       return [program];
     },

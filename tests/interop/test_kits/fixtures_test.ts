@@ -6,13 +6,11 @@ import { root } from "../../../scripts/checks/check.ts";
 import { mavenClassPath, smallJvm } from "../../../scripts/testing/java.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { debianPackage, GO } from "../../harness/requirements.ts";
+import { GO, JDK, MAVEN } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
 import { type Place, run } from "../install/place.ts";
 import { projectOf, REPEATS, sluiceExecutable } from "./examples.ts";
 
-const JDK = debianPackage("default-jdk-headless", ["javac", "--version"]);
-const MAVEN = debianPackage("maven", ["mvn", "--version"]);
 const SPRING = `${root}tests/interop/test_kits/spring`;
 
 function newPlace(): Place {

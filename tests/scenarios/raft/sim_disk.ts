@@ -4,7 +4,7 @@
  */
 
 import { type LeaderEpoch, type Offset, offset } from "../../../src/common/core/ids.ts";
-import type { ControlRecord } from "../../../src/engine/raft/effects.ts";
+import type { ControlRecord } from "../../../src/engine/raft/step.ts";
 import { INITIAL_QUORUM_STATE } from "../../../src/engine/raft/types.ts";
 import type {
   EpochStart,

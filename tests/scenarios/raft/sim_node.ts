@@ -3,8 +3,7 @@
 import type { NodeId, Uuid } from "../../../src/common/core/ids.ts";
 import { leaderEpoch, offset } from "../../../src/common/core/ids.ts";
 import type { Prng } from "../../simulator/prng.ts";
-import type { ControlRecord, Effect, EffectOf } from "../../../src/engine/raft/effects.ts";
-import type { RaftEvent } from "../../../src/engine/raft/events.ts";
+import type { ControlRecord, Effect, EffectOf, RaftEvent } from "../../../src/engine/raft/step.ts";
 import type {
   RaftReply,
   RaftRequest,

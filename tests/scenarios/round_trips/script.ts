@@ -157,6 +157,8 @@ async function configs(counter: TripCounter): Promise<void> {
 async function nodes(counter: TripCounter): Promise<void> {
   await counter.operation("describeLayout");
   await counter.operation("assignmentPlan");
+  await counter.operation("listLeftoverThrottles");
+  await counter.operation("removeLeftoverThrottles");
   await counter.commands(
     "cluster status",
     "doctor",

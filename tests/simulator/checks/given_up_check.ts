@@ -1,6 +1,6 @@
 /** Watches the calls by which a replica gives records up. */
 
-import { commonEnd, historyOf } from "../../../src/engine/broker/repair/other_replicas.ts";
+import { commonEnd, historyOf } from "../../../src/engine/broker/repair/log_comparison.ts";
 import type { Partition } from "../../../src/engine/broker/replica/partition.ts";
 import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";

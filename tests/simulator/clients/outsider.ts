@@ -3,7 +3,12 @@
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { offsetFetch } from "../../../src/common/protocol/messages/09_offset_fetch.ts";
 import { createAcls } from "../../../src/common/protocol/messages/30_create_acls.ts";
-import { AclOperation, PatternType, PermissionType, ResourceType } from "../../../src/common/security/acl/names.ts";
+import {
+  AclOperation,
+  PatternType,
+  PermissionType,
+  ResourceType,
+} from "../../../src/common/security/acl/names.ts";
 import type { ClientOptions } from "./client_context.ts";
 import { Session } from "./session.ts";
 import { SessionClient } from "./client.ts";

@@ -105,6 +105,7 @@ export function drawNodeConfig(
     "log.index.interval.bytes": prng.pick([100, 1000, 4096]),
     "log.index.size.max.bytes": prng.pick([96, 1000, 10_485_760]),
     "log.segment.delete.delay.ms": prng.pick([0, 2000]),
+    "delete.topic.keep.ms": 5_000,
     "log.scrub.interval.ms": prng.pick([2000, 30_000]),
     "log.cleaner.backoff.ms": prng.pick([300, 15_000]),
     "log.retention.check.interval.ms": prng.pick([500, 300_000]),

@@ -12,7 +12,7 @@ import {
   type DiskSpace,
   type OpenOptions,
 } from "../../../src/common/platform/disk.ts";
-import { WritesInTurn } from "../../../src/common/platform/writes_in_turn.ts";
+import { WritesInTurn } from "../../../src/common/platform/adapters/disk/fs_disk.ts";
 import type { Life } from "../life.ts";
 import { changeNames, Directory, type Entry } from "./directory.ts";
 import type { DiskAction, DiskFaults } from "./disk_faults.ts";

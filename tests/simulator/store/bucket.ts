@@ -4,7 +4,11 @@
  */
 
 import type { Prng } from "../prng.ts";
-import { type ObjectStore, type StoredObject, StoreError } from "../../../src/engine/tier/store/object_store.ts";
+import {
+  type ObjectStore,
+  type StoredObject,
+  StoreError,
+} from "../../../src/engine/tier/store/object_store.ts";
 import { type Life, never } from "../life.ts";
 import type { Scheduler } from "../scheduler.ts";
 import { BEGINNING_MS } from "../machine_time.ts";

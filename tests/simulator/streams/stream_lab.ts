@@ -15,7 +15,7 @@ import type { Topology } from "../../../src/stream/graph/topology.ts";
 import { ownedRecord, type SinkRecord, type SourceRecord } from "../../../src/stream/records.ts";
 import { StreamInstance } from "../../../src/stream/runtime/instance.ts";
 import type { StreamOptions } from "../../../src/stream/runtime/options.ts";
-import { isBehind, positionsIn } from "../../../src/stream/runtime/order/progress.ts";
+import { isBehind, positionsIn } from "../../../src/stream/runtime/order/watermarks.ts";
 import { markIn } from "../../../src/stream/task/marks.ts";
 import { brokerAddress } from "../cluster/cluster_plan.ts";
 import { SimNode } from "../cluster/sim_node.ts";

@@ -1,7 +1,7 @@
 /** Writes what came out of a step as the lines of a transcript. */
 
 import { errorInfo } from "../../../src/common/protocol/error_codes.ts";
-import { subscribedTopicsOf } from "../../../src/engine/coordinator/group/classic/subscription.ts";
+import { subscribedTopicsOf } from "../../../src/engine/coordinator/group/classic/classic_group.ts";
 import type {
   Effects,
   GroupRecord,

@@ -1,6 +1,6 @@
 /** Effects as the lines of a transcript. */
 
-import type { ControlRecord, Effect } from "../../../src/engine/raft/effects.ts";
+import type { ControlRecord, Effect } from "../../../src/engine/raft/step.ts";
 import type { RaftReply, RaftRequest } from "../../../src/engine/raft/messages.ts";
 import type { OffsetAndEpoch, ReplicaKey } from "../../../src/engine/raft/types.ts";
 

@@ -4,8 +4,7 @@
  */
 
 import { nodeId, offset, type Uuid } from "../../../src/common/core/ids.ts";
-import type { Effect } from "../../../src/engine/raft/effects.ts";
-import type { RaftEvent } from "../../../src/engine/raft/events.ts";
+import type { Effect, RaftEvent } from "../../../src/engine/raft/step.ts";
 import type { RaftReply, RaftRequest, RaftResponse } from "../../../src/engine/raft/messages.ts";
 import { Raft } from "../../../src/engine/raft/raft.ts";
 import { DEFAULT_TIMEOUTS } from "../../harness/raft_timeouts.ts";

@@ -6,7 +6,10 @@
  * `deno run -A tests/transcripts/transaction/against_kafka.ts [name.txt...]`
  */
 
-import type { TransactionRequest, TransactionResponse } from "../../../src/engine/coordinator/transaction/types.ts";
+import type {
+  TransactionRequest,
+  TransactionResponse,
+} from "../../../src/engine/coordinator/transaction/types.ts";
 import { ErrorCode, errorInfo } from "../../../src/common/protocol/error_codes.ts";
 import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";

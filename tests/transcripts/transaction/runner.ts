@@ -19,7 +19,10 @@
  * since the start once it has moved.
  */
 
-import type { TopicPartition, TopicPartitions } from "../../../src/engine/coordinator/transaction/partition_set.ts";
+import type {
+  TopicPartition,
+  TopicPartitions,
+} from "../../../src/engine/coordinator/transaction/partition_set.ts";
 import { created } from "../../../src/engine/coordinator/transaction/transitions.ts";
 import type {
   Producer,

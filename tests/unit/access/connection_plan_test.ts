@@ -6,7 +6,7 @@ import type { Caller } from "../../../src/tools/access/caller.ts";
 import { jaasOfUser } from "../../../src/tools/access/login.ts";
 import type { AccessOptions } from "../../../src/tools/access/options.ts";
 import { brokerSettings } from "../../../src/tools/access/settings.ts";
-import { applicationEnvironment } from "../../../src/cli/shared/applications/environment.ts";
+import { applicationEnvironment } from "../../../src/cli/shared/applications/host.ts";
 import { ClientConfig } from "../../../src/common/config/client_config.ts";
 import { parseYamlConfig } from "../../../src/common/config/sources/yaml_file.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";

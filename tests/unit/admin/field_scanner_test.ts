@@ -1,7 +1,7 @@
 /** A filter that scans a value for its fields gives the same result as one that parses the value. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FieldScanner, NEEDS_PARSING } from "../../../src/tools/admin/records/field_scanner.ts";
 import { Scope } from "../../../src/tools/admin/records/filter_values.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
@@ -31,12 +31,12 @@ const { object } = fc.letrec<{ value: string; object: string }>((tie) => ({
     .map((members) => `{${members.map((one) => one.join("")).join()}}`),
 }));
 
-Deno.test("scanning JSON bytes for a field gives the same value as a full parse, also for invalid JSON and duplicate keys", () => {
+Deno.test("scanning JSON bytes for a field gives the same value as a full parse, also for invalid JSON and duplicate keys", async () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(1), fc.constantFrom("", ...'0"\\,:{}[]. -\n')), {
     maxLength: 1,
   });
   let found = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(object, edits, (json, edits) => {
       const text = [...json];
       for (const [at, removed, added] of edits) text.splice(at % (text.length + 1), removed, added);
@@ -51,7 +51,7 @@ Deno.test("scanning JSON bytes for a field gives the same value as a full parse,
         assert.deepEqual(scanned, path.reduce((owner, name) => scope.fieldOf(owner, name), scope.value));
       }
     }),
-    { seed: 1, numRuns: 10_000, unbiased: true },
+    { seed: 1, numRuns: 10_000, plugins: [fc.unbiased()] },
   );
   assert.ok(found > 200, `${found} fields were found`);
 });

@@ -231,7 +231,7 @@ Deno.test("group diagnostics report a lagging member that does not commit or doe
     return kindsOf(fetchFindings({ ...groupWith([[0]]), partitions: [partitionAt(4, 6)], activity }));
   };
   assert.equal(found({}), "uncommitted-records");
-  assert.equal(found({}, { commitAgeMs: 4_000 }), "");
+  assert.equal(found({}, { commitAgeMs: 4_000, progressAgeMs: 4_000 }), "");
   assert.equal(found({}, { commitAgeMs: 30_000 }), "", "new records have arrived after a quiet time");
   assert.equal(found({ lastRecordsAgeMs: 20_000 }, { commitAgeMs: 30_000 }), "uncommitted-records");
   assert.equal(
@@ -250,7 +250,7 @@ Deno.test("group diagnostics report a lagging member that does not commit or doe
   assert.equal(found(null, { hasAllReaders: false }), "");
   const omitted = { hasAllReaders: false, omittedClientIds: ["c"] };
   assert.equal(found(null, omitted), "unchecked-fetches");
-  assert.equal(found(null, { ...omitted, commitAgeMs: 4_000 }), "(unchecked-fetches)");
+  assert.equal(found(null, { ...omitted, progressAgeMs: 4_000 }), "(unchecked-fetches)");
   const waiting = { firstRecordsAgeMs: -1, requestAgeMs: 20_000, minBytes: 1_000_000, maxWaitMs: 30_000 };
   assert.equal(found(waiting), "(delayed-fetches)");
 });

@@ -1,7 +1,7 @@
 /** Resources of rules, as words and as Kafka stores them (KIP-290 for prefixes, KIP-373 for users). */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseResource, resourceText } from "../../../src/tools/admin/access/resource.ts";
 import { PatternType, ResourceType } from "../../../src/common/security/acl/names.ts";
 
@@ -36,17 +36,19 @@ for (const [text, resourceType, resourceName, patternType] of words) {
   });
 }
 
-Deno.test("acl: a listed resource name parses back to the same resource", () => {
+Deno.test("acl: a listed resource name parses back to the same resource", async () => {
   const name = fc.oneof(
     fc.string({ minLength: 1 }),
     fc.string({ unit: fc.constantFrom("*", "\\", "a", ":"), minLength: 1 }),
   );
   const type = fc.constantFrom(TOPIC, TRANSACTIONAL_ID, USER);
-  fc.assert(fc.property(type, name, fc.constantFrom(LITERAL, PREFIXED), (resourceType, text, patternType) => {
-    const resourceName = resourceType === USER ? `User:${text}` : text;
-    const again = parseResource(resourceText(stored(resourceType, resourceName, patternType)));
-    assert.deepEqual(again, { resourceType, resourceName, patternType });
-  }));
+  await fc.assert(
+    fc.property(type, name, fc.constantFrom(LITERAL, PREFIXED), (resourceType, text, patternType) => {
+      const resourceName = resourceType === USER ? `User:${text}` : text;
+      const again = parseResource(resourceText(stored(resourceType, resourceName, patternType)));
+      assert.deepEqual(again, { resourceType, resourceName, patternType });
+    }),
+  );
 });
 
 Deno.test("acl: the escaped literal resource name * is refused, because it is the wildcard", () => {

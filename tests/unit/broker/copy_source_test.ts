@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { findCopy } from "../../../src/engine/broker/repair/copy_source.ts";
-import { commonEnd, type ReplicaResponse } from "../../../src/engine/broker/repair/other_replicas.ts";
+import { commonEnd, type ReplicaResponse } from "../../../src/engine/broker/repair/log_comparison.ts";
 import { type LeaderEpoch, nodeId } from "../../../src/common/core/ids.ts";
 import { placeholderFor } from "../../../src/engine/log/corruption/placeholder.ts";
 import { batchAt } from "../../harness/log_world.ts";

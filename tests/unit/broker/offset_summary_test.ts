@@ -1,7 +1,7 @@
 /** The log line about records that a share group has given up stays short. */
 
 import assert from "node:assert/strict";
-import { summarizeOffsets } from "../../../src/engine/broker/shares/offset_summary.ts";
+import { summarizeOffsets } from "../../../src/engine/broker/shares/led_share.ts";
 
 Deno.test("100 consecutive offsets are summarized as one range, and 100 scattered offsets as the first ten and the last", () => {
   const every = (step: number) =>

@@ -1,7 +1,7 @@
 /** The limits of the index of consumer connections never change its result silently. */
 
 import assert from "node:assert/strict";
-import type { Fetch } from "../../../src/engine/broker/fetch/round.ts";
+import type { Fetch } from "../../../src/engine/broker/fetch/plan.ts";
 import { ReaderIndex } from "../../../src/engine/broker/groups/reader_index.ts";
 
 function newIndex() {
@@ -18,7 +18,7 @@ function newIndex() {
         toldHighWatermark: at === topics - 1 ? 1 : 0,
       }));
       const context = { clientId, connection, receivedMs: 10 };
-      const fetch = { context, plan: { session: null, partitions } } as unknown as Fetch;
+      const fetch = { context, session: null, partitions } as unknown as Fetch;
       index.onRequest(fetch);
       index.onRecords(fetch.context.connection);
       return close;

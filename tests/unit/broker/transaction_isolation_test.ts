@@ -1,7 +1,10 @@
 /** On the broker of their coordinator, transactions that are asked for or ended in one turn do not wait for each other. */
 
 import assert from "node:assert/strict";
-import { MarkerSender, type MarkerSenderParts } from "../../../src/engine/broker/transactions/marker_sender.ts";
+import {
+  MarkerSender,
+  type MarkerSenderParts,
+} from "../../../src/engine/broker/transactions/marker_sender.ts";
 import { Verifier, type VerifierParts } from "../../../src/engine/broker/transactions/verifier.ts";
 import { nodeId } from "../../../src/common/core/ids.ts";
 import { silentLogger } from "../../../src/common/core/logger.ts";

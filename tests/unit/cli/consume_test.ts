@@ -273,7 +273,9 @@ Deno.test("consume accepts short options with an attached value, such as -n1 and
     assert.equal((await consume(fakeWith([..."abc"]), line)).stdout, expected, line);
   }
   assert.match((await consume(fakeWith(["a"]), "t -nx")).stderr, /integer.*"x"/);
-  assert.equal((await consume(fakeWith(["a"]), "t -e -group")).code, 2);
+  const { code, stderr } = await consume(fakeWith(["a"]), "t -e -group");
+  assert.equal(code, 2);
+  assert.match(stderr, /unknown option -group; did you mean --group\?/);
 });
 
 Deno.test("--format refuses an unknown format name before it reads a record", async () => {

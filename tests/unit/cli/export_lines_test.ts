@@ -1,7 +1,7 @@
 /** The fast paths for exported lines give the same results as the general ones. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BINARY_PLACEHOLDERS } from "../../../src/tools/admin/records/binary_placeholders.ts";
 import type { KeyHasher } from "../../../src/tools/admin/records/key_hash.ts";
 import { recordFields } from "../../../src/tools/admin/records/record_fields.ts";
@@ -38,8 +38,8 @@ function lineOf(record: ReadableRecord): Uint8Array {
   return output.written.slice(0, -1);
 }
 
-Deno.test("an exported line has the fields of its record, and parses back to the same bytes", () => {
-  fc.assert(
+Deno.test("an exported line has the fields of its record, and parses back to the same bytes", async () => {
+  await fc.assert(
     fc.property(records, (record) => {
       const line = textOf(lineOf(record))!;
       assert.equal(line, visible(printExact(recordFields(record, place))));
@@ -51,14 +51,14 @@ Deno.test("an exported line has the fields of its record, and parses back to the
   );
 });
 
-Deno.test("the fast reader for exported lines returns the same record as the JSON parser, even for a line with a mutated byte", () => {
+Deno.test("the fast reader for exported lines returns the same record as the JSON parser, even for a line with a mutated byte", async () => {
   const reader = new ExportReader();
   const edits = fc.array(
     fc.tuple(fc.nat(), fc.nat(1), fc.constantFrom(0, 0xc3, ...encodeUtf8('09"\\,}]u.-'))),
     { maxLength: 1 },
   );
   let recognized = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(records, edits, (record, edits) => {
       const edited = [...lineOf(record)];
       for (const [at, removed, byte] of edits) edited.splice(at % (edited.length + 1), removed, byte);
@@ -68,7 +68,7 @@ Deno.test("the fast reader for exported lines returns the same record as the JSO
       recognized++;
       assert.deepEqual(read, jsonRecord(textOf(line)!));
     }),
-    { seed: 1, numRuns: 5_000, unbiased: true },
+    { seed: 1, numRuns: 5_000, plugins: [fc.unbiased()] },
   );
   assert.ok(recognized > 500, `${recognized} lines were recognized`);
 });

@@ -1,7 +1,8 @@
 /** `sluice help`: the list of pages, and a page on a terminal and in a pipe. */
 
 import assert from "node:assert/strict";
-import { anchorOf, parseMarkdown } from "../../../src/manual/markdown.ts";
+import { anchorOf } from "../../../src/manual/markdown.ts";
+import { parseMarkdown } from "../../../src/manual/parse_markdown.ts";
 import { pageText } from "../../../src/cli/help/manual_page.ts";
 import { styleFor } from "../../../src/cli/shared/terminal/style.ts";
 import { manualPages } from "../../../src/manual/pages.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LatestOffsetFinder } from "../../../src/cli/consume/latest_offsets.ts";
+import { LatestOffsetFinder } from "../../../src/cli/consume/latest_per_key.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 
 const forSlowRequests = {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { loadOptique } from "../../../src/cli/load_optique.ts";
+import { loadOptique } from "../../../src/cli/main.ts";
 
 Deno.test("loading the command-line library restores Intl.Segmenter, and wide letters still wrap by their width", async () => {
   const { Segmenter } = Intl;

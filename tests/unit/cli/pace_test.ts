@@ -1,7 +1,7 @@
 /** The schedule of `sluice produce --rate`. */
 
 import assert from "node:assert/strict";
-import { Pace } from "../../../src/cli/produce/pace.ts";
+import { Pace } from "../../../src/cli/produce/feed.ts";
 
 Deno.test("the produce rate limiter makes up for a late timer, but does not send a burst after the input has stalled", () => {
   const pace = new Pace(10);

@@ -1,7 +1,7 @@
 /** `sluice produce`: from lines and JSON to records. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
 import { LineReader, TOO_LONG } from "../../../src/cli/shared/records/lines.ts";
 import { type LineFormat, recordMaker } from "../../../src/cli/produce/records.ts";
@@ -45,7 +45,7 @@ async function linesOf(
 Deno.test("lines are split the same way for any chunking of the input", async () => {
   const line = fc.stringMatching(/^[a-z\u00e9 ]{0,20}$/);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(line),
       fc.integer({ min: 1, max: 9 }),
       fc.boolean(),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Reassignment } from "../../../src/tools/admin/cluster/status.ts";
-import { Stalls } from "../../../src/cli/shared/moves/stalls.ts";
+import { Stalls } from "../../../src/cli/shared/moves/move_partitions.ts";
 
 const moves = (...bytes: number[]) =>
   bytes.map((movedBytes, partition) =>

@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { type Definition, unitOf } from "../../../src/common/config/definition.ts";
 import { configReference } from "../../../scripts/generate/config_reference.ts";
 import { parseHumanValue } from "../../../src/common/config/sources/human_values.ts";
-import { brokerAreas, brokerTable, groupTable, type Table, topicTable } from "../../../src/common/config/table.ts";
+import {
+  brokerAreas,
+  brokerTable,
+  groupTable,
+  type Table,
+  topicTable,
+} from "../../../src/common/config/table.ts";
 import { complaintAbout, formatValue, parseValue } from "../../../src/common/config/values.ts";
 
 const rows: readonly (readonly [string, Definition])[] = [

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ClientConfig } from "../../../src/common/config/client_config.ts";
 import { choice, int, list, long, unitOf } from "../../../src/common/config/definition.ts";
 import { parseHumanValue } from "../../../src/common/config/sources/human_values.ts";
@@ -21,8 +21,8 @@ Deno.test("durations such as 1.5h and sizes such as 10MiB are parsed, and text w
   }
 });
 
-Deno.test("an int config accepts only an optionally signed string of digits within the 32-bit range", () => {
-  fc.assert(fc.property(fc.string(), (text) => {
+Deno.test("an int config accepts only an optionally signed string of digits within the 32-bit range", async () => {
+  await fc.assert(fc.property(fc.string(), (text) => {
     const parsed = parseValue("x", int("", 0), text);
     assert.equal(parsed.ok, /^[+-]?\d{1,30}$/.test(text.trim()) && Math.abs(Number(text)) < 2 ** 31);
   }));
@@ -35,8 +35,8 @@ Deno.test("leading and trailing whitespace is trimmed from config values, as in 
   assert.deepEqual([config.get("ssl.truststore.password"), config.get("sasl.mechanism")], ["a b", "PLAIN"]);
 });
 
-Deno.test("a long config value round-trips through formatting and parsing", () => {
-  fc.assert(fc.property(fc.maxSafeInteger(), (value) => {
+Deno.test("a long config value round-trips through formatting and parsing", async () => {
+  await fc.assert(fc.property(fc.maxSafeInteger(), (value) => {
     const parsed = parseValue("x", long("", 0), formatValue("long", value) ?? "");
     assert.deepEqual(parsed, { ok: true, value });
   }));

@@ -11,7 +11,6 @@ import {
 import { emptyImage } from "../../../src/common/metadata/image.ts";
 import type { UserScramCredentialRecord } from "../../../src/common/metadata/records.ts";
 import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
-import { toBase64 } from "../../../src/common/core/bytes/base64.ts";
 
 Deno.test("initial users are read from separate lines, and in the syntax of kafka-storage format (KIP-900)", () => {
   const users = parseFirstUsers(
@@ -54,10 +53,10 @@ Deno.test("an initial user's SCRAM credential record has the stored key and serv
   const [record] = firstUserRecords(config, denoPlatform());
   assert.equal(record?.type, "UserScramCredentialRecord");
   const { name, salt, storedKey, serverKey, iterations } = record.data as UserScramCredentialRecord;
-  assert.deepEqual([name, iterations, toBase64(salt)], ["user", 4096, "W22ZaJ0SNY7soEsUEjb6gQ=="]);
+  assert.deepEqual([name, iterations, salt.toBase64()], ["user", 4096, "W22ZaJ0SNY7soEsUEjb6gQ=="]);
   // As PostgreSQL and others store them for this password and salt.
-  assert.equal(toBase64(storedKey), "WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=");
-  assert.equal(toBase64(serverKey), "wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=");
+  assert.equal(storedKey.toBase64(), "WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=");
+  assert.equal(serverKey.toBase64(), "wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=");
 });
 
 Deno.test("initial users are read from cluster.first.users.file, and a file without any user is refused", () => {

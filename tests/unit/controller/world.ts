@@ -20,7 +20,11 @@ import { brokerRegistration } from "../../../src/common/protocol/messages/62_bro
 import { brokerHeartbeat } from "../../../src/common/protocol/messages/63_broker_heartbeat.ts";
 import type { Api, Decoded, Encodable, Message } from "../../../src/common/protocol/schema.ts";
 import { ANONYMOUS } from "../../../src/common/security/principal.ts";
-import { type ConnectionInfo, NO_RESPONSE, type RequestContext } from "../../../src/engine/server/handlers.ts";
+import {
+  type ConnectionInfo,
+  NO_RESPONSE,
+  type RequestContext,
+} from "../../../src/engine/server/handlers.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { answerOf } from "../../harness/handler.ts";
 import { ManualTime } from "../../harness/log_world.ts";

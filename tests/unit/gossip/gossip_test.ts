@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { sum } from "../../../src/common/core/collections/lists.ts";
 import { nodeId } from "../../../src/common/core/ids.ts";
+import { Gossip } from "../../../src/engine/gossip/gossip.ts";
 import { GossipWorld } from "../../harness/gossip_world.ts";
 
 const SETTLED_MS = 3_000;
@@ -195,4 +196,24 @@ Deno.test("gossip: a node that stalls permanently is declared dead within four s
   for (const ms of detection(world, (victim) => world.stall(nodeId(victim), 60_000))) {
     assert(ms < 4_000, `${ms} ms`);
   }
+});
+
+Deno.test("gossip: an observer pings a node that it counts as dead as soon as that node pings it", () => {
+  const [voter, local, other] = [nodeId(1), nodeId(2), nodeId(3)];
+  const gossip = new Gossip({ localId: local, incarnation: 1, random: (below) => below - 1 });
+  const common = { to: local, about: other, incarnation: 1, number: 0, news: [] };
+  gossip.step({ type: "members", ids: [voter, local, other], voters: [voter] }, 0);
+  gossip.step({ type: "message", message: { ...common, kind: "response", from: other } }, 1);
+  gossip.step({ type: "tick" }, 500);
+  const news = [{ id: other, incarnation: 1, standing: "dead", witnesses: [] }] as const;
+  gossip.step({ type: "message", message: { ...common, kind: "news", from: voter, news } }, 1_000);
+  assert.equal(gossip.standingOf(other), "dead");
+  const { effects } = gossip.step(
+    { type: "message", message: { ...common, kind: "ping", from: other } },
+    1_001,
+  );
+  const sent = effects.flatMap((one) =>
+    one.type === "send" && one.message.to === other ? one.message.kind : []
+  );
+  assert.deepEqual(sent, ["response", "ping"]);
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { NodeId } from "../../../src/common/core/ids.ts";
 import {
   decodeMessage,
@@ -31,21 +31,21 @@ const message: fc.Arbitrary<GossipMessage> = fc.record({
   ),
 }, plain);
 
-Deno.test("gossip messages: a message round-trips, and fits into one packet", () => {
-  fc.assert(fc.property(message, (sent) => {
+Deno.test("gossip messages: a message round-trips, and fits into one packet", async () => {
+  await fc.assert(fc.property(message, (sent) => {
     const bytes = encodeMessage(sent);
     assert.ok(bytes.length <= MAX_MESSAGE_BYTES && MAX_MESSAGE_BYTES < 500);
     assert.deepEqual(decodeMessage(bytes), sent);
   }));
 });
 
-Deno.test("gossip messages: truncated, extended and random packets are rejected", () => {
-  fc.assert(fc.property(message, fc.nat(), (sent, at) => {
+Deno.test("gossip messages: truncated, extended and random packets are rejected", async () => {
+  await fc.assert(fc.property(message, fc.nat(), (sent, at) => {
     const bytes = encodeMessage(sent);
     assert.equal(decodeMessage(bytes.subarray(0, at % bytes.length)), null);
     assert.equal(decodeMessage(new Uint8Array([...bytes, 0])), null);
   }));
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => {
     const read = decodeMessage(bytes);
     if (read !== null) assert.deepEqual(encodeMessage(read), bytes);
   }));

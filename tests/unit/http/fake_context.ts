@@ -107,7 +107,7 @@ const nobody: MetricsSource = {
 export function fakeContext(
   metrics: Partial<MetricsSource>,
   settings: Parameters<typeof BrokerConfig.of>[0] = {},
-): { readonly context: Omit<HttpContext, "live">; readonly time: { nowMs: number; yields: number } } {
+): { readonly context: HttpContext; readonly time: { nowMs: number; yields: number } } {
   const time = { nowMs: 0, yields: 0 };
   const context = {
     node: {
@@ -147,6 +147,10 @@ export function fakeContext(
       wallMs: () => 0,
     }),
     past: () => ({ times: [], series: {} }),
+    sampler: () => {
+      throw new Error("these tests need no sampler");
+    },
+    takeMaxLoopDelayMs: () => 0,
     demo: null,
   };
   return { context, time };

@@ -7,11 +7,8 @@ import { fetchResponseOf } from "../../../src/common/platform/http_messages.ts";
 
 Deno.test("loading the routes yields to the event loop several times, and the loaded app serves /openapi.json", async () => {
   const { context, time } = fakeContext({});
-  const live = () => {
-    throw new Error("this test looks at nothing live");
-  };
   const random = { ...context.random, bytes: (length: number) => new Uint8Array(length) };
-  const app = await loadApp({ ...context, random, live });
+  const app = await loadApp({ ...context, random });
   assert(time.yields >= 6, `others had ${time.yields} turns`);
   const answer = await app.handle(new Request("http://localhost/openapi.json"), {
     remote: { host: "127.0.0.1", port: 1 },

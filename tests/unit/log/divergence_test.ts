@@ -1,7 +1,7 @@
 /** Where followers cut their logs: the scenarios of KIP-101 and KIP-279, by epochs and where they end. */
 
 import assert from "node:assert/strict";
-import { cutOffset } from "../../../src/engine/log/divergence.ts";
+import { cutOffset } from "../../../src/engine/broker/repair/log_comparison.ts";
 import { type EpochEntry, LeaderEpochCache } from "../../../src/engine/log/files/leader_epoch_cache.ts";
 
 /** The epochs of a log, as pairs of an epoch and its first offset. */

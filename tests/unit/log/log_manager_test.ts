@@ -5,7 +5,10 @@ import { offsetForTimestamp } from "../../../src/engine/log/read/list_offsets.ts
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import type { Uuid } from "../../../src/common/core/ids.ts";
 import { Prng } from "../../simulator/prng.ts";
-import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../../src/engine/log/files/checkpoint_file.ts";
+import {
+  readOffsetCheckpoint,
+  writeOffsetCheckpoint,
+} from "../../../src/engine/log/files/checkpoint_file.ts";
 import {
   HIGH_WATERMARK_CHECKPOINT,
   INVENTORY,

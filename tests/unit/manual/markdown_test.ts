@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseMarkdown } from "../../../src/manual/markdown.ts";
+import { parseMarkdown } from "../../../src/manual/parse_markdown.ts";
 
 const text = (text: string) => ({ kind: "text", text }) as const;
 const code = (text: string) => ({ kind: "code", text }) as const;

@@ -1,21 +1,27 @@
 /** The manual and the README: their links lead somewhere, and their commands are ones that the program takes. */
 
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { catalog } from "../../../src/cli/catalog.ts";
 import { route } from "../../../src/cli/command_tree.ts";
 import { parseOptions } from "../../../src/cli/parse.ts";
-import { anchorOf, type Block, parseMarkdown, type Span } from "../../../src/manual/markdown.ts";
+import { anchorOf, type Block, type Span } from "../../../src/manual/markdown.ts";
+import { parseMarkdown } from "../../../src/manual/parse_markdown.ts";
 import { manualPages, pageLinked, readPage } from "../../../src/manual/pages.ts";
 import { sluiceCommandsIn } from "../cli/command_lines.ts";
 
 const folder = new URL("../../../src/manual/", import.meta.url);
 const pages = new Map<string, readonly Block[]>();
 for (const page of manualPages) pages.set(page.name, await readPage(page));
+const sourceReadmes = readdirSync(new URL("..", folder), { recursive: true, encoding: "utf8" })
+  .filter((path) => path.endsWith("README.md")).map((path) => `../${path.replaceAll("\\", "/")}`);
 /** What else people read, by its path from the manual. */
 const others = new Map(
-  ["../../README.md", "../../.github/ARCHITECTURE.md", "../../.github/CONTRIBUTING.md"].map((path) => {
-    return [path, parseMarkdown(Deno.readTextFileSync(new URL(path, folder)))] as const;
-  }),
+  ["../../README.md", "../../.github/ARCHITECTURE.md", "../../.github/CONTRIBUTING.md", ...sourceReadmes].map(
+    (path) => {
+      return [path, parseMarkdown(Deno.readTextFileSync(new URL(path, folder)))] as const;
+    },
+  ),
 );
 
 function blocksIn(blocks: readonly Block[]): Block[] {
@@ -34,7 +40,8 @@ Deno.test("every manual page has a Markdown file and a level 1 title, and its na
   assert.deepEqual(files.toSorted(), manualPages.map(({ name }) => `${name}.md`).toSorted());
   for (const [name, [title]] of pages) {
     assert(title?.kind === "heading" && title.level === 1, name);
-    assert(!catalog.commands.some((command) => command.name === name), name);
+    // "sluice help backup" has always shown the page, which begins with the commands of that name.
+    assert(name === "backup" || !catalog.commands.some((command) => command.name === name), name);
   }
 });
 

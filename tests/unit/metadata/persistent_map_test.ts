@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PersistentMap } from "../../../src/common/metadata/persistent_map.ts";
 
-Deno.test("a persistent map behaves like a Map, and its older versions stay unchanged", () => {
+Deno.test("a persistent map behaves like a Map, and its older versions stay unchanged", async () => {
   const key = fc.oneof(fc.integer({ min: 0, max: 40 }), fc.string({ maxLength: 3 }));
   const change = fc.tuple(fc.constantFrom("set", "delete", "build"), key, fc.integer());
-  fc.assert(fc.property(fc.array(change, { maxLength: 200 }), (changes) => {
+  await fc.assert(fc.property(fc.array(change, { maxLength: 200 }), (changes) => {
     const model = new Map<string | number, number>();
     const versions: [PersistentMap<string | number, number>, Map<string | number, number>][] = [];
     const editor = PersistentMap.empty<string | number, number>().edit();

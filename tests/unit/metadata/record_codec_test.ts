@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../../src/common/core/errors.ts";
 import { LATEST_METADATA_VERSION, MetadataVersion } from "../../../src/common/metadata/features.ts";
 import {
@@ -9,11 +9,11 @@ import {
 } from "../../../src/common/metadata/record_codec.ts";
 import { goldenValues, LOG } from "./golden_log.ts";
 
-Deno.test("a randomly corrupted metadata record either decodes or throws a DecodeError, never another error", () => {
+Deno.test("a randomly corrupted metadata record either decodes or throws a DecodeError, never another error", async () => {
   const values = goldenValues(LOG);
   const change = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }));
   const corrupt = fc.tuple(fc.nat({ max: values.length - 1 }), fc.array(change, { maxLength: 4 }), fc.nat());
-  fc.assert(
+  await fc.assert(
     fc.property(corrupt, ([index, changes, length]) => {
       const bytes = values[index]!.slice();
       for (const [at, byte] of changes) bytes[at % bytes.length] = byte;

@@ -1,8 +1,12 @@
 /** The comparison behind `sluice mirror verify`, and the patterns of a mirror. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
-import { type ComparedLog, compareLogs, TooManyKeysError } from "../../../src/tools/admin/mirrors/comparison.ts";
+import * as fc from "fast-check";
+import {
+  type ComparedLog,
+  compareLogs,
+  TooManyKeysError,
+} from "../../../src/tools/admin/mirrors/comparison.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { Prng } from "../../simulator/prng.ts";
 import { matchesWildcard } from "../../../src/common/core/text/wildcards.ts";
@@ -119,8 +123,8 @@ Deno.test("two independently compacted logs differ exactly if the final state of
   assert.equal(outcomes.size, 2);
 });
 
-Deno.test("a wildcard pattern matches what the equivalent regular expression does", () => {
-  fc.assert(
+Deno.test("a wildcard pattern matches what the equivalent regular expression does", async () => {
+  await fc.assert(
     fc.property(
       fc.stringMatching(/^[ab*]{0,5}$/),
       fc.stringMatching(/^[ab]{0,5}$/),

@@ -11,10 +11,10 @@ import { fetcherSettings } from "../../../src/engine/broker/replication/replicat
 import { transactionConfigOf } from "../../../src/engine/broker/transactions/transaction_coordinator.ts";
 import { logConfigOf } from "../../../src/engine/broker/replica/log_configs.ts";
 import type { ControllerContext } from "../../../src/engine/controller/context.ts";
-import { expiredTokens } from "../../../src/engine/controller/upkeep/expired_tokens.ts";
+import { expiredTokens } from "../../../src/engine/controller/upkeep/upkeep.ts";
 import { uncleanElections } from "../../../src/engine/controller/upkeep/unclean_elections.ts";
 import { mutationWindows } from "../../../src/engine/controller/partitions/mutation_quota.ts";
-import { IpLimits } from "../../../src/node/listeners/ip_limits.ts";
+import { IpLimits } from "../../../src/node/listeners/connection_limits.ts";
 import { serverLimits } from "../../../src/node/node_context.ts";
 import { fetchSizes } from "../../../src/engine/quorum/peers/peer_requests.ts";
 import { quotaWindows } from "../../../src/engine/server/limits/client_quotas.ts";

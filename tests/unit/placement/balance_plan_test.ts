@@ -1,7 +1,7 @@
 /** Plans for even clusters: the properties that every plan must have, whatever the cluster looks like. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { finish } from "../../../src/common/core/work/steps.ts";
 import {
   addedReplicas,
@@ -83,8 +83,8 @@ const anyCluster: fc.Arbitrary<BalanceInput> = fc.tuple(
   return { brokers, partitions };
 });
 
-Deno.test("a rebalancing plan keeps replication factors, lists no broker twice per partition, and adds replicas only on live brokers", () => {
-  fc.assert(
+Deno.test("a rebalancing plan keeps replication factors, lists no broker twice per partition, and adds replicas only on live brokers", async () => {
+  await fc.assert(
     fc.property(anyCluster, (cluster) => {
       const live = new Set(
         cluster.brokers.filter((one) => one.isAlive && one.weight !== 0).map(({ id }) => id),
@@ -109,8 +109,8 @@ function crowding(cluster: BalanceInput, partition: BalancePartition, of: "rack"
   return [...groups.values()].reduce((sum, { length }) => sum + length ** 2, 0);
 }
 
-Deno.test("a rebalancing plan never spreads a partition over fewer racks, nor over fewer hosts if the rack count is unchanged", () => {
-  fc.assert(
+Deno.test("a rebalancing plan never spreads a partition over fewer racks, nor over fewer hosts if the rack count is unchanged", async () => {
+  await fc.assert(
     fc.property(anyCluster, (whole) => {
       // A replica that has to go may have no other place than beside another one.
       const cluster = {
@@ -130,8 +130,8 @@ Deno.test("a rebalancing plan never spreads a partition over fewer racks, nor ov
   );
 });
 
-Deno.test("after a rebalancing plan is applied, planning again yields no moves", () => {
-  fc.assert(
+Deno.test("after a rebalancing plan is applied, planning again yields no moves", async () => {
+  await fc.assert(
     fc.property(anyCluster, (cluster) => {
       assert.deepEqual(planBalance(afterMoves(cluster, planBalance(cluster))), []);
     }),
@@ -139,8 +139,8 @@ Deno.test("after a rebalancing plan is applied, planning again yields no moves",
   );
 });
 
-Deno.test("a rebalancing plan is the same when brokers and partitions are listed in reverse order", () => {
-  fc.assert(
+Deno.test("a rebalancing plan is the same when brokers and partitions are listed in reverse order", async () => {
+  await fc.assert(
     fc.property(anyCluster, (cluster) => {
       const reversed = {
         brokers: [...cluster.brokers].reverse(),
@@ -152,8 +152,8 @@ Deno.test("a rebalancing plan is the same when brokers and partitions are listed
   );
 });
 
-Deno.test("after a broker is added, the rebalancing plan moves an even share of replicas to the new broker and to no other", () => {
-  fc.assert(
+Deno.test("after a broker is added, the rebalancing plan moves an even share of replicas to the new broker and to no other", async () => {
+  await fc.assert(
     fc.property(
       fc.record({
         before: fc.integer({ min: 1, max: 8 }),
@@ -257,8 +257,8 @@ Deno.test("a plan to drain a broker leaves a replica in place if all other broke
   assert.deepEqual(planDrain({ brokers, partitions }, 0).map(({ index }) => index), [1]);
 });
 
-Deno.test("changing the replication factor appends or drops replicas, moves none, and stops at the number of live brokers", () => {
-  fc.assert(
+Deno.test("changing the replication factor appends or drops replicas, moves none, and stops at the number of live brokers", async () => {
+  await fc.assert(
     fc.property(anyCluster, fc.integer({ min: 1, max: 5 }), (cluster, factor) => {
       const live = cluster.brokers.filter((one) => one.isAlive && one.weight !== 0);
       for (const { topic, from, to } of planReplicaCounts(cluster, new Map([["t1", factor]]))) {

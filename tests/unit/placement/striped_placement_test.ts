@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type PlacementBroker, placeReplicas } from "../../../src/common/placement/striped_placement.ts";
 import type { NodeId } from "../../../src/common/core/ids.ts";
 import { Prng } from "../../simulator/prng.ts";
@@ -41,7 +41,7 @@ Deno.test("placement gives every broker the same number of leaders and a similar
   }
 });
 
-Deno.test("replica placement spreads each partition over as many racks as possible, and uses fenced brokers last", () => {
+Deno.test("replica placement spreads each partition over as many racks as possible, and uses fenced brokers last", async () => {
   const brokers = fc.uniqueArray(
     fc.record({
       id: fc.integer({ min: 0, max: 50 }).map((id) => id as NodeId),
@@ -51,7 +51,7 @@ Deno.test("replica placement spreads each partition over as many racks as possib
     }),
     { selector: ({ id }) => id, minLength: 1, maxLength: 12 },
   );
-  fc.assert(fc.property(brokers, fc.integer({ min: 1, max: 5 }), fc.integer(), (all, wanted, seed) => {
+  await fc.assert(fc.property(brokers, fc.integer({ min: 1, max: 5 }), fc.integer(), (all, wanted, seed) => {
     const alive = all.filter(({ fenced }) => !fenced);
     if (alive.length === 0) return;
     const factor = Math.min(wanted, all.length);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { statfsSync } from "node:fs";
-import { diskSpace } from "../../../src/common/platform/adapters/disk/disk_space.ts";
+import { diskSpace } from "../../../src/common/platform/adapters/disk/fs_disk.ts";
 import { withExclusivePorts } from "../../../src/common/platform/adapters/network/exclusive_ports.ts";
 import { MemoryNetwork } from "../../../src/common/platform/network/memory_network.ts";
 import type { Network } from "../../../src/common/platform/network/network.ts";

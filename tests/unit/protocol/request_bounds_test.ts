@@ -9,7 +9,12 @@ import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
 import { heartbeat } from "../../../src/common/protocol/messages/12_heartbeat.ts";
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { apiByKey } from "../../harness/all_apis.ts";
-import { type ConnectionInfo, handler, HandlerTable, NO_RESPONSE } from "../../../src/engine/server/handlers.ts";
+import {
+  type ConnectionInfo,
+  handler,
+  HandlerTable,
+  NO_RESPONSE,
+} from "../../../src/engine/server/handlers.ts";
 import { dispatch } from "../../../src/engine/server/dispatcher.ts";
 import { goldenExchanges } from "../../harness/golden_frames.ts";
 import { encodeRequest } from "../../harness/wire.ts";

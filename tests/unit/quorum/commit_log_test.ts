@@ -3,7 +3,7 @@ import type { LeaderEpoch, Offset } from "../../../src/common/core/ids.ts";
 import { emptyImage } from "../../../src/common/metadata/image.ts";
 import { ImageLoader } from "../../../src/common/metadata/replay/image_loader.ts";
 import { CommitLog } from "../../../src/engine/quorum/commit_log.ts";
-import { prepareRecords } from "../../../src/engine/quorum/prepared_records.ts";
+import { prepareRecords } from "../../../src/engine/quorum/appends.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 const MANY = 1_000;

@@ -3,8 +3,7 @@ import { leaderEpoch, NO_NODE, type NodeId, offset } from "../../../src/common/c
 import { silentLogger } from "../../../src/common/core/logger.ts";
 import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import { ElectionLog } from "../../../src/engine/quorum/election_log.ts";
-import type { Effect } from "../../../src/engine/raft/effects.ts";
-import type { RaftEvent } from "../../../src/engine/raft/events.ts";
+import type { Effect, RaftEvent } from "../../../src/engine/raft/step.ts";
 import type { Role, Voter } from "../../../src/engine/raft/types.ts";
 
 const id = (number: number) => number as NodeId;

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
-import { encodeMetaProperties, openMetaProperties } from "../../../src/engine/quorum/files/meta_properties.ts";
+import {
+  encodeMetaProperties,
+  openMetaProperties,
+} from "../../../src/engine/quorum/files/meta_properties.ts";
 import { encodeQuorumState, QuorumStateFile } from "../../../src/engine/quorum/files/quorum_state_file.ts";
 import { decodeSnapshot, listSnapshots } from "../../../src/engine/quorum/snapshots/snapshot_files.ts";
 import { UsageError } from "../../../src/common/core/errors.ts";

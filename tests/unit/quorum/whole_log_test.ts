@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { Offset } from "../../../src/common/core/ids.ts";
 import { emptyImage } from "../../../src/common/metadata/image.ts";
 import type { MetadataLog } from "../../../src/engine/quorum/files/metadata_log.ts";
-import { imageOfLog } from "../../../src/engine/quorum/whole_log.ts";
+import { imageOfLog } from "../../../src/engine/quorum/commit_log.ts";
 import { ManualTime } from "../../harness/log_world.ts";
 
 Deno.test("reading the whole metadata log fails with a DecodeError if the log is truncated during the read", async () => {

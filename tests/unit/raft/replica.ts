@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { leaderEpoch, nodeId, type Offset, offset, type Uuid } from "../../../src/common/core/ids.ts";
-import type { Effect, EffectOf } from "../../../src/engine/raft/effects.ts";
-import type { RaftEvent } from "../../../src/engine/raft/events.ts";
+import type { Effect, EffectOf, RaftEvent } from "../../../src/engine/raft/step.ts";
 import type {
   FetchedRecords,
   FetchRequest,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InvariantError } from "../../../src/common/core/assert.ts";
 import { BatchView, verifyBatch } from "../../../src/common/records/batch.ts";
 import { BatchBuilder, type BatchOptions, emptyBatchOf } from "../../../src/common/records/batch_builder.ts";
@@ -105,8 +105,8 @@ const recordArbitrary = fc.record({
   ),
 }, plain);
 
-Deno.test("appended records round-trip with every builder option", () => {
-  fc.assert(
+Deno.test("appended records round-trip with every builder option", async () => {
+  await fc.assert(
     fc.property(
       fc.record({
         baseOffset: fc.oneof(fc.nat(), fc.constant(2 ** 52)),

@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { DecodeError } from "../../../src/common/core/errors.ts";
-import { BATCH_HEADER_BYTES, batches, BatchView, RECORDS_COUNT_AT } from "../../../src/common/records/batch.ts";
+import {
+  BATCH_HEADER_BYTES,
+  batches,
+  BatchView,
+  RECORDS_COUNT_AT,
+} from "../../../src/common/records/batch.ts";
 import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
 import { DecompressError } from "../../../src/common/records/compression/codec.ts";
 import { RecordCursor, recordsOf } from "../../../src/common/records/record.ts";

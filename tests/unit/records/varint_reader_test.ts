@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ByteWriter } from "../../../src/common/core/bytes/bytes.ts";
 import { DecodeError } from "../../../src/common/core/errors.ts";
 import { VarintReader } from "../../../src/common/records/varint_reader.ts";
 import { fromHex } from "./golden.ts";
 
-Deno.test("varints and varlongs of all encoded lengths decode to the values that were written", () => {
+Deno.test("varints and varlongs of all encoded lengths decode to the values that were written", async () => {
   const int32 = fc.integer({ min: -0x80000000, max: 0x7fffffff });
   const small = fc.nat(28).chain((bits) => fc.integer({ min: -(2 ** bits), max: 2 ** bits }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(small, int32)),
       fc.array(fc.oneof(small, fc.maxSafeInteger())),

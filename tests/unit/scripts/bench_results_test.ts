@@ -62,6 +62,7 @@ function resultsWith(workloads: Results["workloads"] = {}, changed: Partial<Cond
 }
 
 const services = {
+  machine: "2 cores",
   services: 50,
   rate: 1000,
   oursUs: 400,

@@ -14,10 +14,8 @@ import {
   importsOf,
   registryChangesIn,
 } from "../../../scripts/checks/layers.ts";
-import { additionsIn, laterMember, laterSyntax } from "../../../scripts/checks/oldest_runtime.ts";
 import { walk } from "../../../scripts/checks/program.ts";
 import { boolean } from "../../../src/common/config/definition.ts";
-import npm from "../../../package.json" with { type: "json" };
 
 /** A program of one file. */
 function programOf(text: string): { readonly file: ts.SourceFile; readonly checker: ts.TypeChecker } {
@@ -181,7 +179,10 @@ Deno.test("the lint check allows src/cli to import the platform adapters, and re
     importProblem(imported("src/node/node.ts", adapters)) ?? "",
     /node imports platform\/adapters/,
   );
-  assert.match(importProblem(imported("src/common/platform/platform.ts", adapters)) ?? "", /platform imports/);
+  assert.match(
+    importProblem(imported("src/common/platform/platform.ts", adapters)) ?? "",
+    /platform imports/,
+  );
 });
 
 Deno.test("the lint check rejects imports of the CLI from the libraries and from the layers below both", () => {
@@ -190,12 +191,23 @@ Deno.test("the lint check rejects imports of the CLI from the libraries and from
       "package/client/access",
       "stream/service",
       "stream/launch/embedded",
-      "access/login",
-      "local_cluster/front",
+      "tools/access/login",
+      "node/local_cluster/front",
     ]
   ) {
     assert.match(importProblem(imported(`src/${from}.ts`, "src/cli/context.ts")) ?? "", / imports cli /);
   }
+});
+
+Deno.test("the lint check rejects imports between the engine and the tools, and from common", () => {
+  const [engine, tools] = ["src/engine/broker/broker.ts", "src/tools/admin/plan.ts"];
+  assert.match(importProblem(imported(engine, tools)) ?? "", /engine imports tools/);
+  assert.match(importProblem(imported(tools, engine)) ?? "", /tools imports engine/);
+  assert.match(
+    importProblem(imported("src/common/core/ids.ts", "src/client/cluster.ts")) ?? "",
+    /common imports client/,
+  );
+  assert.equal(importProblem(imported("src/node/node.ts", engine)), null);
 });
 
 Deno.test("an import cycle is reported unless one of its imports is type-only", () => {
@@ -211,7 +223,8 @@ Deno.test("all groups of mutually importing files are listed, counting type-only
 });
 
 Deno.test("the lint check allows only request handlers and broker.ts to import src/engine/broker/context.ts", () => {
-  const problem = (from: string) => importProblem(imported(`src/engine/broker/${from}`, "src/engine/broker/context.ts"));
+  const problem = (from: string) =>
+    importProblem(imported(`src/engine/broker/${from}`, "src/engine/broker/context.ts"));
   assert.match(problem("fetch/plan.ts") ?? "", /only handlers/);
   assert.equal(problem("handlers/01_fetch.ts"), null);
   assert.equal(problem("broker.ts"), null);
@@ -259,14 +272,21 @@ Deno.test("the lint check rejects an import of one request handler by another", 
 });
 
 Deno.test("the lint check rejects imports of admin requests from the CLI, HTTP and package code, but allows them in src/tools/admin", () => {
-  const requests = ["client/admin/topics", "client/group/group_admin", "protocol/messages/20_delete_topics"];
+  const requests = [
+    "client/admin/topics",
+    "client/group/group_admin",
+    "common/protocol/messages/20_delete_topics",
+  ];
   for (const to of requests.map((path) => `src/${path}.ts`)) {
     for (const from of ["src/cli/topic/delete.ts", "src/tools/http/app.ts", "src/package/client/admin.ts"]) {
       assert.match(importProblem(imported(from, to)) ?? "", /use an operation/);
     }
     assert.equal(importProblem(imported("src/tools/admin/topics/delete.ts", to)), null);
   }
-  assert.equal(importProblem(imported("src/tools/http/app.ts", "src/common/protocol/messages/01_fetch.ts")), null);
+  assert.equal(
+    importProblem(imported("src/tools/http/app.ts", "src/common/protocol/messages/01_fetch.ts")),
+    null,
+  );
 });
 
 Deno.test("the lint check rejects imports of fetch and transaction code from src/tools/http, but allows them in src/tools/admin", () => {
@@ -277,7 +297,10 @@ Deno.test("the lint check rejects imports of fetch and transaction code from src
       "src/tools/admin/records/search_topic.ts",
     ]
   ) {
-    assert.match(importProblem(imported("src/tools/http/app.ts", to)) ?? "", /use src\/admin\/records/);
+    assert.match(
+      importProblem(imported("src/tools/http/app.ts", to)) ?? "",
+      /use src\/tools\/admin\/records/,
+    );
     assert.equal(importProblem(imported("src/tools/admin/records/send.ts", to)), null);
   }
 });
@@ -315,49 +338,4 @@ Deno.test("the config check reports an implemented config that is unread or unte
   assert.match(problems([], ["a.b"]), /^a\.b .* nothing reads it$/);
   assert.match(problems(["a.b"], ["c.d"]), /^a\.b .* no test sees what it does$/);
   assert.match(problems(["a.b", "c.d"], ["a.b"]), /^c\.d is read/);
-});
-
-Deno.test("the runtime compatibility check reports library features and syntax that Node 20 lacks", () => {
-  const text = `
-    const map = new Map([["a", 1]]), list = [1, 2];
-    map.values().reduce((sum, one) => sum + one, 0);
-    new Set(list).union(new Set());
-    const { fromAsync } = Array;
-    Promise["try"](() => {});
-    RegExp.escape("a");
-    Uint8Array.fromBase64("");
-    map.getOrInsert("b", 2);
-    using file = { [Symbol.dispose]() {} };
-    /(?i:a)b/.test("Ab");
-    const own = { union: 1, map: (one: Map<string, number>) => one.values() };
-    own.union + list.map(String).length + list.toSorted().length + [...map.values()].reduce((a, b) => a + b);
-    /(?:a)(?<b>c)(?=d)(?!e)/.test("ac");
-    type Parts = PromiseWithResolvers<void>;
-    export { file, fromAsync, type Parts };
-  `;
-  const { file, checker } = programOf(text);
-  const lacking: string[] = [];
-  walk(file, (node) => {
-    const found = laterMember(node, checker) ?? laterSyntax(node);
-    if (found !== null) lacking.push(found);
-  });
-  assert.deepEqual(lacking, [
-    "IteratorObject.prototype.reduce",
-    "Set.prototype.union",
-    "Array.fromAsync",
-    "Promise.try",
-    "RegExp.escape",
-    "Uint8Array.fromBase64",
-    "Map.prototype.getOrInsert",
-    "using",
-    "Symbol.dispose",
-    "flags for a part of a pattern",
-  ]);
-  assert.match(npm.engines.node, /^>=20\./, "the check knows what Node 20 lacks");
-});
-
-Deno.test("the runtime compatibility check recognizes assignments such as Map.groupBy ??= in the package's source as polyfills", () => {
-  const source =
-    "Map.groupBy ??= function () {};\nArrayBuffer.prototype.transfer ??= function () {};\n  let a; a ??= 1;";
-  assert.deepEqual(additionsIn(source), ["Map.groupBy", "ArrayBuffer.prototype.transfer"]);
 });

@@ -5,12 +5,12 @@ import { omittedExtensions, taggedFieldRows } from "../../../scripts/generate/ex
 Deno.test("the docs check reports a Sluice-specific API, file name, marker or config that the manual's extensions page omits", () => {
   const page = Deno.readTextFileSync(`${root}src/manual/extensions.md`);
   const declarations = {
-    "UpdateMirror": "protocol/own/mirrors",
-    ".sluice_owner": "log/files/file_names",
-    "0x4c4f5354": "log/corruption/placeholder",
-    "remote.storage.terms": "metadata/store_use",
-    "-2": "metadata/mirrors",
-    "reserved": "metadata/mirrors",
+    "UpdateMirror": "common/protocol/own/mirrors",
+    ".sluice_owner": "engine/log/files/file_names",
+    "0x4c4f5354": "engine/log/corruption/placeholder",
+    "remote.storage.terms": "common/metadata/store_use",
+    "-2": "common/metadata/mirrors",
+    "reserved": "common/metadata/mirrors",
   };
   for (const [name, path] of Object.entries(declarations)) {
     const source = Deno.readTextFileSync(`${root}src/${path}.ts`);

@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { globalTable, schema, stream, table, testStream } from "../../../src/stream/index.ts";
 import { declared } from "../../../src/stream/graph/application.ts";
 import { topologyOf } from "../../../src/stream/graph/subtopologies.ts";
@@ -108,7 +108,7 @@ for (const [name, join] of Object.entries(JOINS)) {
   Deno.test(`a join with ${name} matches a row by any equivalent representation of its schema key, and no other row`, async () => {
     const mayWait = name.includes("foreign") || name.includes("stream");
     await fc.assert(
-      fc.asyncProperty(cases, fc.boolean(), async ({ text, row, built, isSame, typed }, isLate) => {
+      fc.property(cases, fc.boolean(), async ({ text, row, built, isSame, typed }, isLate) => {
         const app = await testStream(
           () => join(schema({ typed }) as never, () => built).to("out", { key: "json" }),
           { schemas: { "t-key": text } },

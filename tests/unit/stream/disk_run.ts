@@ -1,6 +1,6 @@
 /** Runs a topology with its stores in SQLite behind a cache of a few rows, and opens them again after each record. */
 
-import { sqliteDatabases } from "../../../src/common/platform/adapters/sqlite.ts";
+import { openSqliteDatabase } from "../../../src/common/platform/adapters/sqlite.ts";
 import type { Database } from "../../../src/common/platform/database.ts";
 import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import { type StateSummary, TaskState } from "../../../src/stream/task/task_state.ts";
@@ -10,7 +10,7 @@ import { MovingRun } from "./moving_run.ts";
 const CACHE_BYTES = 600;
 
 const directory = Deno.makeTempDirSync();
-const database = await (await sqliteDatabases())!(directory);
+const database = await openSqliteDatabase(directory);
 globalThis.addEventListener("unload", () => Deno.removeSync(directory, { recursive: true }));
 
 let runCount = 0;

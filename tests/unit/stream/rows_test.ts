@@ -1,15 +1,14 @@
 /** Rows are a sorted map, in memory and on disk, and a database finds corruption in its files. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
-import { sqliteDatabases } from "../../../src/common/platform/adapters/sqlite.ts";
+import { openSqliteDatabase } from "../../../src/common/platform/adapters/sqlite.ts";
 import type { Table } from "../../../src/common/platform/database.ts";
 import { bytesOfHeld } from "../../../src/stream/stores/rows/cell.ts";
 import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import { Rows } from "../../../src/stream/stores/rows/rows.ts";
 
-const openDatabase = (await sqliteDatabases())!;
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
 async function inDirectory(run: (directory: string) => Promise<void>): Promise<void> {
@@ -19,11 +18,11 @@ async function inDirectory(run: (directory: string) => Promise<void>): Promise<v
 
 Deno.test("after random puts and deletes, a cached store's lookups, range scans and changelog match a reference Map", () =>
   inDirectory(async (directory) => {
-    const database = await openDatabase(directory);
+    const database = await openSqliteDatabase(directory);
     const id = fc.string({ unit: fc.constantFrom("\0", "a", "\xff"), maxLength: 2 });
     const change = fc.tuple(id, fc.option(fc.constantFrom("", "x", "é")), id, id, fc.nat(3));
     let count = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(null, 0, 700, 1e6),
         fc.array(change, { size: "medium" }),
@@ -71,7 +70,7 @@ Deno.test("1,000 updates of 10 rows write 10 changelog records, and a row added 
 
 Deno.test("a range scan of a large table reads about as many rows as it returns, and the cache stays bounded", () =>
   inDirectory(async (directory) => {
-    const database = await openDatabase(directory);
+    const database = await openSqliteDatabase(directory);
     const table = database.table("rows");
     let readCount = 0;
     const scan: Table["scan"] = (...range) => table.scan(...range).filter(() => ++readCount);
@@ -91,7 +90,7 @@ Deno.test("a range scan of a large table reads about as many rows as it returns,
 Deno.test("the SQLite state database keeps committed data across a WAL checkpoint, and detects a corrupt byte on open", () =>
   inDirectory(async (directory) => {
     const [one, two] = [encodeUtf8("one"), encodeUtf8("two")];
-    const first = await openDatabase(directory);
+    const first = await openSqliteDatabase(directory);
     const table = first.table("rows");
     table.put(one, new Uint8Array(17_000_000));
     await first.commit();
@@ -100,11 +99,11 @@ Deno.test("the SQLite state database keeps committed data across a WAL checkpoin
     await first.commit();
     table.put(two, two);
     await first.close();
-    const second = await openDatabase(directory);
+    const second = await openSqliteDatabase(directory);
     assert.deepEqual([second.table("rows").get(one), second.table("rows").get(two)], [two, null]);
     await second.close();
     const bytes = Deno.readFileSync(`${directory}/state.sqlite`);
     bytes[5_000]! ^= 1;
     Deno.writeFileSync(`${directory}/state.sqlite`, bytes);
-    await assert.rejects(openDatabase(directory), { isCorruption: true });
+    await assert.rejects(openSqliteDatabase(directory), { isCorruption: true });
   }));

@@ -1,11 +1,10 @@
 /** Every key that a listing shows is found by a query with that text. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Decimal } from "../../../src/common/schemas/decimal.ts";
-import { shownJson } from "../../../src/stream/key_texts.ts";
+import { type RowQuery, rowsOf, shownJson } from "../../../src/stream/store_queries.ts";
 import { type AnySerde, serdeOf, storedSerde } from "../../../src/stream/serdes/serde.ts";
-import { type RowQuery, rowsOf } from "../../../src/stream/store_queries.ts";
 import { keyValueStore } from "../../../src/stream/stores/key_value_store.ts";
 import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import type { Store } from "../../../src/stream/stores/store.ts";
@@ -80,8 +79,8 @@ const KEYS: readonly (readonly [string, AnySerde, fc.Arbitrary<unknown>])[] = [
 ];
 
 for (const [name, serde, key] of KEYS) {
-  Deno.test(`each key that a store query lists for ${name} can be looked up by its displayed text`, () => {
-    fc.assert(
+  Deno.test(`each key that a store query lists for ${name} can be looked up by its displayed text`, async () => {
+    await fc.assert(
       fc.property(fc.array(key, { maxLength: 6 }), (keys) => {
         const stores = storesWith(serde, keys);
         for (const row of query(stores[0], {})) {

@@ -1,7 +1,7 @@
 /** The operators after `suppress`, and after a table that is computed from another, get rows that existed. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { store, stream, table, testStream, untilTimeLimit } from "../../../src/stream/index.ts";
 
 const add = (sum: number, one: number) => sum + one;
@@ -10,7 +10,7 @@ const subtract = (sum: number, one: number) => sum - one;
 Deno.test("a sum over a table with suppressed updates ends up equal to the sum of each key's latest value", async () => {
   const change = fc.tuple(fc.constantFrom("a", "b"), fc.option(fc.integer({ min: 1, max: 99 })), fc.nat(8));
   await fc.assert(
-    fc.asyncProperty(fc.array(change, { maxLength: 20 }), async (changes) => {
+    fc.property(fc.array(change, { maxLength: 20 }), async (changes) => {
       const app = await testStream(() => {
         table<number>("rows").suppress(untilTimeLimit(10)).groupBy((value) => ["all", value])
           .aggregate(() => 0, add, subtract).to("sum");

@@ -1,7 +1,7 @@
 /** What a key was at a time, however late its changes came (KIP-889). */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { jsonSerde, textSerde } from "../../../src/stream/serdes/serde.ts";
 import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import { versionedStore } from "../../../src/stream/stores/versioned_store.ts";
@@ -39,14 +39,14 @@ function expected(puts: readonly Put[], key: string, asOfMs: number): number | n
   return until.reduce((last, put) => put.timestamp >= last.timestamp ? put : last).value;
 }
 
-Deno.test("a versioned store returns the value that was current at the requested timestamp, also after a changelog restore", () => {
+Deno.test("a versioned store returns the value that was current at the requested timestamp, also after a changelog restore", async () => {
   const put = fc.record({
     key: fc.constantFrom("tea", "milk"),
     value: fc.option(fc.nat(9)),
     /** How far time goes on, or how late the change is. */
     step: fc.integer({ min: -30, max: 12 }),
   });
-  fc.assert(fc.property(fc.array(put, { minLength: 1, maxLength: 40 }), (steps) => {
+  await fc.assert(fc.property(fc.array(put, { minLength: 1, maxLength: 40 }), (steps) => {
     const memory = new StateMemory();
     const { store, changes } = opened(memory);
     const taken: Put[] = [];

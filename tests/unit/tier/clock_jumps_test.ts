@@ -1,10 +1,9 @@
 /** What is stored stays when the clock of the leader is set ahead or back by mistake, and what is cached serves on. */
 
 import assert from "node:assert/strict";
-import { CachedStore } from "../../../src/engine/tier/store/cached_store.ts";
+import { CachedStore, ReadCache } from "../../../src/engine/tier/store/cached_store.ts";
 import { FolderStore } from "../../../src/engine/tier/store/folder_store.ts";
 import { contentOf } from "../../../src/engine/tier/store/object_store.ts";
-import { ReadCache } from "../../../src/engine/tier/store/read_cache.ts";
 import { TIER_TIMES } from "../../../src/engine/tier/tier_times.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { appended, batchOf } from "../../harness/log_world.ts";

@@ -1,12 +1,12 @@
 /** Segments that Aiven's plugin for Kafka has compressed and encrypted are read, and ours have the same form. */
 
 import assert from "node:assert/strict";
-import { fromBase64, toBase64 } from "../../../src/common/core/bytes/base64.ts";
+import { fromBase64 } from "../../../src/common/core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { DecodeError } from "../../../src/common/core/errors.ts";
 import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
 import { zstdCompress } from "../../../src/common/records/compression/zstd.ts";
-import { decodeChunkIndex } from "../../../src/engine/tier/encoding/chunk_index.ts";
+import { decodeChunkIndex } from "../../../src/engine/tier/encoding/chunks.ts";
 import { EncodedStore, type SegmentFormat } from "../../../src/engine/tier/encoding/encoded_store.ts";
 import { type KeyPairTexts, KeyRing } from "../../../src/engine/tier/encoding/key_ring.ts";
 import { ManifestFields } from "../../../src/engine/tier/catalogue/manifest_fields.ts";
@@ -151,7 +151,7 @@ Deno.test("tier: after a failed upload or removal, no leftover encoding state al
 });
 
 Deno.test("tier: a chunk index whose chunk count or chunk sizes do not fit the segment throws a DecodeError", () => {
-  const sizes = (...bytes: readonly number[]) => toBase64(zstdCompress(Uint8Array.from(bytes), 3));
+  const sizes = (...bytes: readonly number[]) => zstdCompress(Uint8Array.from(bytes), 3).toBase64();
   const decode = (transformedChunks: string) =>
     decodeChunkIndex(
       new ManifestFields({

@@ -232,7 +232,7 @@ Deno.test("s3: a denied abort of a multipart upload is logged, and the folder's 
 Deno.test("s3: an upload of an object or part fails if the 200 response has no ETag, as from a proxy's login page", async () => {
   const login = content("<html>Sign in to this network</html>");
   await assert.rejects(bucketOf(login).store.put("a", contentOf(new Uint8Array(1))), /response has no ETag/);
-  const { store } = bucketOf(content("<UploadId>1</UploadId>"), login);
+  const { store } = bucketOf(content("<Result><UploadId>1</UploadId></Result>"), login);
   await assert.rejects(store.put("a", contentOf(new Uint8Array(9 * 1024 * 1024))), /part 1 has no ETag/);
 });
 

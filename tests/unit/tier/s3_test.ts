@@ -1,8 +1,8 @@
 /** The parts of the S3 client that need no service: signatures, credentials, answers in XML. */
 
 import assert from "node:assert/strict";
-import { encodeKey, signedHeaders } from "../../../src/engine/tier/s3/signature.ts";
-import { elementsIn } from "../../../src/engine/tier/s3/xml.ts";
+import { encodeKey, signedHeaders } from "../../../src/common/security/aws/signature.ts";
+import { elementsIn, rootOf, textIn } from "../../../src/engine/tier/s3/xml.ts";
 
 Deno.test("s3: Signature V4 signing reproduces the example signatures in Amazon's documentation", async () => {
   const signing = {
@@ -35,7 +35,11 @@ Deno.test("s3: object keys are percent-encoded for Signature V4, except for slas
 });
 
 Deno.test("s3: XML escapes in responses are decoded", () => {
-  const xml = "<A><Key>a&amp;b&#x27;&lt;c&#62;</Key><ETag>&quot;1&quot;</ETag></A><A><Key>2\n</Key></A>";
-  assert.deepEqual(elementsIn(xml, "Key"), ["a&b'<c>", "2\n"]);
-  assert.deepEqual(elementsIn(xml, "ETag"), ['"1"']);
+  const xml = rootOf(
+    " <L><A><Key>a&amp;b&#x27;&lt;c&#62;</Key><ETag>&quot;1&quot;</ETag></A><!-- <Key>no</Key> -->" +
+      "<A><Key><![CDATA[2&]]>\n</Key></A></L>",
+  );
+  assert.deepEqual(elementsIn(xml, "Key").map(({ text }) => text), ["a&b'<c>", "2&\n"]);
+  assert.equal(textIn(xml, "ETag"), '"1"');
+  assert.equal(rootOf("<L><A></L>"), null);
 });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { LOG_SUFFIX } from "../../../src/engine/log/files/file_names.ts";
 import type { PartitionLog } from "../../../src/engine/log/partition_log.ts";
-import { contentOfSegment } from "../../../src/engine/tier/segment_content.ts";
+import { contentOfSegment } from "../../../src/engine/tier/segment_copy.ts";
 import { StoreError } from "../../../src/engine/tier/store/object_store.ts";
 import { CrashDisk } from "../../harness/crash_disk.ts";
 import { openTinyLog } from "../../harness/log_world.ts";

@@ -3,10 +3,9 @@
 import assert from "node:assert/strict";
 import { setBaseOffset, verifyBatch } from "../../../src/common/records/batch.ts";
 import { crc32c } from "../../../src/common/records/checksums/crc32c.ts";
-import { CachedStore } from "../../../src/engine/tier/store/cached_store.ts";
+import { CachedStore, ReadCache } from "../../../src/engine/tier/store/cached_store.ts";
 import { FolderStore } from "../../../src/engine/tier/store/folder_store.ts";
 import type { PartitionTier } from "../../../src/engine/tier/partition_tier.ts";
-import { ReadCache } from "../../../src/engine/tier/store/read_cache.ts";
 import { Stretch } from "../../../src/engine/tier/read/stretch.ts";
 import { LONG_STRETCH_BYTES, type StretchLoader } from "../../../src/engine/tier/read/stretch_loader.ts";
 import { type TieredBatches, TieredReads } from "../../../src/engine/tier/read/tiered_reads.ts";

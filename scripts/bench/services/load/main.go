@@ -1,7 +1,13 @@
 // Many small services as franz-go clients. Each service has a topic "service-N", which must exist. One producer writes
 // single records to it at random moments, and two groups of two members wait for them at the end of the log.
 //
-//	load BOOTSTRAP SERVICES RECORDS_PER_SECOND
+//	load BOOTSTRAP SERVICES RECORDS_PER_SECOND VARIANT [CA_FILE]
+//
+// The variants:
+//   - plain: as above.
+//   - secure: over TLS, with a SCRAM user for each service. Its name and password are the name of the topic.
+//   - transactions: each record is a transaction, and the members read only committed records.
+//   - shares: the groups are share groups.
 //
 // For each line on standard input, the program prints its totals as JSON, with the latencies since the previous line.
 // It exits when standard input ends.
@@ -10,6 +16,8 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/binary"
 	"fmt"
 	"log"
@@ -22,6 +30,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
 const (
@@ -33,6 +42,7 @@ const (
 var (
 	acknowledged, received atomic.Int64
 	started                = time.Now()
+	variant                = os.Args[4]
 	latencies              []time.Duration
 	latenciesLock          sync.Mutex
 )
@@ -49,7 +59,15 @@ func numberArgument(position int) int {
 	return value
 }
 
-func newClient(options ...kgo.Opt) *kgo.Client {
+func newClient(topic string, options ...kgo.Opt) *kgo.Client {
+	if variant == "secure" {
+		authority, err := os.ReadFile(os.Args[5])
+		check(err)
+		trusted := x509.NewCertPool()
+		trusted.AppendCertsFromPEM(authority)
+		options = append(options, kgo.DialTLSConfig(&tls.Config{RootCAs: trusted}),
+			kgo.SASL(scram.Auth{User: topic, Pass: topic}.AsSha256Mechanism()))
+	}
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(os.Args[1]), kgo.DisableClientMetrics())...)
 	check(err)
 	return client
@@ -57,11 +75,15 @@ func newClient(options ...kgo.Opt) *kgo.Client {
 
 // The gaps between records are exponentially distributed, as those between independent events are.
 func runProducer(topic string, meanGap time.Duration) {
-	client := newClient(
+	options := []kgo.Opt{
 		kgo.DefaultProduceTopic(topic),
-		kgo.ProducerLinger(5*time.Millisecond),
+		kgo.ProducerLinger(5 * time.Millisecond),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
-	)
+	}
+	if variant == "transactions" {
+		options = append(options, kgo.TransactionalID(topic+"-producer"))
+	}
+	client := newClient(topic, options...)
 	onAcknowledged := func(_ *kgo.Record, err error) {
 		check(err)
 		acknowledged.Add(1)
@@ -73,13 +95,28 @@ func runProducer(topic string, meanGap time.Duration) {
 		key := strconv.AppendInt(nil, rand.Int63n(1000), 10)
 		value := make([]byte, valueBytes)
 		binary.BigEndian.PutUint64(value, uint64(time.Since(started)))
-		client.Produce(context.Background(), kgo.KeySliceRecord(key, value), onAcknowledged)
+		record := kgo.KeySliceRecord(key, value)
+		if variant != "transactions" {
+			client.Produce(context.Background(), record, onAcknowledged)
+			continue
+		}
+		check(client.BeginTransaction())
+		check(client.ProduceSync(context.Background(), record).FirstErr())
+		onAcknowledged(record, client.EndTransaction(context.Background(), kgo.TryCommit))
 	}
 }
 
 func runMember(topic, group string) {
-	client := newClient(kgo.ConsumeTopics(topic), kgo.ConsumerGroup(group), kgo.FetchMaxWait(500*time.Millisecond),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()))
+	options := []kgo.Opt{kgo.ConsumeTopics(topic), kgo.FetchMaxWait(500 * time.Millisecond)}
+	if variant == "shares" {
+		options = append(options, kgo.ShareGroup(group))
+	} else {
+		options = append(options, kgo.ConsumerGroup(group), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()))
+	}
+	if variant == "transactions" {
+		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	}
+	client := newClient(topic, options...)
 	for {
 		fetches := client.PollFetches(context.Background())
 		check(fetches.Err())
@@ -108,10 +145,10 @@ func takeLatencies() (float64, float64) {
 
 func main() {
 	services, rate := numberArgument(2), numberArgument(3)
-	for service := 0; service < services; service++ {
+	for service := range services {
 		topic := fmt.Sprintf("service-%d", service)
 		go runProducer(topic, time.Second*time.Duration(services)/time.Duration(rate))
-		for member := 0; member < groupsPerService*membersPerGroup; member++ {
+		for member := range groupsPerService * membersPerGroup {
 			go runMember(topic, fmt.Sprintf("%s-%d-%d", topic, os.Getpid(), member/membersPerGroup))
 		}
 	}

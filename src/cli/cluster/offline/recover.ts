@@ -7,11 +7,16 @@ import { CommandError } from "../../../common/core/command_error.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import { silentLogger } from "../../../common/core/logger.ts";
 import { counted } from "../../../common/core/text/amounts.ts";
-import type { LostBrokers } from "../../../engine/data_dir/lost_brokers.ts";
+import {
+  isMajorityLost,
+  type LostBrokers,
+  readRemains,
+  type Remains,
+  voteAlone,
+} from "../../../engine/data_dir/quorum_recovery.ts";
 import { readStoppedImage } from "../../../engine/data_dir/stopped_metadata.ts";
 import type { MetadataImage } from "../../../common/metadata/image.ts";
 import { formatAddress } from "../../../common/platform/network/address.ts";
-import { isMajorityLost, readRemains, type Remains, voteAlone } from "../../../engine/data_dir/quorum_recovery.ts";
 import { defineCommand, type ValuesOf } from "../../command.ts";
 import { type CliContext, ExitCode, print } from "../../context.ts";
 import {

@@ -6,7 +6,6 @@ import { codecOf } from "../../../common/protocol/codec.ts";
 import type { Message } from "../../../common/protocol/schema.ts";
 import { inRange } from "../../../common/protocol/versions.ts";
 
-/** A decoded record. */
 export interface Decoded {
   /** Kafka's name for this kind of record. */
   readonly type: string;

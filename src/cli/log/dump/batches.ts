@@ -1,17 +1,29 @@
 /** Dumps the batches and records of a segment or metadata snapshot in bounded memory. */
 
+import { isSensitiveBrokerConfig } from "../../../common/config/changes/describe.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import type { Long } from "../../../common/core/bytes/long.ts";
+import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import { DecodeError, messageOf } from "../../../common/core/errors.ts";
 import { type Corruption, reportingReader } from "../../../engine/log/inspect/corrupt_batches.ts";
 import type { SegmentReader } from "../../../engine/log/segments/segment_reader.ts";
-import type { DiskFile } from "../../../common/platform/disk.ts";
-import type { BatchView } from "../../../common/records/batch.ts";
+import { MetadataVersion } from "../../../common/metadata/features.ts";
+import { ConfigResourceType } from "../../../common/metadata/image.ts";
+import {
+  decodeMetadataRecord,
+  encodeMetadataRecord,
+  type MetadataRecord,
+} from "../../../common/metadata/record_codec.ts";
+import type { ConfigRecord } from "../../../common/metadata/records.ts";
+import type { Disk, DiskFile } from "../../../common/platform/disk.ts";
+import { BatchView } from "../../../common/records/batch.ts";
+import { readControlKey } from "../../../common/records/control_record.ts";
 import { type KafkaRecord, recordsOf } from "../../../common/records/record.ts";
 import { decodeControl } from "../decode/control.ts";
 import type { Decoded } from "../decode/coordinator_record.ts";
 import type { Decoder } from "../decode/decoder.ts";
 import type { TextOutput } from "../text_output.ts";
-import type { DumpPrinter, Extent } from "./printer.ts";
-import { withoutSecrets } from "./secrets.ts";
+import type { DumpPrinter, Extent } from "./printers.ts";
 
 export interface BatchDumpOptions {
   readonly decoder: Decoder | null;
@@ -112,4 +124,109 @@ function meaningOf({ key, value }: KafkaRecord, decode: Decoder): Decoded | stri
     if (error instanceof DecodeError) return messageOf(error);
     throw error;
   }
+}
+
+// Finds out how the transactions in a partition's segments have ended, from their markers. No broker is needed.
+
+interface Marker {
+  readonly offset: number;
+  readonly isCommit: boolean;
+}
+
+export class Outcomes {
+  readonly #disk: Disk;
+  readonly #given: readonly string[];
+  /** By directory and producer id, in the order of their offsets. */
+  readonly #markers = new Map<string, Map<Long, Marker[]>>();
+
+  /** `given` are the paths of the dumped segments. A marker may also be in any other segment of their directories. */
+  constructor(disk: Disk, given: readonly string[]) {
+    this.#disk = disk;
+    this.#given = given;
+  }
+
+  /** Returns the state of a batch of the segment at `path`; undefined if readers of committed records get it. */
+  async stateOf(path: string, batch: BatchView): Promise<"aborted" | "pending" | undefined> {
+    if (!batch.isTransactional || batch.isControl) return undefined;
+    const directory = directoryOf(path);
+    if (!this.#markers.has(directory)) this.#markers.set(directory, await this.#markersIn(directory));
+    const markers = this.#markers.get(directory)!.get(batch.producerId) ?? [];
+    const marker =
+      markers[partitionPoint(markers.length, (index) => markers[index]!.offset < batch.lastOffset)];
+    return marker === undefined ? "pending" : marker.isCommit ? undefined : "aborted";
+  }
+
+  async #markersIn(directory: string): Promise<Map<Long, Marker[]>> {
+    const markers = new Map<Long, Marker[]>();
+    const names = this.#disk.list(directory || ".").map(({ name }) => name).filter((name) =>
+      /^\d{20}\.log$/.test(name)
+    );
+    const given = this.#given.filter((path) => directoryOf(path) === directory);
+    for (const path of [...new Set([...names.map((name) => directory + name), ...given])].sort()) {
+      const file = this.#disk.open(path, { readOnly: true });
+      try {
+        // The dump reports the corruption of the segments that it prints.
+        const reader = reportingReader(file, { onCorruption: () => {} });
+        do {
+          while (reader.next()) {
+            if (reader.isWhole && reader.batch.isControl) addMarkers(markers, reader.batch);
+          }
+        } while (await reader.fill());
+      } finally {
+        file.close();
+      }
+    }
+    return markers;
+  }
+}
+
+/** Includes the last slash. */
+const directoryOf = (path: string) => path.slice(0, path.lastIndexOf("/") + 1);
+
+function addMarkers(markers: Map<Long, Marker[]>, batch: BatchView): void {
+  if (!markers.has(batch.producerId)) markers.set(batch.producerId, []);
+  try {
+    for (const { key, offset } of recordsOf(batch)) {
+      markers.get(batch.producerId)!.push({ offset, isCommit: readControlKey(key).type === "Commit" });
+    }
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+  }
+}
+
+// Hides the secrets in metadata records, so that a dump can be attached to a bug report. Records are recognized by
+// their
+// content, because a segment may have been copied out of its directory, or be dumped without decoding.
+
+const HIDDEN = "[hidden]";
+/** The first byte of every metadata record. */
+const FRAME_VERSION = 1;
+/** The state without secrets that Sluice stores as configs of brokers -1 (tiered storage), -2 (mirrors) and -3. */
+const PUBLIC_STATE = /^(-1 remote\.storage\.|-2 (mirror|topic|partition|reserved)\/|-3\S* replication\.)/;
+
+/** Returns a record whose secrets are replaced with a placeholder, or else the record itself. */
+function withoutSecrets(record: KafkaRecord): KafkaRecord {
+  const { key, value } = record;
+  if (key !== null || value?.[0] !== FRAME_VERSION) return record;
+  try {
+    const hidden = redacted(decodeMetadataRecord(value));
+    if (hidden === null) return record;
+    // Records with secrets have only one version, so the metadata version makes no difference.
+    return { ...record, value: encodeMetadataRecord(hidden, MetadataVersion.V4_3_IV0) };
+  } catch (error) {
+    if (error instanceof DecodeError) return record;
+    throw error;
+  }
+}
+
+function redacted({ type, data }: MetadataRecord): MetadataRecord | null {
+  if (type === "ConfigRecord" && isSecret(data)) return { type, data: { ...data, value: HIDDEN } };
+  if (type !== "UserScramCredentialRecord") return null;
+  const hidden = encodeUtf8(HIDDEN);
+  return { type, data: { ...data, salt: hidden, storedKey: hidden, serverKey: hidden } };
+}
+
+function isSecret({ resourceType, resourceName, name, value }: ConfigRecord): boolean {
+  return value !== null && resourceType === ConfigResourceType.BROKER && isSensitiveBrokerConfig(name) &&
+    !PUBLIC_STATE.test(`${resourceName} ${name}`);
 }

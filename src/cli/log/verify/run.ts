@@ -1,7 +1,11 @@
 /** Runs `sluice log verify` on a data directory or one partition. A URL of tiered storage is passed on to store.ts. */
 
 import { UsageError } from "../../../common/core/errors.ts";
-import { planVerification, verifyDirectory, type VerifyPlan } from "../../../engine/log/inspect/verify_directory.ts";
+import {
+  planVerification,
+  verifyDirectory,
+  type VerifyPlan,
+} from "../../../engine/log/inspect/verify_directory.ts";
 import { type Disk, DiskError } from "../../../common/platform/disk.ts";
 import { coresIn, memberDirectory } from "../../../node/cores/member_data.ts";
 import { type CliContext, say } from "../../context.ts";

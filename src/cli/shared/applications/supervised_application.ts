@@ -10,11 +10,8 @@ import type { Process } from "../../../common/platform/process.ts";
 import { type ApplicationWord, WORD_MARK } from "../../../stream/deploy/supervisor.ts";
 import { SupervisedProcess } from "../../../node/cores/supervised_process.ts";
 
-/**
- * The limits and routes that a broker passes to an application. A broker of an older release passes no `routes` and no
- * `deployment`. It starts a newer application process if the executable was upgraded while the broker was running.
- */
-type ChildSettings = WatchLimits & { readonly routes?: readonly LocalRoute[]; readonly deployment?: string };
+/** The limits and routes that a broker passes to an application. */
+type ChildSettings = WatchLimits & { readonly routes: readonly LocalRoute[]; readonly deployment: string };
 
 /**
  * The environment variable through which a broker passes settings to a stream application, as JSON. It holds the
@@ -29,7 +26,7 @@ export class SupervisedApplication {
   /** How much memory the application's state stores may use, in bytes. */
   readonly stateBytes: number;
   /** Differs for each deployment of the application. */
-  readonly deployment: string | null;
+  readonly deployment: string;
 
   /** Returns the `SupervisedApplication` of this process if a broker started it; null if a user did. */
   static in(process: Process): SupervisedApplication | null {
@@ -39,12 +36,12 @@ export class SupervisedApplication {
       : new SupervisedApplication(process, JSON.parse(limits) as ChildSettings);
   }
 
-  private constructor(process: Process, { routes = [], deployment, ...limits }: ChildSettings) {
+  private constructor(process: Process, { routes, deployment, ...limits }: ChildSettings) {
     const supervised = new SupervisedProcess(process, LIMITS_VARIABLE);
     watchThisProcess(limits, WORD_MARK, () => supervised.stop());
     this.process = supervised.process;
     this.routes = routes;
-    this.deployment = deployment ?? null;
+    this.deployment = deployment;
     this.stateBytes = limits.maxMemoryBytes / 2;
   }
 

@@ -1,8 +1,18 @@
-/** The connection flags of commands. */
+/** The flags that the commands which work on a cluster share. */
 
 import { parseAddresses } from "../../../common/platform/network/address.ts";
 import { outputFlags } from "../terminal/output.ts";
-import { duration, message, multiple, option, optional, pair, string, valueOf } from "../values/options.ts";
+import {
+  duration,
+  message,
+  multiple,
+  option,
+  optional,
+  pair,
+  string,
+  toggle,
+  valueOf,
+} from "../values/options.ts";
 
 const file = string({ metavar: "FILE" });
 const configDescription =
@@ -70,3 +80,9 @@ export function connectionFlagsWithTimeout(name: `--${string}`) {
 export const resultFlags = { ...connectionFlags, ...outputFlags };
 /** The connection flags for commands in which --config sets a topic config. */
 export const connectionFlagsOfTopics = { ...clusterFlags, ...accessFlagsOfTopics };
+
+export const dryRunFlag = toggle("--dry-run", message`Only show what would change.`);
+export const forceFlag = toggle(
+  "--force",
+  message`Allow a change that is refused as unsafe, such as one that destroys _schemas.`,
+);

@@ -1,14 +1,14 @@
 /** Parses replica moves from user input, and displays them before they are executed. */
 
-import { counted, humanBytes } from "../../../common/core/text/amounts.ts";
-import { UsageError } from "../../../common/core/errors.ts";
-import { type CliContext, sayOnTerminal } from "../../context.ts";
-import { valueOf } from "../values/options.ts";
-import { printResult, sizeCell } from "../terminal/output.ts";
-import { type WantedMove } from "../../../tools/admin/cluster/moves.ts";
-import { type DirectoryMove } from "../../../tools/admin/cluster/disks.ts";
-import { type TopicPartition } from "../../../client/leaders.ts";
+import type { DirectoryMove } from "../../../tools/admin/cluster/disks.ts";
+import { bytesToCopy, type WantedMove } from "../../../tools/admin/cluster/moves.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { counted, humanBytes } from "../../../common/core/text/amounts.ts";
+import { type CliContext, sayOnTerminal } from "../../context.ts";
+import { printResult, sizeCell } from "../terminal/output.ts";
+import { valueOf } from "../values/options.ts";
 
 /** A partition as a user names it, with its new brokers if the user gives them. */
 interface ReplicasWanted extends TopicPartition {
@@ -76,13 +76,6 @@ export function parsePlan(text: string, name: string): PlannedReplicas[] {
   });
 }
 
-/** The bytes that a move copies; null when the size of the partition is unknown. */
-function bytesOf({ from, to, sizeBytes }: WantedMove): number | null {
-  const added = to?.filter((id) => !from.includes(id)).length ?? 0;
-  return sizeBytes === null ? null : sizeBytes * added;
-}
-
-/** Prints the moves. */
 export async function printMoves(moves: readonly WantedMove[], context: CliContext): Promise<void> {
   const shown = moves.map((one) => (
     {
@@ -90,13 +83,13 @@ export async function printMoves(moves: readonly WantedMove[], context: CliConte
       partition: one.partition,
       current: one.from,
       replicas: one.to ?? [],
-      bytes: bytesOf(one),
+      bytes: bytesToCopy(one),
     }
   ));
   if (moves.length === 0 && !context.isJson) return;
   await printResult(context, shown, {
-    TOPIC: (one) => one.topic,
-    PARTITION: (one) => one.partition,
+    TOPIC: "topic",
+    PARTITION: "partition",
     FROM: (one) => one.current.join(","),
     TO: (one) => one.replicas.join(","),
     "TO COPY": (one) => sizeCell(one.bytes, context),
@@ -114,7 +107,7 @@ export async function tellPlan(moves: readonly WantedMove[], context: CliContext
 
 /** Summarizes moves in one line, such as "12 partitions, 1.2 GiB to copy". */
 export function summaryOfMoves(moves: readonly WantedMove[]): string {
-  const sizes = moves.map(bytesOf);
+  const sizes = moves.map(bytesToCopy);
   const known = sizes.filter((bytes) => bytes !== null);
   const total = known.length === 0 && moves.length > 0
     ? "an unknown size"

@@ -82,11 +82,11 @@ async function printControllers(
   if (quorum === null) return;
   const { leaderId, leaderEpoch, replicas } = quorum;
   const table = tableOf(replicas.filter((one) => one.isVoter), {
-    CONTROLLER: (one) => one.id,
+    CONTROLLER: "id",
     ADDRESS: (one) => one.endpoint === null ? "" : formatAddress(one.endpoint),
     ROLE: (one) => one.id === leaderId ? { text: "leader", style: style.green } : roleOf(one, leaderId),
     EPOCH: () => leaderEpoch,
-    LAG: (one) => one.lag,
+    LAG: "lag",
   });
   await printTable(context, table);
 }
@@ -99,12 +99,12 @@ async function printBrokers(
   const shades = { alive: style.green, fenced: style.red, draining: style.yellow, drained: style.yellow };
   const hasRacks = brokers.some((one) => one.rack !== null);
   const table = tableOf(brokers, {
-    BROKER: (one) => one.id,
+    BROKER: "id",
     ADDRESS: formatAddress,
     RACK: hasRacks && ((one) => one.rack ?? ""),
     STATE: (one) => ({ text: one.state, style: shades[one.state] }),
-    LEADERS: (one) => one.leaders,
-    REPLICAS: (one) => one.replicas,
+    LEADERS: "leaders",
+    REPLICAS: "replicas",
     SIZE: (one) => sizeCell(one.sizeBytes, context),
     BUILD: (one) => one.build ?? "unknown",
   });
@@ -135,8 +135,8 @@ async function printMoves(
   if (moves === null || moves.length === 0) return;
   await print(context, "\n");
   const table = tableOf(moves, {
-    TOPIC: (one) => one.topic,
-    PARTITION: (one) => one.partition,
+    TOPIC: "topic",
+    PARTITION: "partition",
     REPLICAS: (one) => one.replicas.join(","),
     ADDING: (one) => ({ text: one.adding.join(","), style: style.green }),
     REMOVING: (one) => ({ text: one.removing.join(","), style: style.yellow }),

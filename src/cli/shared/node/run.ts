@@ -5,26 +5,26 @@
  */
 
 import type { Planner } from "../../../tools/admin/cluster_file/section.ts";
+import type { Application } from "../../../client/stream_applications.ts";
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import type { LoadedConfig } from "../../../common/config/sources/load.ts";
 import type { OtherInputs } from "../../../common/config/sources/other_inputs.ts";
 import { debugging } from "../../../common/core/debugging.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Logger } from "../../../common/core/logger.ts";
-import { makeEphemeralDirectory } from "../../../common/platform/adapters/disk/ephemeral_directory.ts";
-import { withLocalRoutes } from "../../../common/platform/network/local_routes.ts";
-import { LogOutput } from "../../../common/platform/log_output.ts";
-import type { Application } from "../../../stream/deploy/applications.ts";
-import { type CliContext, ExitCode } from "../../context.ts";
-import { SAME_SIGNAL_MS } from "../terminal/interrupt.ts";
-import type { Ready } from "../../../node/ready.ts";
 import { needsSeveral } from "../../../node/cores/core_count.ts";
-import { SupervisedBroker } from "../../../node/cores/supervised_broker.ts";
 import { directoriesOf } from "../../../node/cores/member_data.ts";
 import { withSettings } from "../../../node/cores/member_settings.ts";
-import { isService, Reload } from "./reload.ts";
+import { SupervisedBroker } from "../../../node/cores/supervised_broker.ts";
+import type { Ready } from "../../../node/ready.ts";
+import { makeEphemeralDirectory } from "../../../common/platform/adapters/disk/ephemeral_directory.ts";
+import { LogOutput } from "../../../common/platform/log_output.ts";
+import { withLocalRoutes } from "../../../common/platform/network/local_routes.ts";
+import type { Process } from "../../../common/platform/process.ts";
 import { within } from "../../../common/platform/time/within.ts";
+import { type CliContext, ExitCode } from "../../context.ts";
 import { STALLED_OUTPUT_MS } from "../../stalled_output.ts";
+import { SAME_SIGNAL_MS } from "../terminal/interrupt.ts";
 
 /** The dependencies of a node, apart from its config. */
 export interface Run {
@@ -201,4 +201,65 @@ export function stopRequests(
     })
   );
   return { requested: promise, ask, release: () => handlers.forEach((remove) => remove()) };
+}
+
+// Handles `systemctl reload` (SIGHUP) for a node that runs in a single process. If the configs have changed, the node
+// restarts in the same process. Invalid configs and ephemeral nodes cause no restart.
+
+/** Whether systemd has started this very process. It then has no terminal that SIGHUP could be about. */
+function isService(process: Pick<Process, "env" | "pid">): boolean {
+  return process.env("NOTIFY_SOCKET") !== undefined ||
+    process.env("SYSTEMD_EXEC_PID") === String(process.pid);
+}
+
+interface ReloadParts {
+  readonly process: Pick<Process, "onSignal">;
+  readonly logger: Logger;
+  load(): Promise<LoadedConfig>;
+}
+
+class Reload {
+  /** The new configs, once {@link requested} has resolved. */
+  configs: LoadedConfig | null = null;
+  /** Resolves when the node must stop, to start with other configs. */
+  readonly requested: Promise<string>;
+  /** Removes the handler of the signal. */
+  readonly release: () => void;
+  /** A reload that comes during the start waits for this call. */
+  readonly onReady: () => void;
+
+  constructor(running: LoadedConfig, parts: ReloadParts) {
+    const ready = Promise.withResolvers<void>();
+    const requested = Promise.withResolvers<string>();
+    this.onReady = ready.resolve;
+    this.requested = requested.promise;
+    this.release = parts.process.onSignal("SIGHUP", () =>
+      void ready.promise.then(async () => {
+        const configs = await changedConfigs(running, parts);
+        if (configs === null) return;
+        this.configs = configs;
+        requested.resolve("SIGHUP");
+      }));
+  }
+}
+
+/** Reads the configs anew. Returns null if the node goes on as it is. */
+async function changedConfigs(
+  running: LoadedConfig,
+  { logger, load }: ReloadParts,
+): Promise<LoadedConfig | null> {
+  const textOf = ({ config }: LoadedConfig) =>
+    JSON.stringify(Array.from(config.statics, ([name, { text }]) => `${name}=${text}`).sort());
+  try {
+    const fresh = await load();
+    if (textOf(fresh) === textOf(running)) {
+      for (const warning of fresh.warnings) logger.warn(warning);
+      logger.info("reload: no config has changed");
+    } else if (running.config.get("ephemeral")) {
+      logger.error("reload refused: an ephemeral node would lose its data");
+    } else return fresh;
+  } catch (error) {
+    logger.error("reload refused; the node keeps its configs", { reason: messageOf(error) });
+  }
+  return null;
 }

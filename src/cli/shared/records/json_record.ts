@@ -1,7 +1,7 @@
 /** Parses a line of JSON, in the form that `sluice consume --format json` prints. */
 
 import { draftOf, type OptionNames } from "../../../tools/admin/records/input/draft.ts";
-import { NO_SCHEMAS } from "../../../tools/admin/records/input/json_part.ts";
+import { NO_SCHEMAS } from "../../../tools/admin/records/input_record.ts";
 import { mustBeCommitted, newRecord } from "../../../tools/admin/records/new_record.ts";
 import { InvalidValue } from "../../../tools/admin/schema.ts";
 import { isFields, parseGiven } from "../../../common/core/text/exact_json.ts";

@@ -3,8 +3,10 @@
  * copying each line. A caller awaits `fill`, calls `next` until it returns undefined, and repeats.
  */
 
-import { UsageError } from "../../../common/core/errors.ts";
 import type { ValueRanges } from "../../../client/producer/batch.ts";
+import { ByteWriter, concatenate, encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { encodingOf, latin1Of } from "../../../common/core/text/text_file.ts";
 
 /** Where bytes come from: standard input or a file. */
 export interface ByteSource {
@@ -13,6 +15,7 @@ export interface ByteSource {
 }
 
 const INITIAL_BYTES = 256 * 1024;
+const PEEKED_BYTES = 4_096;
 const NEWLINE = 10;
 const RETURN = 13;
 
@@ -28,6 +31,8 @@ export interface Lines {
   readonly unit: string;
   next(): Line | undefined;
   fill(): Promise<boolean>;
+  /** Whether complete items have been read, but must wait for later ones before `next` returns them. */
+  isHolding?(): boolean;
   /** Only lines of text have this method. */
   readonly takeWhile?: ValueRanges["takeWhile"];
 }
@@ -55,6 +60,70 @@ export async function* chunksOf(source: ByteSource): AsyncGenerator<Uint8Array> 
   for (let count = await source.read(buffer); count > 0; count = await source.read(buffer)) {
     yield buffer.subarray(0, count);
   }
+}
+
+/** Returns a source that yields `chunks` and then `rest`. */
+function sourceOf(chunks: AsyncIterator<Uint8Array> | Iterator<Uint8Array>, rest?: ByteSource): ByteSource {
+  let chunk: Uint8Array = new Uint8Array(0);
+  return {
+    async read(target) {
+      while (chunk.length === 0) {
+        const { done, value } = await chunks.next();
+        if (done) return await rest?.read(target) ?? 0;
+        chunk = value;
+      }
+      const count = Math.min(chunk.length, target.length);
+      target.set(chunk.subarray(0, count));
+      chunk = chunk.subarray(count);
+      return count;
+    },
+  };
+}
+
+/**
+ * Reads for as long as the start of the input matches `undecided`, so that the result does not depend on how a pipe
+ * splits it. Returns that start, and a source of the whole input.
+ */
+async function peek(source: ByteSource, undecided: RegExp): Promise<[Uint8Array, ByteSource]> {
+  let start: Uint8Array = new Uint8Array(0);
+  for await (const chunk of chunksOf(source)) {
+    start = concatenate([start, chunk]);
+    if (start.length > PEEKED_BYTES || !undecided.test(latin1Of(start))) {
+      return [start, sourceOf([start].values(), source)];
+    }
+  }
+  return [start, sourceOf([start].values())];
+}
+
+/**
+ * Converts input that begins with a byte-order mark to UTF-8 without one; editors, spreadsheets and PowerShell write such
+ * marks. Other input is passed on unchanged. A read throws {@link UnreadableRest} for invalid UTF-16.
+ */
+export function withoutMark(input: ByteSource): ByteSource {
+  const opened = async () => {
+    const [start, source] = await peek(input, /^(\xef\xbb?|\xfe|\xff)$/);
+    const encoding = encodingOf(start);
+    if (encoding !== "utf-8") return sourceOf(asUtf8(source, encoding));
+    if (latin1Of(start.subarray(0, 3)) === "\xef\xbb\xbf") await source.read(new Uint8Array(3));
+    return source;
+  };
+  let source: Promise<ByteSource> | undefined;
+  return { read: async (target) => await (await (source ??= opened())).read(target) };
+}
+
+async function* asUtf8(source: ByteSource, encoding: string): AsyncGenerator<Uint8Array> {
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  const converted = (chunk?: Uint8Array) => {
+    try {
+      return encodeUtf8(decoder.decode(chunk, { stream: chunk !== undefined }));
+    } catch {
+      throw new UnreadableRest(
+        "the input has the byte-order mark of UTF-16, but is not valid UTF-16; save it as UTF-8",
+      );
+    }
+  };
+  for await (const chunk of chunksOf(source)) yield converted(chunk);
+  yield converted();
 }
 
 /** The end of a line without its line break. */
@@ -155,5 +224,98 @@ export class LineReader implements Lines {
       this.#to = held;
     }
     this.#searched = this.#to;
+  }
+}
+
+// Splits JSON input: an object on each line, objects over several lines, or an array of objects.
+
+/** Matches input that is not one object per line: an array, or an object that begins with a line of its own. */
+const NOT_BY_LINES = /^\s*(\[|\{[ \t]*[\r\n])/;
+
+/**
+ * Splits JSON input into the texts of its objects. Each line is an object, so that an invalid line does not affect the
+ * following ones, unless the input begins with "[" or with a line that has only "{".
+ */
+export function jsonLines(input: ByteSource, maxBytes: number): Lines {
+  let lines: Lines | undefined;
+  return {
+    get unit() {
+      return lines?.unit ?? "line";
+    },
+    next: () => lines?.next(),
+    async fill() {
+      if (lines === undefined) {
+        const [start, source] = await peek(withoutMark(input), /^\s*(\{[ \t]*)?$/);
+        lines = NOT_BY_LINES.test(latin1Of(start))
+          ? generatedLines("object", valuesOf(source, maxBytes))
+          : new LineReader(source, maxBytes);
+      }
+      return await lines.fill();
+    },
+  };
+}
+
+async function* valuesOf(source: ByteSource, maxBytes: number): AsyncGenerator<Line[]> {
+  const splitter = new Splitter(maxBytes);
+  for await (const chunk of chunksOf(source)) yield splitter.split(chunk);
+  yield splitter.end();
+}
+
+const codeOf = (sign: string) => sign.charCodeAt(0);
+const [QUOTE, BACKSLASH, COMMA, SPACE] = [...'"\\, '].map(codeOf) as [number, number, number, number];
+const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [..."[]{}"].map(codeOf);
+
+/** Finds the top-level values, and the elements of top-level arrays, without parsing them. */
+class Splitter {
+  readonly #maxBytes: number;
+  /** The current value; null between values. */
+  #value: ByteWriter | null = null;
+  #depth = 0;
+  #isInArray = false;
+  #isInString = false;
+  #isEscaped = false;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Scans the next chunk, and returns the values that end in it. */
+  split(chunk: Uint8Array): Line[] {
+    const found: Line[] = [];
+    for (const byte of chunk) {
+      if (this.#depth === 0 && !this.#isInString && this.#consumeSeparator(byte)) {
+        found.push(...this.#take());
+        continue;
+      }
+      this.#value ??= new ByteWriter(256);
+      if (this.#value.length <= this.#maxBytes) this.#value.writeUint8(byte);
+      if (this.#isEscaped) this.#isEscaped = false;
+      else if (byte === QUOTE) this.#isInString = !this.#isInString;
+      else if (this.#isInString) this.#isEscaped = byte === BACKSLASH;
+      else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) this.#depth++;
+      else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) {
+        this.#depth = Math.max(0, this.#depth - 1);
+        if (this.#depth === 0) found.push(...this.#take());
+      }
+    }
+    return found;
+  }
+
+  end(): Line[] {
+    if (!this.#isInArray && this.#depth === 0) return this.#take();
+    return [new UsageError("invalid JSON: the input ends before its last bracket is closed")];
+  }
+
+  /** Returns whether `byte` separates values. A bracket of a top-level array does, and also toggles `#isInArray`. */
+  #consumeSeparator(byte: number): boolean {
+    if (byte !== (this.#isInArray ? CLOSE_ARRAY : OPEN_ARRAY)) return byte <= SPACE || byte === COMMA;
+    this.#isInArray = !this.#isInArray;
+    return true;
+  }
+
+  #take(): Line[] {
+    const value = this.#value;
+    this.#value = null;
+    return value === null ? [] : [value.length > this.#maxBytes ? TOO_LONG : value.toBytes()];
   }
 }

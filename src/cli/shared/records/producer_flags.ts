@@ -20,7 +20,6 @@ export const producerFlags = {
   ),
 };
 
-/** Converts the flags --acks and --compression to producer options. */
 export function producerOptions({ acks, compression }: ValuesOf<typeof producerFlags>) {
   return { acks: acks === "0" ? 0 : acks === "1" ? 1 : -1, compression } as const;
 }

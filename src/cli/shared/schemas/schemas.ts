@@ -1,7 +1,6 @@
 /** The flags of the schema commands, and the helpers that read a schema file and resolve a subject's alias. */
 
-import { resolveSubject } from "../../../tools/admin/schemas/aliases.ts";
-import type { RegistryApi } from "../../../tools/admin/schemas/registry_api.ts";
+import { type RegistryApi, resolveSubject } from "../../../tools/admin/schemas/registry_api.ts";
 import { messageOf, UsageError } from "../../../common/core/errors.ts";
 import { savedText } from "../../../common/core/text/text_file.ts";
 import type { SchemaBody } from "../../../tools/registry/schema_finder.ts";

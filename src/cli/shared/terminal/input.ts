@@ -6,8 +6,7 @@ import { isFields, parseExact } from "../../../common/core/text/exact_json.ts";
 import { notJson } from "../../../common/core/text/text_file.ts";
 import type { CliContext } from "../../context.ts";
 import { message, option, optional, string } from "../values/options.ts";
-import { jsonLines } from "../records/json_lines.ts";
-import { type ByteSource, chunksOf, type Line, TOO_LONG } from "../records/lines.ts";
+import { type ByteSource, chunksOf, jsonLines, type Line, TOO_LONG } from "../records/lines.ts";
 
 export const fileFlag = optional(option("-f", "--file", string({ metavar: "FILE" }), {
   description: message`Read a file instead of standard input.`,

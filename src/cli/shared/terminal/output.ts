@@ -35,18 +35,25 @@ export interface Table {
 }
 
 /**
- * The columns of a table, by header. Each value is a function that returns an item's cell. If the value is false
- * instead, the column is omitted.
+ * The columns of a table, by header. A column names a field of the item, which is what `-o json` prints, or is a
+ * function that computes the cell. A column that is false is omitted.
  */
-export type Columns<T> = Readonly<Record<string, ((item: T) => Cell) | false>>;
+export type Columns<T> = Readonly<Record<string, (keyof T & string) | ((item: T) => Cell) | false>>;
 
-/** A table with a row for each item. */
 export function tableOf<T>(items: readonly T[], columns: Columns<T>): Table {
   const shown = Object.entries(columns).flatMap(([head, cell]) => cell === false ? [] : [{ head, cell }]);
   return {
     heads: shown.map(({ head }) => head),
-    rows: items.map((item) => shown.map(({ cell }) => cell(item))),
+    rows: items.map((item) =>
+      shown.map(({ cell }) => typeof cell === "string" ? cellOf(item[cell]) : cell(item))
+    ),
   };
+}
+
+function cellOf(value: unknown): Cell {
+  if (value === null || value === undefined) return "-";
+  if (typeof value === "number" || typeof value === "bigint" || typeof value === "string") return value;
+  return Array.isArray(value) ? value.map(cellOf).join(",") : printExact(value);
 }
 
 /** Prints the result of a command as JSON or as a table. */
@@ -54,7 +61,6 @@ export function printResult<T>(context: CliContext, found: readonly T[], columns
   return context.isJson ? printJson(context, found) : printTable(context, tableOf(found, columns));
 }
 
-/** Prints `value` as JSON. */
 export function printJson(context: CliContext, value: unknown): Promise<void> {
   if (context.report) context.report.isPrinted = true;
   return print(context, printExact(value, 2) + "\n");

@@ -4,8 +4,9 @@
  */
 
 import { type Message, message, text as textTerm } from "@optique/core/message";
-import { withDefault } from "@optique/core/modifiers";
+import { multiple as oneAtATime, withDefault } from "@optique/core/modifiers";
 import type { NonEmptyString } from "@optique/core/nonempty";
+import type { Parser } from "@optique/core/parser";
 import { argument, flag, option as plainOption } from "@optique/core/primitives";
 import type { OptionName } from "@optique/core/usage";
 import type { ValueParser } from "@optique/core/valueparser";
@@ -13,10 +14,8 @@ import { parseDuration } from "../../../common/config/units.ts";
 import { assert } from "../../../common/core/assert.ts";
 import { messageOf, UsageError } from "../../../common/core/errors.ts";
 import { parseAddress } from "../../../common/platform/network/address.ts";
-import { multiple } from "./multiple.ts";
 
 export { type Message, message } from "@optique/core/message";
-export { multiple };
 export { optional, withDefault } from "@optique/core/modifiers";
 export { argument };
 export { choice, integer, string } from "@optique/core/valueparser";
@@ -91,4 +90,38 @@ export function someArguments<T>(parser: ValueParser<"sync", T>, tooFew: Message
 export function toggle(names: OptionName | readonly [OptionName, OptionName], description: Message) {
   const [name, ...others] = [names].flat();
   return withDefault(flag(name!, ...others, { description, errors }), false);
+}
+
+// Repeated arguments and options, whose parsing time grows only with their number.
+
+/**
+ * Like the library's `multiple`, but takes a whole run of values in one step. For each step, the library tries all
+ * options, computes spelling suggestions and copies the values so far, which takes seconds for thousands of names.
+ */
+export function multiple<Value, State>(
+  item: Parser<"sync", Value, State>,
+  options?: Parameters<typeof oneAtATime>[1],
+): Parser<"sync", readonly Value[], readonly State[]> {
+  const parser = oneAtATime(item, options);
+  const parseOne = parser.parse.bind(parser);
+  const isArgument = item.usage[0]?.type === "argument";
+  parser.parse = (context) => {
+    const first = parseOne(context);
+    if (!first.success || first.next.state.length === context.state.length) return first;
+    const { buffer, optionsTerminated } = first.next;
+    const state = [...first.next.state];
+    const continuesRun = (word: string) =>
+      isArgument ? optionsTerminated || !word.startsWith("-") : item.leadingNames.has(word.split("=")[0]!);
+    let at = 0;
+    while (at < buffer.length && state.length < (options?.max ?? Infinity) && continuesRun(buffer[at]!)) {
+      const one = parseOne({ ...first.next, state: [], buffer: buffer.slice(at, at + 2) });
+      // The library's next step reports the error.
+      if (!one.success || one.consumed.length === 0) break;
+      state.push(...one.next.state);
+      at += one.consumed.length;
+    }
+    const next = { ...first.next, state, buffer: buffer.slice(at) };
+    return { ...first, next, consumed: first.consumed.concat(buffer.slice(0, at)) };
+  };
+  return parser;
 }

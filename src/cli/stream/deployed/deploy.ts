@@ -9,8 +9,11 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { CommandError } from "../../../common/core/command_error.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
-import type { ApplicationFlags } from "../../../stream/deploy/applications.ts";
-import { ApplicationsReader, MAX_APPLICATION_BYTES } from "../../../stream/deploy/topic.ts";
+import {
+  type ApplicationFlags,
+  ApplicationsReader,
+  MAX_APPLICATION_BYTES,
+} from "../../../client/stream_applications.ts";
 import { topologyOf } from "../../../stream/graph/subtopologies.ts";
 import { runPlan } from "../../shared/change.ts";
 import { withCluster } from "../../../tools/access/connect.ts";

@@ -2,8 +2,7 @@
 
 import type { ConnectionOptions } from "../../../tools/access/options.ts";
 import { defineCommand, type ValuesOf } from "../../command.ts";
-import { dryRunFlag } from "../../shared/change.ts";
-import { connectionFlags } from "../../shared/connection/flags.ts";
+import { connectionFlags, dryRunFlag } from "../../shared/connection/flags.ts";
 import { argument, message, option, optional, string } from "../../shared/values/options.ts";
 import { applicationFlags } from "../run_command.ts";
 

@@ -2,7 +2,11 @@
 
 import { runSteps } from "../../../common/core/work/runner.ts";
 import { mapSteps, type PlainSteps } from "../../../common/core/work/steps.ts";
-import type { BalanceBroker, BalanceInput, BalancePartition } from "../../../common/placement/balance_plan.ts";
+import type {
+  BalanceBroker,
+  BalanceInput,
+  BalancePartition,
+} from "../../../common/placement/balance_plan.ts";
 import type { Cluster, TopicMetadata } from "../../cluster.ts";
 import { keyOf } from "../../group/topic_partitions.ts";
 import { cordonedBrokers } from "../brokers.ts";

@@ -20,7 +20,8 @@ import {
 import { listReassignments } from "./reassignments.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 
-const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"] as const;
+export const FOLLOWER_RATE = "follower.replication.throttled.rate";
+const RATES = ["leader.replication.throttled.rate", FOLLOWER_RATE] as const;
 export const DISK_RATE = "replica.alter.log.dirs.io.max.bytes.per.second";
 const LEADER_REPLICAS = "leader.replication.throttled.replicas";
 const FOLLOWER_REPLICAS = "follower.replication.throttled.replicas";

@@ -4,7 +4,7 @@
  */
 
 import { UsageError } from "../../core/errors.ts";
-import { latin1Of, textOfFile } from "../../core/text/text_file.ts";
+import { propertiesText, savedText } from "../../core/text/text_file.ts";
 import { parseProperties } from "./properties_file.ts";
 import { parseYamlConfig } from "./yaml_file.ts";
 
@@ -27,27 +27,22 @@ const yamlLine = /^(---|\{|[A-Za-z"'][\w.\-"']*:([ \t]|$))/m;
 
 /** Reads a config file. Throws {@link UsageError} with the file name when it is not a valid config file. */
 export async function readConfigFile({ name, content }: ConfigFile): Promise<ConfigFileEntries> {
-  let text = typeof content === "string" ? content.replace(/^\uFEFF/, "") : textOfFile(content);
   const isNamedKafkas = /\.properties$/i.test(name);
-  if (text === null) {
-    const single = latin1Of(content as Uint8Array);
-    if (single.includes("\0") || !(isNamedKafkas || assignment.test(single))) {
-      throw new UsageError(
-        `config file ${name} is neither UTF-8 nor UTF-16 with a byte-order mark; save it as UTF-8`,
-      );
-    }
-    text = single;
-  }
-  // Normalizes line endings. A single carriage return ends a line in both formats, but the YAML parser does not
-  // recognize it.
-  text = text.replace(/\r\n?/g, "\n");
+  const place = `config file ${name}`;
+  // A single carriage return ends a line in both formats, but the YAML parser does not recognize it.
+  const text = (typeof content === "string" ? content : propertiesText(place, content)).replace(
+    /\r\n?/g,
+    "\n",
+  );
   if (assignment.test(text) || (isNamedKafkas && !yamlLine.test(text))) {
     return { isKafkas: true, entries: parseProperties(text) };
   }
+  // Only .properties files may be in ISO 8859-1.
+  if (typeof content !== "string") savedText(place, content);
   try {
     return { isKafkas: isNamedKafkas, entries: await parseYamlConfig(text) };
   } catch (error) {
-    if (error instanceof UsageError) throw new UsageError(`config file ${name}: ${error.message}`);
+    if (error instanceof UsageError) throw new UsageError(`${place}: ${error.message}`);
     throw error;
   }
 }

@@ -22,6 +22,7 @@ import { baseName, policyPrefixOf } from "../listeners/listener_prefix.ts";
 import { withoutPluginStorage } from "./plugin_storage.ts";
 import { withoutQuotes } from "./properties_file.ts";
 import { nearest } from "../../core/input/suggest.ts";
+import { lazily } from "../../core/work/lazily.ts";
 import { brokerTable, definitionIn, sameMeaning, topicTable } from "../table.ts";
 import { formatValue } from "../values.ts";
 
@@ -66,6 +67,10 @@ const kubernetesVariable = /^SLUICE_(.+_)?(SERVICE_(HOST|PORT)|PORT)(_.+)?$/;
 export function environmentName(configName: string): string {
   return `SLUICE_${configName.replaceAll(".", "_").toUpperCase()}`;
 }
+
+const configsByVariable = lazily(() =>
+  new Map(Object.keys(brokerTable).map((name) => [environmentName(name), name]))
+);
 
 /**
  * At most this many unknown names get a spelling suggestion. A file with more unknown names is probably not a config
@@ -201,14 +206,13 @@ function environmentEntries(
   { warnings, unknown }: Pick<Layers, "warnings" | "unknown">,
 ) {
   const entries: [string, string][] = [];
-  const configNames = new Map(Object.keys(brokerTable).map((name) => [environmentName(name), name]));
   for (const [variable, text] of Object.entries(environment)) {
     if (!variable.startsWith("SLUICE_") || text === undefined || otherVariables.test(variable)) continue;
-    const name = configNames.get(variable);
+    const name = configsByVariable().get(variable);
     if (name !== undefined) {
       entries.push([name, text]);
     } else if (!kubernetesVariable.test(variable) && !jobVariables.test(variable)) {
-      const suggestion = nearest(variable, configNames.keys());
+      const suggestion = nearest(variable, configsByVariable().keys());
       const hint = suggestion === null ? "" : `; did you mean ${suggestion}?`;
       warnings.push(`environment variable ${variable}: unknown config${hint}`);
       unknown.push({ name: configName(variable), text, variable });

@@ -1,36 +1,7 @@
 /** Reads and writes the Java .properties format, which Kafka's config files use. */
 
+import { getProperties } from "properties-file";
 import { UsageError } from "../../core/errors.ts";
-
-const escapes: Readonly<Record<string, string>> = { t: "\t", n: "\n", r: "\r", f: "\f" };
-
-function unescape(text: string): string {
-  return text.replace(/\\(u([0-9a-fA-F]{4})|.)/g, (_, whole: string, hex: string | undefined) => {
-    if (hex !== undefined) return String.fromCharCode(parseInt(hex, 16));
-    return escapes[whole] ?? whole;
-  });
-}
-
-/** Whether a line continues on the next line: it ends with an odd number of backslashes. */
-function continues(line: string): boolean {
-  const tail = /\\+$/.exec(line);
-  return tail !== null && tail[0].length % 2 === 1;
-}
-
-function* logicalLines(text: string): Generator<string> {
-  let line = "";
-  for (const physical of text.split(/\r\n|\r|\n/)) {
-    const part = physical.replace(/^[ \t\f]+/, "");
-    if (line === "" && (part === "" || part.startsWith("#") || part.startsWith("!"))) continue;
-    if (continues(part)) {
-      line += part.slice(0, -1);
-      continue;
-    }
-    yield line + part;
-    line = "";
-  }
-  if (line !== "") yield line;
-}
 
 /** Formats settings as a .properties text that {@link parseProperties} reads back unchanged. */
 export function formatProperties(settings: Iterable<readonly [string, string]>): string {
@@ -48,17 +19,22 @@ export function formatProperties(settings: Iterable<readonly [string, string]>):
  * unfinished PEM text, because its remaining lines would become names, which messages quote.
  */
 export function parseProperties(text: string): Map<string, string> {
-  const found = new Map<string, string>();
-  for (const line of logicalLines(text)) {
-    const match = /^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s.exec(line);
-    if (match === null) continue;
-    const name = unescape(match[1] ?? "");
+  let found: Map<string, string>;
+  try {
+    found = new Map(Object.entries(getProperties(text)));
+  } catch {
+    // The library's message quotes the value, which may be a password.
+    throw new UsageError(
+      "\\u must be followed by four hexadecimal digits; write each backslash of a value as \\\\",
+    );
+  }
+  for (const [name, value] of found) {
+    const line = `${name} ${value}`;
     if (line.lastIndexOf("-----BEGIN ") > line.lastIndexOf("-----END ")) {
       throw new UsageError(
         `${name}: the PEM text is incomplete; end each of its lines but the last with a backslash`,
       );
     }
-    found.set(name, unescape(match[2] ?? ""));
   }
   return found;
 }

@@ -38,6 +38,21 @@ export const sluiceConfigs = {
     10_000,
     { min: 0, acts: true, own: true },
   ),
+  "backup.last.time.ms": long(
+    "The time of the last complete backup, in Unix milliseconds. sluice backup create sets it.",
+    0,
+    { min: 0, update: "cluster-only", acts: true, own: true },
+  ),
+  "backup.due.time.ms": long(
+    "The time from which backups count as stopped, in Unix milliseconds; 0 for never. sluice backup create sets it.",
+    0,
+    { min: 0, update: "cluster-only", acts: true, own: true },
+  ),
+  "delete.topic.keep.ms": long(
+    "How long a broker keeps the records of a deleted topic for sluice topic undelete. A test broker keeps nothing.",
+    86_400_000,
+    { min: 0, update: "cluster-only", acts: true, own: true },
+  ),
   "rebalance.replace.after.ms": long(
     "How long a broker must be down before its replicas are rebuilt on the other brokers. Nothing is rebuilt " +
       "while several machines are down, or with rebalance.mode=off.",

@@ -17,6 +17,10 @@ export const topicConfigs = {
     { acts: true },
   ),
   "file.delete.delay.ms": follows("log.segment.delete.delay.ms"),
+  "deletion.protection": boolean("Whether the controller refuses to delete the topic.", false, {
+    acts: true,
+    own: true,
+  }),
   "flush.messages": follows("log.flush.interval.messages"),
   "flush.ms": long("How long a record may wait before it is synced to the disk.", LONG_MAX, {
     min: 0,
@@ -72,6 +76,17 @@ export const topicConfigs = {
     "Whether closed segments of the topic are copied to tiered storage, so that the disk need not keep them.",
     false,
     { acts: true },
+  ),
+  "restore.running": boolean(
+    "Whether a backup is being restored into the topic, which then refuses producers. sluice backup restore sets it.",
+    false,
+    { acts: true, own: true },
+  ),
+  "restore.time.ms": long(
+    "When the topic was restored, in Unix milliseconds. retention.ms counts from then, and retention.bytes applies " +
+      "from an hour later. sluice backup restore sets it.",
+    0,
+    { min: 0, acts: true, own: true },
   ),
   "retention.bytes": follows("log.retention.bytes"),
   "max.decompressed.batch.bytes": follows("log.max.decompressed.batch.bytes"),

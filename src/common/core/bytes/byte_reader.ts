@@ -6,7 +6,7 @@
 import { DecodeError } from "../errors.ts";
 import type { Uuid } from "../ids.ts";
 import { type Long, toLong } from "./long.ts";
-import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
+import { decodeUtf8, encodeUtf8, equalsAscii } from "./utf8.ts";
 import { uuidFromBytes } from "./uuid.ts";
 
 const TWO_POW_32 = 4294967296;
@@ -32,6 +32,20 @@ const SAFE_STRING_BYTES = 10_922;
 export function fitsString(text: string): boolean {
   return text.length * 3 <= MAX_STRING_BYTES ||
     (text.length <= MAX_STRING_BYTES && encodeUtf8(text).length <= MAX_STRING_BYTES);
+}
+
+/** Reads an int64 as the nearest JavaScript number. The result is exact up to 2^53-1; 2^63-1 becomes 2^63. */
+export function getInt64(view: DataView, at: number): number {
+  const high = view.getInt32(at);
+  const low = view.getInt32(at + 4);
+  // Fast path: most values fit in 32 bits, and the engine can keep those as machine integers.
+  return high === low >> 31 ? low : high * TWO_POW_32 + (low >>> 0);
+}
+
+/** Reads an int64 at full precision. */
+export function getLong(view: DataView, at: number): Long {
+  const value = getInt64(view, at);
+  return Number.isSafeInteger(value) ? value : view.getBigInt64(at);
 }
 
 /** Reads Kafka's primitives from a range of bytes. Throws {@link DecodeError}, never anything else. */
@@ -69,6 +83,11 @@ export class ByteReader {
     return this.#bytes;
   }
 
+  /** A view of {@link bytes}, to read what {@link take} has passed. */
+  get view(): DataView {
+    return this.#view;
+  }
+
   /** The end position of the readable range, exclusive. */
   get end(): number {
     return this.#end;
@@ -81,11 +100,13 @@ export class ByteReader {
   /** Moves past `length` bytes and returns where they began. */
   take(length: number): number {
     const at = this.position;
-    if (length < 0 || length > this.#end - at) {
-      throw new DecodeError(`cannot read ${length} bytes at ${at}: only ${this.#end - at} remain`);
-    }
+    if (length < 0 || length > this.#end - at) throw this.#tooShort(length);
     this.position = at + length;
     return at;
+  }
+
+  #tooShort(length: number): DecodeError {
+    return new DecodeError(`cannot read ${length} bytes at ${this.position}: only ${this.remaining} remain`);
   }
 
   readInt8(): number {
@@ -116,19 +137,13 @@ export class ByteReader {
     return this.#view.getUint32(this.take(4));
   }
 
-  /** Reads an int64 as the nearest JavaScript number. The result is exact up to 2^53-1; 2^63-1 becomes 2^63. */
+  /** See {@link getInt64}. */
   readInt64(): number {
-    const at = this.take(8);
-    const high = this.#view.getInt32(at);
-    const low = this.#view.getInt32(at + 4);
-    // Fast path: most values fit in 32 bits, and the engine can keep those as machine integers.
-    return high === low >> 31 ? low : high * TWO_POW_32 + (low >>> 0);
+    return getInt64(this.#view, this.take(8));
   }
 
-  /** Reads an int64 at full precision. */
   readLong(): Long {
-    const value = this.readInt64();
-    return Number.isSafeInteger(value) ? value : this.#view.getBigInt64(this.position - 8);
+    return getLong(this.#view, this.take(8));
   }
 
   readFloat64(): number {
@@ -141,10 +156,15 @@ export class ByteReader {
 
   /** An unsigned varint of at most 5 bytes (32 bits). */
   readUvarint(): number {
+    const first = this.readUint8();
+    return first < 128 ? first : this.#readLongUvarint(first);
+  }
+
+  #readLongUvarint(first: number): number {
     // Uses bit operations, so that the JavaScript engine keeps the result as an integer. The result is often a length,
     // and a floating-point length would slow down all later position arithmetic.
-    let value = 0;
-    for (let shift = 0; shift < 28; shift += 7) {
+    let value = first & 127;
+    for (let shift = 7; shift < 28; shift += 7) {
       const byte = this.readUint8();
       value |= (byte & 127) << shift;
       if (byte < 128) return value;
@@ -217,10 +237,18 @@ export class ByteReader {
     throw new DecodeError(`cannot read string at ${at}: it exceeds ${MAX_STRING_BYTES} bytes`);
   }
 
-  /** A string with an int16 length; null for -1. */
-  readNullableString(): string | null {
+  /** A string with an int16 length; null for -1. If the string is likely to be `expected`, passing that saves time. */
+  readNullableString(expected: string | null = null): string | null {
     const length = this.readInt16();
-    return length === -1 ? null : this.readUtf8(length);
+    if (length === -1) return null;
+    const at = this.position;
+    if (
+      expected === null || length > this.#end - at || !equalsAscii(expected, this.#bytes, at, at + length)
+    ) {
+      return this.readUtf8(length);
+    }
+    this.position = at + length;
+    return expected;
   }
 
   readString(): string {
@@ -271,18 +299,18 @@ export class ByteReader {
   }
 
   #checkedArrayLength(length: number, minElementBytes: number): number {
-    if (length < -1 || length * minElementBytes > this.remaining) {
-      throw new DecodeError(
-        `cannot read array at ${this.position}: ${length} elements do not fit in ${this.remaining} bytes`,
-      );
-    }
-    if (length > this.#elementsLeft) {
-      throw new DecodeError(
-        `cannot read array at ${this.position}: a message holds at most ${MAX_ARRAY_ELEMENTS} elements`,
-      );
+    if (length < -1 || length * minElementBytes > this.remaining || length > this.#elementsLeft) {
+      throw this.#invalidArray(length, minElementBytes);
     }
     if (length > 0) this.#elementsLeft -= length;
     return length;
+  }
+
+  #invalidArray(length: number, minElementBytes: number): DecodeError {
+    const problem = length < -1 || length * minElementBytes > this.remaining
+      ? `${length} elements do not fit in ${this.remaining} bytes`
+      : `a message holds at most ${MAX_ARRAY_ELEMENTS} elements`;
+    return new DecodeError(`cannot read array at ${this.position}: ${problem}`);
   }
 
   /**

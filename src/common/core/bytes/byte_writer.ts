@@ -8,7 +8,8 @@ import { encodeUtf8, encodeUtf8Into } from "./utf8.ts";
 import { writeUuid } from "./uuid.ts";
 
 const TWO_POW_32 = 4294967296;
-const MAX_LOOP_BYTES = 192;
+/** Up to this length, copying in a loop is cheaper than creating a view. */
+export const MAX_LOOP_BYTES = 512;
 
 /**
  * A source of bytes that writes them directly into the destination buffer. For example, a file range is read directly
@@ -18,6 +19,8 @@ export interface BytesSource {
   readonly byteLength: number;
   /** Fills exactly `byteLength` bytes of `target` from its start. */
   writeTo(target: Uint8Array): void;
+  /** Appends the bytes in place of {@link writeTo}, if that needs no view of the writer's buffer. Returns whether it did. */
+  appendTo?(writer: ByteWriter): boolean;
   /**
    * Returns a reference to the bytes, so that large data need not be copied. Returns null if that is impossible. The
    * reference stays valid until it is released.
@@ -40,6 +43,26 @@ export interface HeldBytes {
 export interface HeldPart {
   readonly at: number;
   readonly bytes: HeldBytes;
+}
+
+/**
+ * Writes an integer as an int64, clamped to the int64 range. Clamping is needed for the largest int64, 2^63-1, because
+ * JavaScript rounds it up to 2^63.
+ */
+export function setInt64(view: DataView, at: number, value: Long): void {
+  if (typeof value !== "number" || value !== (value | 0)) return setWideInt64(view, at, value);
+  view.setInt32(at, value >> 31);
+  view.setInt32(at + 4, value);
+}
+
+function setWideInt64(view: DataView, at: number, value: Long): void {
+  if (typeof value === "bigint") return view.setBigInt64(at, value);
+  if (Number.isSafeInteger(value)) {
+    view.setInt32(at, Math.floor(value / TWO_POW_32));
+    return view.setUint32(at + 4, value >>> 0);
+  }
+  assert(Number.isInteger(value), `an int64 to write must be an integer, got ${value}`);
+  view.setBigInt64(at, BigInt(nearestLong(value)));
 }
 
 /** Writes Kafka's primitives into a buffer that grows. Reusable: {@link reset} keeps the buffer. */
@@ -76,6 +99,11 @@ export class ByteWriter {
     return this.#bytes;
   }
 
+  /** A view of {@link buffer}, to fill bytes that were reserved. */
+  get view(): DataView {
+    return this.#view;
+  }
+
   /** The total size of the output, including the bytes that are only referenced and not copied. */
   get length(): number {
     return this.position + this.#heldBytes;
@@ -92,7 +120,7 @@ export class ByteWriter {
 
   reset(): void {
     this.position = 0;
-    this.held = [];
+    if (this.held.length > 0) this.held = [];
     this.#heldBytes = 0;
   }
 
@@ -109,10 +137,10 @@ export class ByteWriter {
   }
 
   /**
-   * Reserves the next `length` bytes and returns their start position. This may replace `#bytes` and `#view`, so
-   * callers must read those fields only after the call.
+   * Reserves the next `length` bytes and returns their start position. This may replace {@link buffer} and
+   * {@link view}, so callers must read those only after the call.
    */
-  #reserve(length: number): number {
+  reserve(length: number): number {
     if (this.position + length > this.#bytes.length) this.ensure(length);
     const at = this.position;
     this.position = at + length;
@@ -120,32 +148,32 @@ export class ByteWriter {
   }
 
   writeInt8(value: number): void {
-    const at = this.#reserve(1);
+    const at = this.reserve(1);
     this.#view.setInt8(at, value);
   }
 
   writeUint8(value: number): void {
-    const at = this.#reserve(1);
+    const at = this.reserve(1);
     this.#view.setUint8(at, value);
   }
 
   writeBool(value: boolean): void {
-    const at = this.#reserve(1);
+    const at = this.reserve(1);
     this.#view.setUint8(at, value ? 1 : 0);
   }
 
   writeInt16(value: number): void {
-    const at = this.#reserve(2);
+    const at = this.reserve(2);
     this.#view.setInt16(at, value);
   }
 
   writeUint16(value: number): void {
-    const at = this.#reserve(2);
+    const at = this.reserve(2);
     this.#view.setUint16(at, value);
   }
 
   writeInt32(value: number): void {
-    const at = this.#reserve(4);
+    const at = this.reserve(4);
     this.#view.setInt32(at, value);
   }
 
@@ -155,51 +183,37 @@ export class ByteWriter {
   }
 
   writeUint32(value: number): void {
-    const at = this.#reserve(4);
+    const at = this.reserve(4);
     this.#view.setUint32(at, value);
   }
 
-  /**
-   * Writes an integer as an int64, clamped to the int64 range. Clamping is needed for the largest int64, 2^63-1,
-   * because JavaScript rounds it up to 2^63.
-   */
+  /** See {@link setInt64}. */
   writeInt64(value: number): void {
-    if (!Number.isSafeInteger(value)) {
-      assert(Number.isInteger(value), () => `an int64 to write must be an integer, got ${value}`);
-      return this.#writeWideInt64(nearestLong(value));
-    }
-    const at = this.#reserve(8);
-    this.#view.setInt32(at, value === (value | 0) ? value >> 31 : Math.floor(value / TWO_POW_32));
-    this.#view.setUint32(at + 4, value >>> 0);
+    this.writeLong(value);
   }
 
   writeLong(value: Long): void {
-    if (typeof value === "number") this.writeInt64(value);
-    else this.#writeWideInt64(value);
-  }
-
-  #writeWideInt64(value: Long): void {
-    const at = this.#reserve(8);
-    this.#view.setBigInt64(at, BigInt(value));
+    const at = this.reserve(8);
+    setInt64(this.#view, at, value);
   }
 
   writeFloat64(value: number): void {
-    const at = this.#reserve(8);
+    const at = this.reserve(8);
     this.#view.setFloat64(at, value);
   }
 
   writeUuid(value: string): void {
-    const at = this.#reserve(16);
+    const at = this.reserve(16);
     writeUuid(value, this.#bytes, at);
   }
 
-  /** Copies `source` from `from` up to `to`. For a short range, a loop is cheaper than creating a view. */
+  /** Copies `source` from `from` up to `to`. */
   writeRange(source: DataView, from: number, to: number): void {
     const length = to - from;
     if (length < 4 || length > MAX_LOOP_BYTES) {
       return this.writeRaw(new Uint8Array(source.buffer, source.byteOffset + from, length));
     }
-    const shift = this.#reserve(length) - from;
+    const shift = this.reserve(length) - from;
     const view = this.#view;
     const last = to - 4;
     for (let at = from; at < last; at += 4) view.setInt32(at + shift, source.getInt32(at, true), true);
@@ -208,6 +222,11 @@ export class ByteWriter {
   }
 
   writeUvarint(value: number): void {
+    if (value < 128) this.writeUint8(value);
+    else this.#writeLongUvarint(value);
+  }
+
+  #writeLongUvarint(value: number): void {
     let rest = value;
     this.ensure(5);
     while (rest > 127) {
@@ -235,18 +254,19 @@ export class ByteWriter {
 
   /** Appends `bytes` as they are. */
   writeRaw(bytes: Uint8Array): void {
-    const at = this.#reserve(bytes.length);
+    const at = this.reserve(bytes.length);
     this.#bytes.set(bytes, at);
   }
 
   /** Appends raw bytes, or lets a source write its bytes directly into the buffer. */
   writeRawOrSource(value: Uint8Array | BytesSource): void {
     if (value instanceof Uint8Array) return this.writeRaw(value);
+    if (value.appendTo?.(this) === true) return;
     if (this.holding !== "nothing") {
       const bytes = value.hold?.(this.holding === "memory and files") ?? null;
       if (bytes !== null) return this.#keep(bytes);
     }
-    const at = this.#reserve(value.byteLength);
+    const at = this.reserve(value.byteLength);
     value.writeTo(this.#bytes.subarray(at, at + value.byteLength));
   }
 
@@ -259,12 +279,12 @@ export class ByteWriter {
    * Reserves the next `length` bytes and returns a view for the caller to fill. The view is valid until the next write.
    */
   claim(length: number): Uint8Array {
-    const at = this.#reserve(length);
+    const at = this.reserve(length);
     return this.#bytes.subarray(at, at + length);
   }
 
   writeString(text: string): void {
-    const at = this.#reserve(2);
+    const at = this.reserve(2);
     const length = this.#writeUtf8(text);
     if (length > MAX_STRING_BYTES) this.#refuse(text, length);
     this.#view.setInt16(at, length);
@@ -286,7 +306,7 @@ export class ByteWriter {
   writeCompactString(text: string): void {
     if (text.length <= 42) {
       // 42 UTF-16 code units need at most 126 bytes in UTF-8, so the length prefix fits into one byte.
-      const at = this.#reserve(1);
+      const at = this.reserve(1);
       const length = this.#writeUtf8(text); // may replace #bytes, so nothing may look at it before
       this.#bytes[at] = length + 1;
       return;
@@ -341,7 +361,7 @@ export class ByteWriter {
 
   /** Begins a section that is prefixed with its size as an unsigned varint. Pass the result to {@link endSized}. */
   beginSized(): number {
-    return this.#reserve(1);
+    return this.reserve(1);
   }
 
   /**

@@ -10,7 +10,7 @@ const utf8Encoder = new TextEncoder();
 const MAX_CACHED_BYTES = 64;
 /** Joining characters allocates a string for each one, so it beats the decoder only up to this length. */
 const MAX_JOINED_BYTES = 12;
-const RECENT_COUNT = 256;
+const RECENT_COUNT = 2048;
 /** A cache of recently decoded short strings. Every request repeats the same names, and creating strings is slow. */
 const recent: string[] = new Array(RECENT_COUNT).fill("");
 
@@ -37,11 +37,12 @@ export function decodeUncached(bytes: Uint8Array): string {
   return utf8Decoder.decode(bytes);
 }
 
-/** Whether the bytes, which must all be ASCII, are equal to `text`. */
-function equalsAscii(text: string, bytes: Uint8Array, from: number, to: number): boolean {
+/** Whether the bytes are ASCII and equal to `text`. */
+export function equalsAscii(text: string, bytes: Uint8Array, from: number, to: number): boolean {
   if (text.length !== to - from) return false;
   for (let index = 0; index < text.length; index++) {
-    if (text.charCodeAt(index) !== bytes[from + index]) return false;
+    const code = text.charCodeAt(index);
+    if (code !== bytes[from + index] || code > 127) return false;
   }
   return true;
 }

@@ -1,7 +1,6 @@
 /** Kafka's 128-bit ids: 16 bytes on the wire, base64url without padding in text. */
 
 import { DecodeError } from "../errors.ts";
-import { toHex } from "./hex.ts";
 import type { Uuid } from "../ids.ts";
 
 const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -70,7 +69,7 @@ function asVersion4(bytes: Uint8Array): Uint8Array {
 
 /** The 36-character form of a UUID's 16 bytes, as Java prints it. */
 export function javaUuid(bytes: Uint8Array): string {
-  return toHex(bytes).replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  return bytes.toHex().replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
 /** A random UUID in Java's 36-character form, as Kafka uses it in member ids. */
@@ -96,4 +95,11 @@ export function parseUuid(text: string): Uuid {
   const bytes = new Uint8Array(16);
   writeUuid(text, bytes);
   return uuidFromBytes(bytes);
+}
+
+/** Returns a UUID as 32 hexadecimal digits, for the name of a file on a file system that ignores case. */
+export function hexOfUuid(uuid: string): string {
+  const bytes = new Uint8Array(16);
+  writeUuid(uuid, bytes);
+  return bytes.toHex();
 }

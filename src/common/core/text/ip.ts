@@ -1,4 +1,7 @@
-/** Parses and formats IP addresses. */
+/**
+ * Parses and formats IP addresses, which decide the matches of ACLs. `node:net` returns no bytes, Bun's URL parser refuses
+ * `1:2:3:4::1.2.3.4` and accepts `::1:`, and ipaddr.js reads `010.0.0.1` as 8.0.0.1, where Java reads 10.0.0.1.
+ */
 
 /**
  * Parses an IP address into 4 or 16 bytes; returns null if the text is invalid. Dual-stack sockets report IPv4-mapped

@@ -3,6 +3,8 @@
  * run ({@link runSteps}).
  */
 
+import { isPending, type Pending } from "./later.ts";
+
 /** Long work with the result `R`. `yield` allows other work to run; `yield promise` waits for the promise. */
 export type Steps<R> = Generator<Promise<unknown> | void, R, unknown>;
 
@@ -17,15 +19,21 @@ const MOST_TOGETHER = 32;
  */
 const GROUP = 8;
 
+/** Stands for the prototype that all generators share, which has no constructor of its own. */
+function AnyGenerator(): void {}
+AnyGenerator.prototype = Object.getPrototypeOf(finishNothing).prototype;
+
+function* finishNothing(): PlainSteps<void> {}
+
 /** Returns whether `work` is a generator of steps, as opposed to a finished result. */
 export function isSteps<R>(work: R | Steps<R>): work is Steps<R> {
-  return typeof work === "object" && work !== null && "next" in work && Symbol.iterator in work;
+  return work instanceof AnyGenerator;
 }
 
-/** Returns the final value of `work`, which may be a generator of steps, a promise or a plain value. */
-export function* outcomeOf<R>(work: R | Promise<R> | Steps<R | Promise<R>>): Steps<R> {
+/** Returns the final value of `work`, which may be a generator of steps, a pending result or a plain value. */
+export function* outcomeOf<R>(work: R | Pending<R> | Steps<R | Pending<R>>): Steps<R> {
   const outcome = isSteps(work) ? yield* work : work;
-  return outcome instanceof Promise ? yield* waitFor(outcome) : outcome;
+  return isPending(outcome) ? yield* waitFor(outcome) : outcome;
 }
 
 /**
@@ -47,10 +55,10 @@ export function finish<R>(steps: PlainSteps<R>): R {
   return step.value;
 }
 
-/** Waits for a promise; throws if it rejects. */
-export function* waitFor<T>(promise: Promise<T>): Steps<T> {
+/** Waits for a result; throws if it fails. */
+export function* waitFor<T>(pending: Pending<T>): Steps<T> {
   let settled: readonly [T];
-  yield promise.then((value) => void (settled = [value]));
+  yield pending.then((value) => void (settled = [value]));
   return settled![0];
 }
 

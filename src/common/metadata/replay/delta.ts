@@ -7,16 +7,38 @@
  */
 
 import { assert, unreachable } from "../../core/assert.ts";
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
+import { getOrCreate } from "../../core/collections/maps.ts";
 import { DecodeError } from "../../core/errors.ts";
-import { type LeaderEpoch, type NodeId, nodeId, type Offset } from "../../core/ids.ts";
-import { applyBrokerChange, brokerFromRecord, controllerFromRecord } from "./apply_brokers.ts";
-import { ConfigsDelta } from "./apply_configs.ts";
-import { TopicsDelta } from "./apply_topics.ts";
-import type { MetadataChange } from "../change.ts";
-import { SUPPORTED_FEATURES } from "../features.ts";
-import { type BrokerImage, type ControllerImage, type MetadataImage, quotaKey, scramKey } from "../image.ts";
+import { type LeaderEpoch, type NodeId, nodeId, type Offset, type Uuid } from "../../core/ids.ts";
+import type { MetadataChange, TopicChange } from "../change.ts";
+import { type FeatureRange, SUPPORTED_FEATURES } from "../features.ts";
+import {
+  type BrokerImage,
+  type ConfigResource,
+  type ConfigResourceKey,
+  configResourceKey,
+  ConfigResourceType,
+  type ControllerImage,
+  type LeaderRecoveryState,
+  type MetadataImage,
+  parseConfigResourceKey,
+  type PartitionImage,
+  quotaKey,
+  scramKey,
+  type TopicImage,
+  type TopicsImage,
+} from "../image.ts";
 import type { MetadataRecord, RecordOf } from "../record_codec.ts";
-import type { ClientQuotaRecord } from "../records.ts";
+import type {
+  ClientQuotaRecord,
+  ConfigRecord,
+  PartitionChangeRecord,
+  PartitionRecord,
+  RegisterBrokerRecord,
+  RegisterControllerRecord,
+  TopicRecord,
+} from "../records.ts";
 
 /** A record about the registration of a broker. */
 type BrokerRecord = RecordOf<
@@ -28,7 +50,7 @@ type BrokerRecord = RecordOf<
 >;
 
 /** Where a record is in the log. */
-export interface RecordPosition {
+interface RecordPosition {
   readonly offset: Offset;
   readonly epoch: LeaderEpoch;
   readonly timestampMs: number;
@@ -213,4 +235,301 @@ export class MetadataDelta {
 
 function sortedById<V>(map: Map<NodeId, V>): ReadonlyMap<NodeId, V> {
   return new Map([...map].sort((a, b) => a[0] - b[0]));
+}
+
+// Applies records about topics and partitions, for `MetadataDelta`. Changes are collected in copies of the affected
+// topics, so the base image stays unchanged. A record that contradicts the image throws.
+
+/** The value of `leader` in a PartitionChangeRecord that means "the leader is unchanged". */
+const NO_LEADER_CHANGE = -2;
+
+/** A topic whose partitions may be changed in place. */
+interface TopicDraft {
+  readonly id: Uuid;
+  readonly name: string;
+  readonly before: TopicImage | null;
+  readonly partitions: PartitionImage[];
+  readonly changed: Set<number>;
+  removed: boolean;
+}
+
+class TopicsDelta {
+  readonly #base: TopicsImage;
+  readonly #drafts = new Map<Uuid, TopicDraft>();
+  /** The ids of the topics that this delta has created, by name. They are not in the base image yet. */
+  readonly #created = new Map<string, Uuid>();
+
+  constructor(base: TopicsImage) {
+    this.#base = base;
+  }
+
+  createTopic(record: TopicRecord): void {
+    const { topicId: id, name } = record;
+    const other = this.#base.byName.get(name);
+    assert(!this.#created.has(name), `topic ${name} is created twice`);
+    assert(other === undefined || this.#drafts.get(other.id)?.removed, `topic ${name} is created but exists`);
+    this.#created.set(name, id);
+    this.#drafts.set(id, { id, name, before: null, partitions: [], changed: new Set(), removed: false });
+  }
+
+  setPartition(record: PartitionRecord): void {
+    const topic = this.#draft(record.topicId);
+    const index = record.partitionId;
+    assert(
+      index >= 0 && index <= topic.partitions.length,
+      `partition ${index} of topic ${topic.name} leaves a gap: it has ${topic.partitions.length}`,
+    );
+    topic.partitions[index] = partitionFromRecord(record);
+    topic.changed.add(index);
+  }
+
+  changePartition(record: PartitionChangeRecord): void {
+    const topic = this.#draft(record.topicId);
+    const partition = topic.partitions[record.partitionId];
+    assert(
+      partition !== undefined,
+      `partition ${record.partitionId} of topic ${topic.name} changes but is not there`,
+    );
+    const changed = changePartition(partition, record);
+    assert(changed.partitionEpoch > partition.partitionEpoch, "a change raises the partition epoch");
+    assert(
+      changed.leader === partition.leader || changed.leaderEpoch > partition.leaderEpoch,
+      "a new leader has a higher leader epoch",
+    );
+    topic.partitions[record.partitionId] = changed;
+    topic.changed.add(record.partitionId);
+  }
+
+  /** Removes a topic and returns its name. */
+  removeTopic(id: Uuid): string {
+    const topic = this.#draft(id);
+    topic.removed = true;
+    this.#created.delete(topic.name);
+    return topic.name;
+  }
+
+  /**
+   * Clears the eligible leader replicas of the topic `name`, or of all topics if `name` is "". This is needed when
+   * `min.insync.replicas` changes (KIP-966).
+   */
+  clearElr(name: string): void {
+    if (name === "") {
+      const ids = new Set([...this.#base.byId.keys(), ...this.#created.values()]);
+      for (const id of ids) if (this.#drafts.get(id)?.removed !== true) clearElrOf(this.#draft(id));
+      return;
+    }
+    const id = this.#created.get(name) ?? this.#base.byName.get(name)?.id;
+    assert(id !== undefined, `ClearElrRecord names topic ${name}, which does not exist`);
+    clearElrOf(this.#draft(id));
+  }
+
+  apply(): { readonly image: TopicsImage; readonly changes: ReadonlyMap<Uuid, TopicChange> } {
+    const changes = new Map<Uuid, TopicChange>();
+    // Returns the base object itself if no topic changed, which is the usual case. Images can then be compared by
+    // identity.
+    if (this.#drafts.size === 0) return { image: this.#base, changes };
+    const byName = this.#base.byName.edit();
+    const byId = this.#base.byId.edit();
+    // Applies removals first, because a new topic may have the name of a removed one.
+    for (const { id, name, before, removed } of this.#drafts.values()) {
+      if (!removed || before === null) continue;
+      byName.delete(name);
+      byId.delete(id);
+      changes.set(id, { id, name, before, after: null, partitions: [...before.partitions.keys()] });
+    }
+    for (const { id, name, before, partitions, changed, removed } of this.#drafts.values()) {
+      if (removed || (before !== null && changed.size === 0)) continue;
+      const after: TopicImage = { id, name, partitions };
+      byName.set(name, after);
+      byId.set(id, after);
+      changes.set(id, { id, name, before, after, partitions: [...changed].sort((a, b) => a - b) });
+    }
+    return { image: { byName: byName.build(), byId: byId.build() }, changes };
+  }
+
+  #draft(id: Uuid): TopicDraft {
+    let draft = this.#drafts.get(id);
+    if (draft === undefined) {
+      const before = this.#base.byId.get(id);
+      assert(before !== undefined, `a record names topic ${id}, which does not exist`);
+      const partitions = before.partitions.slice();
+      draft = { id, name: before.name, before, partitions, changed: new Set(), removed: false };
+      this.#drafts.set(id, draft);
+    }
+    assert(!draft.removed, `a record names topic ${id}, which was removed`);
+    return draft;
+  }
+}
+
+function partitionFromRecord(record: PartitionRecord): PartitionImage {
+  const replicas = record.replicas as NodeId[];
+  return {
+    replicas,
+    directories: directoriesOf(record.directories, replicas.length),
+    isr: record.isr as NodeId[],
+    removingReplicas: record.removingReplicas as NodeId[],
+    addingReplicas: record.addingReplicas as NodeId[],
+    elr: (record.eligibleLeaderReplicas ?? []) as NodeId[],
+    lastKnownElr: (record.lastKnownElr ?? []) as NodeId[],
+    leader: record.leader as NodeId,
+    leaderRecoveryState: record.leaderRecoveryState as LeaderRecoveryState,
+    leaderEpoch: record.leaderEpoch as LeaderEpoch,
+    partitionEpoch: record.partitionEpoch,
+    ...record.logStart !== null && { logStart: record.logStart },
+    ...record.resetOffset > 0 && { resetOffset: record.resetOffset },
+  };
+}
+
+/**
+ * Applies a change record to a partition. A null field keeps its old value. If the record sets a leader, a new leader
+ * epoch starts, even if the leader is the same.
+ */
+export function changePartition(before: PartitionImage, record: PartitionChangeRecord): PartitionImage {
+  const replicas = (record.replicas ?? before.replicas) as readonly NodeId[];
+  const keepsLeader = record.leader === NO_LEADER_CHANGE;
+  const logStart = record.logStart ?? before.logStart;
+  const resetOffset = record.resetOffset || before.resetOffset;
+  return {
+    replicas,
+    directories: record.directories !== null && record.directories.length > 0
+      ? directoriesOf(record.directories, replicas.length)
+      : directoriesOf(before.directories, replicas.length),
+    isr: (record.isr ?? before.isr) as readonly NodeId[],
+    removingReplicas: (record.removingReplicas ?? before.removingReplicas) as readonly NodeId[],
+    addingReplicas: (record.addingReplicas ?? before.addingReplicas) as readonly NodeId[],
+    elr: (record.eligibleLeaderReplicas ?? before.elr) as readonly NodeId[],
+    lastKnownElr: (record.lastKnownElr ?? before.lastKnownElr) as readonly NodeId[],
+    leader: keepsLeader ? before.leader : record.leader as NodeId,
+    leaderRecoveryState: record.leaderRecoveryState === -1
+      ? before.leaderRecoveryState
+      : record.leaderRecoveryState as LeaderRecoveryState,
+    leaderEpoch: keepsLeader ? before.leaderEpoch : before.leaderEpoch + 1 as LeaderEpoch,
+    partitionEpoch: before.partitionEpoch + 1,
+    ...logStart !== undefined && { logStart },
+    ...resetOffset !== undefined && { resetOffset },
+  };
+}
+
+/** Returns one directory id per replica. Missing ids are filled with the zero id, which means "migrating". */
+function directoriesOf(directories: readonly Uuid[], replicas: number): readonly Uuid[] {
+  if (directories.length === replicas) return directories;
+  return Array.from({ length: replicas }, (_, index) => directories[index] ?? ZERO_UUID);
+}
+
+function clearElrOf(topic: TopicDraft): void {
+  topic.partitions.forEach((partition, index) => {
+    if (partition.elr.length === 0 && partition.lastKnownElr.length === 0) return;
+    topic.partitions[index] = {
+      ...partition,
+      elr: [],
+      lastKnownElr: [],
+      partitionEpoch: partition.partitionEpoch + 1,
+    };
+    topic.changed.add(index);
+  });
+}
+
+// Applies records about the registrations of brokers and controllers (KIP-631, KIP-858, KIP-919, KIP-1066).
+
+/** A metadata record that changes an existing broker registration. */
+type BrokerChange = RecordOf<"BrokerRegistrationChangeRecord" | "FenceBrokerRecord" | "UnfenceBrokerRecord">;
+
+function brokerFromRecord(record: RegisterBrokerRecord): BrokerImage {
+  return {
+    id: record.brokerId as NodeId,
+    epoch: record.brokerEpoch,
+    incarnationId: record.incarnationId,
+    endpoints: record.endPoints,
+    features: supportedFeatures(record.features),
+    rack: record.rack,
+    fenced: record.fenced,
+    inControlledShutdown: record.inControlledShutdown,
+    logDirs: [...record.logDirs].sort(),
+    cordonedLogDirs: record.cordonedLogDirs ?? [],
+    fullLogDirs: record.fullLogDirs,
+    inheritedEpoch: record.inheritedEpoch,
+    machine: record.machine,
+  };
+}
+
+function controllerFromRecord(record: RegisterControllerRecord): ControllerImage {
+  return {
+    id: record.controllerId as NodeId,
+    incarnationId: record.incarnationId,
+    endpoints: record.endPoints,
+    features: supportedFeatures(record.features),
+  };
+}
+
+function supportedFeatures(
+  features: RegisterBrokerRecord["features"],
+): ReadonlyMap<string, FeatureRange> {
+  return new Map(
+    features.map((one) => [one.name, { min: one.minSupportedVersion, max: one.maxSupportedVersion }]),
+  );
+}
+
+/**
+ * Returns the broker's registration with `change` applied. In the flags of a change record, 1 means true, -1 false, and
+ * 0 unchanged.
+ */
+function applyBrokerChange(broker: BrokerImage, change: BrokerChange): BrokerImage {
+  switch (change.type) {
+    case "FenceBrokerRecord":
+      return { ...broker, fenced: true };
+    case "UnfenceBrokerRecord":
+      return { ...broker, fenced: false, inheritedEpoch: -1 };
+    case "BrokerRegistrationChangeRecord": {
+      const { fenced, inControlledShutdown, logDirs, cordonedLogDirs, fullLogDirs } = change.data;
+      return {
+        ...broker,
+        fenced: fenced === 0 ? broker.fenced : fenced === 1,
+        inControlledShutdown: inControlledShutdown === 0
+          ? broker.inControlledShutdown
+          : inControlledShutdown === 1,
+        logDirs: logDirs.length === 0 ? broker.logDirs : [...logDirs].sort(),
+        cordonedLogDirs: cordonedLogDirs ?? broker.cordonedLogDirs,
+        fullLogDirs: fullLogDirs ?? broker.fullLogDirs,
+        inheritedEpoch: fenced === -1 ? -1 : broker.inheritedEpoch,
+      };
+    }
+  }
+}
+
+/** Applies ConfigRecords to the metadata. Each record sets or removes one config of one resource. */
+class ConfigsDelta {
+  readonly #base: MetadataImage["configs"];
+  readonly #changed = new Map<ConfigResourceKey, Map<string, string>>();
+
+  constructor(base: MetadataImage["configs"]) {
+    this.#base = base;
+  }
+
+  /** Applies one ConfigRecord. A null value removes the setting, so that the default applies again. */
+  set(record: ConfigRecord): void {
+    const settings = this.#settings(configResourceKey(record.resourceType, record.resourceName));
+    if (record.value === null) settings.delete(record.name);
+    else settings.set(record.name, record.value);
+  }
+
+  /** Removes the settings of a deleted topic. */
+  removeTopic(name: string): void {
+    const key = configResourceKey(ConfigResourceType.TOPIC, name);
+    if (this.#base.has(key) || this.#changed.has(key)) this.#settings(key).clear();
+  }
+
+  apply(): { readonly image: MetadataImage["configs"]; readonly changes: readonly ConfigResource[] } {
+    if (this.#changed.size === 0) return { image: this.#base, changes: [] };
+    const editor = this.#base.edit();
+    for (const [key, settings] of this.#changed) {
+      if (settings.size === 0) editor.delete(key);
+      else editor.set(key, settings);
+    }
+    return { image: editor.build(), changes: [...this.#changed.keys()].map(parseConfigResourceKey) };
+  }
+
+  /** Returns the mutable settings of a resource. They are copied from the base image on first use. */
+  #settings(key: ConfigResourceKey): Map<string, string> {
+    return getOrCreate(this.#changed, key, () => new Map(this.#base.get(key)));
+  }
 }

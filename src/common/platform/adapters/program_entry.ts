@@ -16,7 +16,7 @@ export function programEntry(): string | null {
   if (/\/dist\/package\/sluice\/[^/]+$/.test(import.meta.url)) {
     return fileURLToPath(new URL("command.js", import.meta.url));
   }
-  const [, root] = /^(.*)\/src\/platform\/adapters\/\w+\.ts$/.exec(import.meta.url) ?? [];
+  const [, root] = /^(.*)\/src\/common\/platform\/adapters\/\w+\.ts$/.exec(import.meta.url) ?? [];
   return root === undefined
     ? null
     : root.startsWith("file:")

@@ -16,7 +16,7 @@ import process from "node:process";
 import type { DatabaseSync } from "node:sqlite";
 import zlib from "node:zlib";
 import { messageOf } from "../../core/errors.ts";
-import { type Database, DatabaseError, type OpenDatabase, type Table } from "../database.ts";
+import { type Database, DatabaseError, type Table } from "../database.ts";
 
 const PAGE_CACHE_KIB = 2_048;
 /**
@@ -27,17 +27,10 @@ const CHECKPOINT_BYTES = 16_777_216;
 const READ_BYTES = 1_048_576;
 const CHECKSUM_BYTES = 4;
 
-/** Returns the function that opens a database, or null if the runtime has no SQLite. */
-export function sqliteDatabases(): Promise<OpenDatabase | null> {
-  // An import would make bundlers and older runtimes try to resolve it.
-  const sqlite = process.getBuiltinModule("node:sqlite") as typeof import("node:sqlite") | undefined;
-  return Promise.resolve(
-    sqlite === undefined ? null : async (directory) => {
-      const database = new SqliteDatabase(directory);
-      await database.open(sqlite.DatabaseSync);
-      return database;
-    },
-  );
+export async function openSqliteDatabase(directory: string): Promise<Database> {
+  const database = new SqliteDatabase(directory);
+  await database.open();
+  return database;
 }
 
 async function checksumOf(path: string): Promise<number> {
@@ -70,7 +63,9 @@ class SqliteDatabase implements Database {
     this.#path = join(directory, "state.sqlite");
   }
 
-  async open(Sqlite: typeof DatabaseSync): Promise<void> {
+  async open(): Promise<void> {
+    // An import would make users' bundlers try to resolve it.
+    const { DatabaseSync: Sqlite } = process.getBuiltinModule("node:sqlite") as typeof import("node:sqlite");
     try {
       mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
       const isNew = sizeOf(this.#path) === 0;

@@ -105,7 +105,7 @@ let updateLong: Update = (start, bytes, from, to) => {
 };
 
 function wasmBytes(): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(atob(WASM_BASE64), (char) => char.charCodeAt(0));
+  return Uint8Array.fromBase64(WASM_BASE64);
 }
 
 /** CRC32C in hexadecimal, as a `ByteFunction` for another thread. Null if the engine cannot run the module. */

@@ -1,12 +1,11 @@
 /** One pair of functions, compress and decompress, for all compression types of record batches (KIP-110 for zstd). */
 
 import { assert } from "../../core/assert.ts";
-import { bomb, DecompressError } from "./errors.ts";
+import { bomb, DecompressError, Output } from "./output.ts";
 import { lz4Compress, lz4Decompress, lz4Framing, lz4Steps } from "./lz/lz4_frame.ts";
 import { snappyCompress, snappyDecompress, snappyFraming, snappySteps } from "./lz/snappy.ts";
 import { zstdCompress, zstdDecompress, zstdFraming } from "./zstd.ts";
 import { gzipCompress, gzipDecompress, gzipFraming } from "./gzip.ts";
-import { Output } from "./output.ts";
 import { finish } from "../../core/work/steps.ts";
 
 export { DecompressError };

@@ -3,7 +3,7 @@
  * frames are skippable.
  */
 
-import { corrupt } from "./errors.ts";
+import { corrupt } from "./output.ts";
 import { uint32At } from "./little_endian.ts";
 
 /**

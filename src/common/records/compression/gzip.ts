@@ -2,7 +2,6 @@
 
 import { Buffer } from "node:buffer";
 import type { Loop } from "../../core/work/runner.ts";
-import { zlib } from "./lazy_zlib.ts";
 import {
   asUint8Array,
   chunkSizeFor,
@@ -10,6 +9,7 @@ import {
   IN_PIECES,
   runZlib,
   sendThrough,
+  zlib,
 } from "./node_zlib.ts";
 import type { Output } from "./output.ts";
 import type { Framing } from "./frames.ts";

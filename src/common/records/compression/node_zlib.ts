@@ -6,10 +6,9 @@
 import type { Transform } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { messageOf } from "../../core/errors.ts";
+import { lazily } from "../../core/work/lazily.ts";
 import type { Loop } from "../../core/work/runner.ts";
-import { bomb, corrupt, DecompressError } from "./errors.ts";
-import type { Output } from "./output.ts";
-import { zlib } from "./lazy_zlib.ts";
+import { bomb, corrupt, DecompressError, type Output } from "./output.ts";
 
 /**
  * The size of a stream's input and output chunks. Chunks are kept small, because the first access to a much larger
@@ -92,3 +91,8 @@ async function* piecesOf(bytes: Uint8Array, timers: Loop["timers"]): AsyncGenera
     await timers.yield();
   }
 }
+
+import process from "node:process";
+
+/** Loads node:zlib at its first use. On Bun it touches 3 MiB, and most commands and many brokers compress nothing. */
+export const zlib = lazily(() => process.getBuiltinModule("node:zlib"));

@@ -1,6 +1,9 @@
-/** A growable output buffer with a size limit. */
+/**
+ * The output of a decompression: a growable buffer with a size limit, and the errors for a payload that is too large or
+ * malformed.
+ */
 
-import { bomb } from "./errors.ts";
+import { DecodeError } from "../../core/errors.ts";
 
 /** Collects decompressed bytes; throws DecompressError ("bomb") rather than allocate beyond its limit. */
 export class Output {
@@ -50,4 +53,29 @@ export class Output {
     const view = this.buffer.subarray(0, this.length);
     return this.length * 2 < this.buffer.length ? view.slice() : view;
   }
+}
+
+/** The payload does not match its compression type, or its output exceeds the caller's limit. */
+export class DecompressError extends DecodeError {
+  override readonly name: string = "DecompressError";
+  /** "bomb": more output than allowed; "corrupt": malformed. */
+  readonly reason: "bomb" | "corrupt";
+
+  constructor(reason: "bomb" | "corrupt", message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+/** Creates the error for a payload whose decompressed size would exceed `maxOutputBytes`. */
+export function bomb(codec: string, maxOutputBytes: number): DecompressError {
+  return new DecompressError(
+    "bomb",
+    `decompress ${codec}: the output exceeds the limit of ${maxOutputBytes} bytes`,
+  );
+}
+
+/** Creates the error for a malformed compressed payload. */
+export function corrupt(codec: string, what: string): DecompressError {
+  return new DecompressError("corrupt", `decompress ${codec}: ${what}`);
 }

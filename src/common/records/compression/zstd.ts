@@ -7,13 +7,10 @@
  */
 
 import type { ZstdOptions } from "node:zlib";
-import { messageOf } from "../../core/errors.ts";
 import type { Loop } from "../../core/work/runner.ts";
-import { bomb, corrupt, DecompressError } from "./errors.ts";
+import { bomb, corrupt, Output } from "./output.ts";
 import { findFrame, type Framing, need } from "./frames.ts";
 import { uint32At, uint64At } from "./little_endian.ts";
-import { Output } from "./output.ts";
-import { zlib } from "./lazy_zlib.ts";
 import {
   asUint8Array,
   chunkSizeFor,
@@ -21,6 +18,7 @@ import {
   IN_PIECES,
   runZlib,
   sendThrough,
+  zlib,
 } from "./node_zlib.ts";
 
 const MAGIC = 0xfd2fb528;
@@ -29,30 +27,6 @@ const RESERVED_BLOCK = 3;
 const MAX_BLOCK_BYTES = 131_072;
 /** The window descriptor for 128 MiB. */
 const MAX_PORTABLE_WINDOW = 17 << 3;
-
-/** Node has zstd from 22.15 on; Deno and Bun have it. */
-const hasZstd = () => typeof zlib().zstdDecompressSync === "function";
-
-/**
- * A fallback zstd implementation, which the package includes for Node versions without zstd. It processes a whole frame
- * in one call, so a large frame blocks the event loop until it is done.
- */
-interface SpareZstd {
-  compress(bytes: Uint8Array, level: number): Uint8Array<ArrayBuffer>;
-  /** Decompresses one frame. Returns null if the output exceeds `capacity` bytes. Throws for a corrupt frame. */
-  decompress(frame: Uint8Array, capacity: number): Uint8Array<ArrayBuffer> | null;
-}
-
-const spareKey = Symbol.for("sluice.spareZstd");
-
-function spareZstd(): SpareZstd {
-  const { [spareKey]: spare } = globalThis as { readonly [spareKey]?: SpareZstd };
-  if (spare !== undefined) return spare;
-  throw new DecompressError(
-    "unsupported",
-    "zstd: not supported by this runtime's node:zlib; use Deno, Bun or Node 22.15+",
-  );
-}
 
 interface Frame {
   readonly bytes: Uint8Array;
@@ -135,7 +109,7 @@ export function zstdDecompress(bytes: Uint8Array, maxOutputBytes: number): Uint8
     // Fast path: the input is nearly always a single frame, whose output can be returned without a copy.
     if (frame.bytes.length === bytes.length) return content;
     output ??= new Output("zstd", maxOutputBytes);
-    appendAll(output, content);
+    output.append(content, 0, content.length);
   }
   return output?.bytes() ?? new Uint8Array(0);
 }
@@ -146,7 +120,6 @@ export async function zstdDecompressInSlices(
   output: Output,
   loop: Loop,
 ): Promise<void> {
-  if (!hasZstd()) return appendAll(output, zstdDecompress(bytes, output.room));
   for (const { bytes: frame, contentBytes } of framesOf(bytes)) {
     if (contentBytes !== null && contentBytes > output.room) throw bomb("zstd", output.maxBytes);
     const startedAt = output.length;
@@ -169,38 +142,14 @@ function* framesOf(bytes: Uint8Array): Generator<Frame> {
   } while (at < bytes.length);
 }
 
-function decompressWithFallback(
-  { bytes, contentBytes, blockCount }: Frame,
-  room: number,
-): Uint8Array<ArrayBuffer> {
-  const spare = spareZstd();
-  const capacity = Math.min(room, contentBytes ?? Infinity, blockCount * MAX_BLOCK_BYTES);
-  let content: Uint8Array<ArrayBuffer> | null;
-  try {
-    content = spare.decompress(bytes, capacity);
-  } catch (error) {
-    throw corrupt("zstd", messageOf(error));
-  }
-  if (content !== null) return content;
-  throw capacity === room
-    ? bomb("zstd", room)
-    : corrupt("zstd", `the output exceeds the ${capacity} bytes that the frame declares`);
-}
-
-function appendAll(output: Output, bytes: Uint8Array): void {
-  output.append(bytes, 0, bytes.length);
-}
-
 function decompressFrame(frame: Frame, room: number): Uint8Array<ArrayBuffer> {
   const { bytes, contentBytes } = frame;
   const chunkSize = chunkSizeFor(contentBytes ?? Math.max(16_384, (frame.blockCount - 2) * MAX_BLOCK_BYTES));
-  const content = hasZstd()
-    ? runZlib(
-      "zstd",
-      room,
-      (maxOutputLength) => zlib().zstdDecompressSync(bytes, { maxOutputLength, chunkSize }),
-    )
-    : decompressWithFallback(frame, room);
+  const content = runZlib(
+    "zstd",
+    room,
+    (maxOutputLength) => zlib().zstdDecompressSync(bytes, { maxOutputLength, chunkSize }),
+  );
   checkContent(contentBytes, content.length);
   return content;
 }
@@ -212,7 +161,6 @@ function checkContent(declaredBytes: number | null, bytes: number): void {
 
 /** Compresses `bytes` with Zstandard. `level` is -131072 to 22. */
 export function zstdCompress(bytes: Uint8Array, level: number): Uint8Array<ArrayBuffer> {
-  if (!hasZstd()) return spareZstd().compress(bytes, level);
   return asUint8Array(zlib().zstdCompressSync(bytes, optionsFor(bytes, level)));
 }
 
@@ -222,7 +170,6 @@ export async function zstdCompressInSlices(
   level: number,
   to: { readonly output: Output; readonly loop: Loop },
 ): Promise<void> {
-  if (!hasZstd()) return appendAll(to.output, zstdCompress(bytes, level));
   await sendThrough(zlib().createZstdCompress(optionsFor(bytes, level)), bytes, to);
 }
 
@@ -232,7 +179,7 @@ export async function zstdCompressInSlices(
 function optionsFor(
   bytes: Uint8Array,
   level: number,
-): ZstdOptions & { readonly pledgedSrcSize: number } {
+): ZstdOptions {
   const { ZSTD_c_compressionLevel, ZSTD_c_targetLength } = zlib().constants;
   // node:zlib takes the value -1 for "not set". The negative levels differ only in their target length.
   const params = level === -1

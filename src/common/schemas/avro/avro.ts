@@ -1,18 +1,19 @@
 /** Implements the `Schema` interface of src/common/schemas/schema.ts for Avro. */
 
+import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { reachable } from "../../core/collections/reachable.ts";
-import { type Schema, totalLength } from "../schema.ts";
-import { cellTypesOf } from "./cell_types.ts";
+import { isFields, parseExact } from "../../core/text/exact_json.ts";
+import type { CellType, CellTypes } from "../cell_types.ts";
+import { parsedJson, type Schema, totalLength } from "../schema.ts";
+import { editObject, type EditTags } from "../tags.ts";
 import { findIncompatibilities } from "./compatibility.ts";
 import { maxCheapBytes } from "./data/cost.ts";
-import { decoderOf } from "./data/decode.ts";
-import { encode, encodeValue } from "./data/encode.ts";
-import { readableBytes } from "./data/logical.ts";
+import { encodeValue } from "./data/encode.ts";
+import { printerOf, readerOf, readTyped, TypedReader } from "./data/typed.ts";
+import { readableBytes, readableNumber } from "./data/logical.ts";
 import { resolve } from "./data/resolve.ts";
-import { readTyped, TypedReader } from "./data/typed.ts";
 import { Parser } from "./parse.ts";
-import { printNormalized, printType } from "./print.ts";
-import { editTags } from "./tags.ts";
+import { printJson, printNormalized, printType } from "./print.ts";
 import { type AvroType, isNamed, nameOf, partsOf } from "./types.ts";
 
 /** The longest text that is cheap to parse. */
@@ -42,12 +43,12 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     withTags: (edit) => editTags(canonical, edit),
     isSameInFull: (other) => printNormalized(root, []) === printNormalized(other.model, []),
     incompatibilitiesWith: (writer) => findIncompatibilities(root, writer.model),
-    writeJson: decoderOf(root),
-    encode: (json, onRounding) => encode(root, json, onRounding),
+    writeJson: (data, output) => printerOf(root)(new TypedReader(data, output).whole(readerOf(root)), output),
+    encode: (json, onRounding) => encodeValue(root, parsedJson(json), "json", onRounding),
     encodeMixed: (value, onRounding) => encodeValue(root, value, "mixed", onRounding),
     readTyped: (data) => readTyped(root, data),
     typedEncoderOf: () => (value, onRounding) => encodeValue(root, value, "typed", onRounding),
-    converterFrom: (writer) => (data) => resolve(root, writer.model, new TypedReader(data)),
+    converterFrom: (writer) => (data) => resolve(root, writer.model, new TypedReader(new ByteReader(data))),
     get maxCheapBytes() {
       return totalLength(text, references) > MAX_CHEAP_LENGTH ? -1 : maxCheapBytes(root);
     },
@@ -57,4 +58,53 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
       return hasBytes ? "Avro's bytes are read as text with one character for each byte" : null;
     },
   };
+}
+
+function cellTypesOf(root: AvroType): CellTypes {
+  const fields = root.kind === "record" ? root.fields : [];
+  return { whole: cellTypeOf(root), fields: fields.map(({ name, type }) => [name, cellTypeOf(type)]) };
+}
+
+function cellTypeOf(type: AvroType): CellType {
+  const branches = type.kind === "union" ? type.branches : [type];
+  const isNullable = branches.some(({ kind }) => kind === "null");
+  return {
+    isText: branches.some(({ kind }) => ["string", "bytes", "fixed", "enum"].includes(kind)),
+    empty: branches.some(mayBeEmpty) ? "text" : isNullable ? "null" : "missing",
+    time: branches.map(timeKindOf).find((kind) => kind !== undefined),
+  };
+}
+
+function timeKindOf(type: AvroType): CellType["time"] {
+  if ((type.kind !== "int" && type.kind !== "long") || readableNumber(type) === null) return undefined;
+  return `${type.attributes.get("logicalType")}`.includes("timestamp") ? "timestamp" : "dateOrTime";
+}
+
+function mayBeEmpty(type: AvroType): boolean {
+  if (type.kind === "string") return type.attributes.get("logicalType") !== "uuid";
+  return type.kind === "bytes" && readableBytes(type) === null;
+}
+
+/** Calls `edit` for each record and field of a schema, and returns the resulting canonical text. */
+function editTags(canonical: string, edit: EditTags): string {
+  const schema = parseExact(canonical);
+  visit(schema, "", edit);
+  return printJson(schema);
+}
+
+/** Calls `edit` for each record and field within `type`. `outer` is the namespace of the enclosing record. */
+function visit(type: unknown, outer: string, edit: EditTags): void {
+  if (Array.isArray(type)) { for (const one of type) visit(one, outer, edit); }
+  if (!isFields(type)) return;
+  if (type["type"] !== "record" && type["type"] !== "error") {
+    for (const part of ["type", "items", "values"]) visit(type[part], outer, edit);
+    return;
+  }
+  const namespace = String(type["namespace"] ?? outer);
+  const path = namespace === "" ? String(type["name"]) : `${namespace}.${type["name"]}`;
+  editObject(type, [{ path, type: "sr_record" }], edit);
+  for (const field of type["fields"] as readonly Readonly<Record<string, unknown>>[]) {
+    editObject(field, [{ path: `${path}.${field["name"]}`, type: "sr_field" }], edit);
+    visit(field["type"], namespace, edit);
+  }
 }

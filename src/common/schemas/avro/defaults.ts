@@ -1,6 +1,7 @@
 /** Validates the default values of fields. A default is JSON, in which a union value does not name its branch. */
 
 import { isFields, longOf, plainNumber, WrittenNumber } from "../../core/text/exact_json.ts";
+import { isNotFinite } from "../floats.ts";
 import { Pairs } from "../pairs.ts";
 import type { AvroType, RecordType } from "./types.ts";
 
@@ -46,9 +47,4 @@ function hasValidFields({ fields }: RecordType, value: Readonly<Record<string, u
       ? isValidDefault(field.type, value[field.name])
       : field.default !== undefined
   );
-}
-
-/** Whether a value is one of the strings for non-finite numbers, which JSON cannot represent. */
-export function isNotFinite(value: unknown): boolean {
-  return value === "NaN" || value === "Infinity" || value === "-Infinity";
 }

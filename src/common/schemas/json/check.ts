@@ -4,12 +4,12 @@
  * handles `unevaluatedItems` incorrectly.
  */
 
-import { format as formats, type OutputUnit, type Schema, validate } from "@cfworker/json-schema";
+import { type OutputUnit, type Schema, Validator } from "@cfworker/json-schema";
 
 import { messageOf } from "../../core/errors.ts";
 import { SchemaError } from "../schema.ts";
 import { KEYWORDS } from "./keywords.ts";
-import { finderOf, unicodeSource } from "./pattern.ts";
+import { finderOf } from "./pattern.ts";
 import { pointerSteps, quoted } from "./text.ts";
 import type { Definitions, Fields, Subschema } from "./unify.ts";
 
@@ -19,13 +19,22 @@ export type Check = (value: unknown) => string | null;
 /** The values of `format` that are validated. Any other format is treated as user-defined and ignored. */
 const FORMATS = /^(?:date|time|date-time|email|hostname|ipv4|ipv6|uri|uuid|regex)$/;
 
+/** The rules of RFC 1123. The library also applies those of international names, which refuse `r3---sn.example.com`. */
+function isHostName(name: string): boolean {
+  return name.length <= 253 && name.split(".").every((label) => /^(?!-)[a-z\d-]{1,63}(?<!-)$/i.test(label));
+}
+
 export function checkerOf(definitions: Definitions): Check {
-  const lookup = Object.fromEntries(
-    definitions.map((one, index) => [`#/$defs/${index}`, prepared(one) as Schema]),
-  );
+  const schemas = definitions.map(withKnownFormats);
+  const lookup = Object.fromEntries(schemas.map((one, index) => [`#/$defs/${index}`, one]));
+  const patterns = new Map<string, { test(text: string): boolean }>();
+  const validator = new Validator({ $defs: Object.fromEntries(schemas.entries()) } as Schema, {
+    formats: { hostname: isHostName },
+    regExp: (pattern) => patterns.getOrInsertComputed(pattern, () => ({ test: finderOf(pattern)! })),
+  });
   return (value) => {
     try {
-      const { valid, errors } = validate(value, lookup["#/$defs/0"]!, "2020-12", lookup);
+      const { valid, errors } = validator.validateAt(value, schemas[0] as Schema);
       return valid ? null : describe(errors, lookup, value);
     } catch (error) {
       throw new SchemaError(`cannot validate the data against the schema: ${messageOf(error)}`);
@@ -33,38 +42,20 @@ export function checkerOf(definitions: Definitions): Check {
   };
 }
 
-/** Converts a schema to the form that the validation library expects. */
-function prepared(schema: Subschema): Subschema {
+/** Returns a copy without the other formats, which the library would validate too. */
+function withKnownFormats(schema: Subschema): Subschema {
   if (typeof schema === "boolean") return schema;
-  const { format, pattern, $ref, ...copy } = schema as Record<string, unknown>;
+  const { format, ...copy } = schema as Record<string, unknown>;
   for (const [name, value] of Object.entries(copy)) {
     const form = KEYWORDS[name]?.form;
-    if (form === "schema") copy[name] = prepared(value as Subschema);
-    else if (form === "schemas") copy[name] = (value as Subschema[]).map(prepared);
+    if (form === "schema") copy[name] = withKnownFormats(value as Subschema);
+    else if (form === "schemas") copy[name] = (value as Subschema[]).map(withKnownFormats);
     else if (form === "schemasByName" || form === "schemasByPattern") {
-      const keyOf = (key: string) => form === "schemasByName" ? key : unicodeSource(key) ?? key;
       const entries = Object.entries(value as Record<string, Subschema>);
-      copy[name] = Object.fromEntries(entries.map(([key, one]) => [keyOf(key), prepared(one)]));
+      copy[name] = Object.fromEntries(entries.map(([key, one]) => [key, withKnownFormats(one)]));
     }
   }
-  // These `if` keywords reject nothing. They only run each pattern, so that excessive backtracking throws an error.
-  const patterns = Object.keys(copy["patternProperties"] ?? {});
-  const apart: Fields[] = patterns.map((one) => ({ propertyNames: { if: { format: formatOf(one) } } }));
-  const isKnown = typeof format === "string" && FORMATS.test(format);
-  if (typeof pattern === "string") copy["format"] = formatOf(pattern);
-  if (isKnown && pattern === undefined) copy["format"] = format;
-  else if (isKnown) apart.push({ format });
-  // Moves `$ref` into an `allOf`. Otherwise the library would let the keywords next to `$ref` see which properties and
-  // items the referenced schema has evaluated.
-  if ($ref !== undefined) apart.push({ $ref });
-  if ($ref !== undefined && Object.keys(schema).length === 1) return schema;
-  return apart.length === 0 ? copy : { ...copy, allOf: [...apart, ...copy["allOf"] as Subschema[] ?? []] };
-}
-
-/** Registers a pattern as a format, because the library accepts custom functions only as formats. */
-function formatOf(pattern: string): string {
-  formats[`/${pattern}`] ??= finderOf(pattern)!;
-  return `/${pattern}`;
+  return typeof format === "string" && FORMATS.test(format) ? { ...copy, format } : copy;
 }
 
 /**
@@ -117,7 +108,7 @@ function wantedBy({ keyword, keywordLocation, error }: OutputUnit, lookup: Field
   if (keyword === "type") return `be of type ${(limit as string[]).join(" or ")}`;
   if (keyword === "required") return `have the field ${error.slice(error.indexOf('"'), -1)}`;
   if (keyword === "enum") return `be one of ${(limit as unknown[]).slice(0, 20).map(quoted).join(", ")}`;
-  if (keyword === "format" && `${limit}`.startsWith("/")) return `match ${`${limit}`.slice(1, 200)}`;
+  if (keyword === "pattern") return `match ${`${limit}`.slice(0, 199)}`;
   if (keyword === "format") return `be a ${limit}`;
   return WANTED[keyword]?.replace("%", () => quoted(limit)) ?? `fit "${keyword}": ${error}`;
 }

@@ -1,21 +1,20 @@
 /** Implements the `Schema` interface of src/common/schemas/schema.ts for JSON Schema. */
 
-import { checkNesting, parseExact, printExact } from "../../core/text/exact_json.ts";
-import { messageOf } from "../../core/errors.ts";
-import { placeOfError } from "../../core/text/json_syntax.ts";
 import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
+import { compareTexts } from "../../core/collections/lists.ts";
+import { reachable } from "../../core/collections/reachable.ts";
+import { messageOf } from "../../core/errors.ts";
+import { checkNesting, isFields, parseExact, printExact, splitNumber } from "../../core/text/exact_json.ts";
+import { placeOfError } from "../../core/text/json_syntax.ts";
+import { type CellType, type CellTypes, TEXT_CELL } from "../cell_types.ts";
 import { decodeText } from "../json_output.ts";
-import { type Schema, SchemaError } from "../schema.ts";
-import { cellTypesOf } from "./cell_types.ts";
+import { CHEAP_COST, type Schema, SchemaError } from "../schema.ts";
+import { editObject, type EditTags, type EntityName } from "../tags.ts";
 import { type Check, checkerOf } from "./check.ts";
-import { findIncompatibilities } from "./compare/compare.ts";
-import { maxCheapBytes } from "./cost.ts";
-import { Defaults } from "./defaults.ts";
-import { largeNumbersIn, lostFractionIn, standInsFor } from "./numbers.ts";
-import { inShapeOf } from "./shape.ts";
-import { editTags } from "./tags.ts";
+import { findIncompatibilities } from "./compatibility.ts";
+import { Defaults, inShapeOf } from "./convert.ts";
 import { compactJson, sortedJson } from "./text.ts";
-import { type Definitions, unify } from "./unify.ts";
+import { type Definitions, type Fields, type Subschema, unify } from "./unify.ts";
 import { exactValueOf } from "./values.ts";
 
 export function parseJsonSchema(text: string, references: ReadonlyMap<string, string>): Schema<Definitions> {
@@ -86,4 +85,170 @@ function parseJson(text: string, what: string): unknown {
   } catch (error) {
     throw new SchemaError(`${what} is not valid JSON${placeOfError(text)}: ${messageOf(error)}`);
   }
+}
+
+// Works around a limit of the validator: it compares doubles, which cannot tell integers above 2^53 apart.
+
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.][\d.eE+-]*/g;
+
+/** Returns the absolute values of all numbers in a JSON text that are at least 2^53. */
+function largeNumbersIn(json: string): bigint[] {
+  return (json.match(STRING_OR_NUMBER) ?? []).flatMap((token) => magnitudeOf(token) ?? []);
+}
+
+function magnitudeOf(token: string): bigint | undefined {
+  const number = Number(token);
+  if (number >= 2 ** 53 && number < Infinity) return BigInt(/^\d+$/.test(token) ? token : number);
+  return undefined;
+}
+
+/**
+ * Creates substitutes for large numbers that would round to the same double. Returns null if no two numbers collide.
+ * - `put` replaces the large numbers in a JSON text with distinct doubles that sort in the same order.
+ * - `takeBack` restores the original numbers in an error message.
+ */
+function standInsFor(json: string, ofSchema: readonly bigint[]) {
+  if (!/\d{16}/.test(json)) return null;
+  const sorted = [...new Set([...ofSchema, ...largeNumbersIn(json)])].sort((a, b) => a < b ? -1 : 1);
+  if (new Set(sorted.map(Number)).size === sorted.length) return null;
+  const standIns = new Map<unknown, string>(sorted.map((one, rank) => [one, String(2 ** 53 + 2 * rank)]));
+  return {
+    put: (text: string) =>
+      text.replace(STRING_OR_NUMBER, (token) => standIns.get(magnitudeOf(token)) ?? token),
+    takeBack: (text: string) =>
+      text.replace(/\d{16}/g, (one) => `${sorted[(Number(one) - 2 ** 53) / 2] ?? one}`),
+  };
+}
+
+/** Detects fractions that parsing rounds away, as in 1.00000000000000000001. They are errors in integer fields. */
+function lostFractionIn(json: string, check: (value: unknown) => string | null): string | null {
+  if (!/[\d.]{17}|\d[eE]-/.test(json)) return null;
+  const isLost = (token: string) => Number.isInteger(Number(token)) && splitNumber(token).hasFraction;
+  const marked = json.replace(STRING_OR_NUMBER, (token) => isLost(token) ? "0.1234321" : token);
+  const problem = marked === json ? null : check(JSON.parse(marked));
+  const found = /^(.*) is -?0\.1234321(, but must be of type [a-z ]+)$/s.exec(problem ?? "");
+  return found && `${found[1]} has a fraction${found[2]}`;
+}
+
+// Finds the cell types of a JSON Schema. A value that the schema does not restrict to other types is text.
+
+function cellTypesOf(definitions: Definitions): CellTypes {
+  const [root = true] = definitions;
+  const properties = partsOf([root], definitions).flatMap((part) =>
+    Object.entries(part["properties"] as Record<string, Subschema> | undefined ?? {})
+  );
+  const cellTypeOf = (schemas: readonly Subschema[]) =>
+    cellTypeFor(partsOf(schemas, definitions).flatMap(typesIn));
+  return {
+    whole: cellTypeOf([root]),
+    fields: Array.from(
+      Map.groupBy(properties, ([name]) => name),
+      ([name, all]) => [name, cellTypeOf(all.map(([, schema]) => schema))],
+    ),
+  };
+}
+
+/** The schemas that may apply to the same value, through references and combinations. */
+function partsOf(schemas: readonly Subschema[], definitions: Definitions): Fields[] {
+  const next = (schema: Subschema): Subschema[] => {
+    if (typeof schema === "boolean") return [];
+    const reference = schema["$ref"] as string | undefined;
+    return [
+      ...reference === undefined ? [] : [definitions[Number(reference.split("/").at(-1))]!],
+      ...["allOf", "anyOf", "oneOf"].flatMap((name) => schema[name] as Subschema[] | undefined ?? []),
+    ];
+  };
+  return [...reachable(schemas, next)].filter((one) => typeof one !== "boolean");
+}
+
+function typesIn(schema: Fields): string[] {
+  const values = "const" in schema ? [schema["const"]] : schema["enum"] as unknown[] | undefined;
+  return values?.map((one) => one === null ? "null" : typeof one) ??
+    [schema["type"] as string[] | undefined ?? []].flat();
+}
+
+function cellTypeFor(types: readonly string[]): CellType {
+  if (types.length === 0 || types.includes("string")) return TEXT_CELL;
+  return { isText: false, empty: types.includes("null") ? "null" : "missing" };
+}
+
+// Estimates the worst-case cost of validating JSON data, from the schema alone. Data that cost at most `CHEAP_COST` (a
+// millisecond or two) are "cheap": they need no sandboxed helper process. One unit of cost is about the work of writing
+// one byte of JSON.
+
+/** The longest text that is cheap to parse. A record with very large numbers has it parsed again. */
+const MAX_LENGTH = 4_096;
+/** The cost of applying one keyword to one byte of data. */
+const KEYWORD_COST = 4;
+/** The keywords that can repeat work, run a pattern, or compare items with each other. */
+const COSTLY = /"(?:\$\w*[rR]ef|pattern\w*|format|uniqueItems|unevaluated\w+)":/;
+
+/**
+ * Returns the size up to which all data are cheap to validate; negative if there is none. Without references, a schema
+ * is a tree, so each keyword meets each value at most once.
+ */
+function maxCheapBytes(canonical: string, references: ReadonlyMap<string, string>): number {
+  if (references.size > 0 || canonical.length > MAX_LENGTH || COSTLY.test(canonical)) return -1;
+  return Math.floor(CHEAP_COST / (KEYWORD_COST * canonical.split(/[,:[]/).length));
+}
+
+// Reads and edits tags in JSON Schema. A tag's path has one segment per nesting level. For example, if the array
+// "items" holds objects, the path of their property "price" is `object.items.array.object.price`.
+
+/** Calls `edit` for each record and field of a schema, and returns the resulting canonical text. */
+function editTags(canonical: string, edit: EditTags): string {
+  const schema = parseExact(canonical);
+  visit(schema, "", [], edit);
+  return printExact(schema);
+}
+
+/**
+ * Calls `edit` for each object and property within `schema`. `path` is the path of `schema`, with a trailing dot.
+ * `names` is empty unless `schema` describes a property; it then holds that property's name.
+ */
+function visit(schema: unknown, path: string, names: readonly EntityName[], edit: EditTags): void {
+  if (!isFields(schema)) return;
+  const isRecord = kindOf(schema) === "object" || isFields(schema["properties"]);
+  const all = isRecord ? [...names, { path: `${path}object`, type: "sr_record" } as const] : names;
+  if (all.length > 0) editObject(schema, all, edit);
+  for (const [name, property] of entriesOf(schema["properties"])) {
+    const field = `${path}object.${name}`;
+    visit(property, `${field}.`, [{ path: field, type: "sr_field" }], edit);
+  }
+  for (const place of ["definitions", "$defs"]) {
+    for (const [name, one] of entriesOf(schema[place])) {
+      visit(one, `${path}object.${place}.${name}.`, [], edit);
+    }
+  }
+  visit(schema["items"], `${path}array.`, [], edit);
+  visit(schema["not"], `${path}not.`, [], edit);
+  for (const keyword of COMBINATIONS) {
+    const parts = schema[keyword];
+    if (!Array.isArray(parts)) continue;
+    // Sorts the subschemas by kind before numbering them, as clients do. Sorting is needed because equivalent schemas
+    // may list their subschemas in different orders.
+    parts.toSorted((a, b) => compareTexts(kindOf(a), kindOf(b))).forEach((part, index) =>
+      visit(part, `${path}${keyword.toLowerCase()}.${index}.`, [], edit)
+    );
+  }
+}
+
+const COMBINATIONS = ["anyOf", "allOf", "oneOf"];
+
+/** Returns the kind of a schema, such as "object" or "enum". Registry clients sort subschemas by this name. */
+function kindOf(schema: unknown): string {
+  if (!isFields(schema)) return "empty";
+  if (schema["$ref"] !== undefined) return "reference";
+  if (schema["const"] !== undefined) return "const";
+  if (schema["enum"] !== undefined) return "enum";
+  if (COMBINATIONS.some((keyword) => schema[keyword] !== undefined)) return "combined";
+  if (schema["not"] !== undefined) return "not";
+  const type = schema["type"];
+  if (Array.isArray(type)) return "combined";
+  if (type === "integer") return "number";
+  return typeof type === "string" ? type : isFields(schema["properties"]) ? "object" : "empty";
+}
+
+function entriesOf(fields: unknown): [string, unknown][] {
+  return isFields(fields) ? Object.entries(fields) : [];
 }

@@ -1,6 +1,6 @@
 /** The keywords of JSON Schema that restrict data, and the valid values of each. */
 
-import type { Draft } from "./documents.ts";
+import type { Draft } from "./unify.ts";
 
 /** The JSON types that have type-specific keywords, such as `minLength` for strings. */
 export type Group = "string" | "number" | "object" | "array";

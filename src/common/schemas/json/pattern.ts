@@ -5,7 +5,7 @@ import { SchemaError } from "../schema.ts";
 import { quoted } from "./text.ts";
 
 /** Rewrites a pattern for JavaScript's `u` flag, which JSON Schema requires. Returns null if that is impossible. */
-export function unicodeSource(pattern: string): string | null {
+function unicodeSource(pattern: string): string | null {
   // The `u` flag rejects escapes such as `\-`, which other regex dialects allow. Replaces them with hex escapes.
   const inHex = (whole: string, next: string) =>
     /[ !"#%&',\-:;<=>@_`~]/.test(next) ? `\\x${next.charCodeAt(0).toString(16)}` : whole;

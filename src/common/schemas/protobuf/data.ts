@@ -4,36 +4,16 @@
  * single 0 means the first type.
  */
 
-import {
-  create,
-  createFileRegistry,
-  type DescFile,
-  type DescMessage,
-  fromBinary,
-  fromJson,
-  type JsonValue,
-  type Message,
-  type Registry,
-  ScalarType,
-  toBinary,
-} from "@bufbuild/protobuf";
-import { isReflectMessage, nestedTypes, reflect, type ReflectMessage } from "@bufbuild/protobuf/reflect";
-import {
-  type Any,
-  BytesValueSchema,
-  type DescriptorProto,
-  EmptySchema,
-  FileDescriptorProtoSchema,
-} from "@bufbuild/protobuf/wkt";
+import { type DescFile, type DescMessage, type Registry, ScalarType } from "@bufbuild/protobuf";
+import { nestedTypes } from "@bufbuild/protobuf/reflect";
+import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
 
-import { fromBase64 } from "../../core/bytes/base64.ts";
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../core/bytes/byte_writer.ts";
 import { reachable } from "../../core/collections/reachable.ts";
-import { messageOf } from "../../core/errors.ts";
-import { parseExact } from "../../core/text/exact_json.ts";
-import { type OnRounding, SchemaError } from "../schema.ts";
-import { preparedJson } from "./json_input.ts";
+import type { JsonOutput } from "../json_output.ts";
+import { type OnRounding, parsedJson, SchemaError } from "../schema.ts";
+import { JsonInput, printMessage } from "./json.ts";
 import { resolve } from "./resolve.ts";
 import { TypedReader } from "./typed_reader.ts";
 import { TypedWriter } from "./typed_writer.ts";
@@ -75,111 +55,25 @@ export function encodeData(
   json: string,
   onRounding?: OnRounding,
 ): Uint8Array {
-  const writer = writerFor(type);
-  try {
-    const value = preparedJson(parseExact(json), type, { types, onRounding });
-    writer.writeRaw(toBinary(type, messageOfJson(type, value, types)));
-  } catch (error) {
-    throw new SchemaError(`Cannot encode the JSON text: ${messageOf(error)}`);
-  }
-  return writer.toBytes();
-}
-
-/**
- * Like `fromJson`, but also takes an `Any` of an unknown type as it is shown: `{"@type": URL, "value": BASE64}`. The
- * library packs only known types, so it packs a stand-in that holds the bytes, which is then replaced.
- */
-function messageOfJson(type: DescMessage, json: JsonValue, types: Registry): Message {
-  const standIns = new Map<string, DescMessage>();
-  const urls = new Map<string, string>();
-  let packed: Map<string, string | null> | undefined;
-  let open = 0;
-  const getMessage = (name: string) => {
-    const known = types.getMessage(name);
-    const url = known ? null : (packed ??= packedUrls(json)).get(name);
-    if (!url) return known;
-    if (!standIns.has(name)) standIns.set(name, standInType(standIns.size));
-    urls.set(standIns.get(name)!.typeName, url);
-    open++;
-    return standIns.get(name);
-  };
-  const message = fromJson(type, json, { registry: { ...types, getMessage } });
-  const restore = (one: ReflectMessage): void => {
-    if (one.desc.typeName !== "google.protobuf.Any") return childrenOf(one).forEach(restore);
-    const any = one.message as Any;
-    const url = urls.get(nameIn(any.typeUrl));
-    const known = types.getMessage(nameIn(any.typeUrl));
-    if (known !== undefined) {
-      const inner = fromBinary(known, any.value);
-      restore(reflect(known, inner));
-      any.value = toBinary(known, inner);
-    } else if (url !== undefined) {
-      Object.assign(any, { typeUrl: url, value: fromBinary(BytesValueSchema, any.value).value });
-      open--;
-    }
-  };
-  if (open > 0) restore(reflect(type, message));
-  if (open > 0) throw new SchemaError("an Any of an unknown type is not supported in an extension");
-  return message;
-}
-
-const nameIn = (url: string) => url.slice(url.lastIndexOf("/") + 1);
-
-/** The type URLs in `json` by type name; null unless each use has the same URL, and a message in base64. */
-function packedUrls(json: unknown, found = new Map<string, string | null>()): Map<string, string | null> {
-  if (json === null || typeof json !== "object") return found;
-  const { "@type": url, value, ...rest } = json as Record<string, unknown>;
-  if (typeof url === "string") {
-    const isSame = !found.has(nameIn(url)) || found.get(nameIn(url)) === url;
-    found.set(
-      nameIn(url),
-      isSame && Object.keys(rest).length === 0 && typeof value === "string" && isMessage(fromBase64(value))
-        ? url
-        : null,
-    );
-  }
-  for (const child of Object.values(json)) packedUrls(child, found);
-  return found;
-}
-
-/** Tells the bytes of a message from the text of a field named `value`, which may look like base64. */
-function isMessage(bytes: Uint8Array | null): boolean {
-  try {
-    return bytes !== null && fromBinary(EmptySchema, bytes) !== undefined;
-  } catch {
-    return false;
-  }
-}
-
-/** A type with the one field `bytes value = 1`. */
-function standInType(index: number): DescMessage {
-  const messageType = [{ ...BytesValueSchema.proto, name: `Packed${index}` }];
-  const file = create(FileDescriptorProtoSchema, {
-    name: "any",
-    package: "sluice.any",
-    syntax: "proto3",
-    messageType,
-  });
-  return createFileRegistry(file, () => undefined).getMessage(`sluice.any.Packed${index}`)!;
-}
-
-function childrenOf(message: ReflectMessage): ReflectMessage[] {
-  return message.fields.filter((field) => field.message && message.isSet(field)).flatMap((field): unknown[] =>
-    field.fieldKind === "list"
-      ? [...message.get(field)]
-      : field.fieldKind === "map"
-      ? [...message.get(field).values()]
-      : [message.get(field)]
-  ).filter((one) => isReflectMessage(one));
+  return encodeTyped(type, new JsonInput(types, onRounding).message(type, parsedJson(json)), onRounding);
 }
 
 /** Like {@link encodeData}, for a typed value. */
 export function encodeTyped(type: DescMessage, value: unknown, onRounding?: OnRounding): Uint8Array {
   const writer = writerFor(type);
-  const typed = new TypedWriter(onRounding);
-  typed.message(type, value);
-  writer.writeRaw(typed.writer.finish());
+  writer.writeRaw(TypedWriter.bytesOf(type, value, onRounding));
   return writer.toBytes();
+}
+
+/** The records of a batch share their reader, because creating one costs more than decoding a record. */
+let lastReader: TypedReader | undefined;
+
+export function writeJson(file: DescFile, types: Registry, data: ByteReader, output: JsonOutput): void {
+  const type = readType(file, data);
+  if (lastReader?.bytes !== data.bytes || lastReader.output !== output) {
+    lastReader = new TypedReader(data.bytes, output);
+  }
+  printMessage(type, lastReader.message(type, [{ from: data.position, to: data.end }]), types, output);
 }
 
 export function readTyped(file: DescFile, data: Uint8Array): unknown {

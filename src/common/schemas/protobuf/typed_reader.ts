@@ -2,6 +2,9 @@
  * Converts Protobuf's binary encoding to typed values. A typed value is the lossless JavaScript form that applications
  * use: a 64-bit integer is a bigint, a map is a Map, and unknown fields are kept as bytes. Well-known types are
  * messages like any other.
+ *
+ * The library's `fromBinary` is not used, because version 2.17 ignores the wire type of a known field: it reads a nested
+ * message in an int32 field as that number and as further fields, without an error.
  */
 
 import { type DescMessage, ScalarType as Scalar } from "@bufbuild/protobuf";
@@ -9,13 +12,13 @@ import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
 
 import { concatenate } from "../../core/bytes/byte_writer.ts";
-import { textOf } from "../../core/bytes/utf8.ts";
 import { setField } from "../../core/text/exact_json.ts";
 import { shortestFloat } from "../floats.ts";
+import type { JsonOutput } from "../json_output.ts";
 import { Path } from "../path.ts";
+import { textIn } from "../typed.ts";
 import {
   eachItem,
-  EMPTY,
   type Field,
   findFields,
   layoutOfMessage,
@@ -29,44 +32,58 @@ import {
  */
 export const UNKNOWN = "$unknown";
 
-export class TypedReader implements Scan {
-  readonly path = new Path();
-  readonly reader: BinaryReader;
-  readonly #bytes: Uint8Array;
-  readonly #unknown: Uint8Array[] = [];
+export type TypedMessage = Record<string, unknown>;
 
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
+/**
+ * With `output`, a message is read to be printed there. A violation of the schema is then only a remark if the message
+ * can still be shown, absent fields are left out, and bytes are not copied.
+ */
+export class TypedReader implements Scan {
+  readonly path: Path;
+  readonly reader: BinaryReader;
+  readonly bytes: Uint8Array;
+  readonly output: JsonOutput | undefined;
+  #unknown: Uint8Array[] | undefined;
+  /** Proto2 allows any bytes in a string, but JavaScript cannot hold them. */
+  readonly #looseText = { onBreach: (reason: string) => this.onBreach(reason, false) };
+
+  constructor(bytes: Uint8Array, output?: JsonOutput) {
+    this.bytes = bytes;
     this.reader = new BinaryReader(bytes);
+    this.output = output;
+    this.path = output?.path ?? new Path();
   }
 
   onUnknown(_: number, { from, to }: Range): void {
-    this.#unknown.push(this.#bytes.subarray(from, to));
+    this.#unknown ??= [];
+    this.#unknown.push(this.bytes.subarray(from, to));
   }
 
-  onBreach(reason: string): void {
-    this.path.fail(reason);
+  onBreach(reason: string, isBreach = true): void {
+    if (this.output === undefined) this.path.fail(reason);
+    this.output.remark(reason, { isBreach });
   }
 
   /** Reads a message. If `ranges` holds several occurrences of it, they are merged. */
-  message(type: DescMessage, ranges: Ranges): Record<string, unknown> {
+  message(type: DescMessage, ranges: Ranges): TypedMessage {
     const layout = layoutOfMessage(type);
-    this.#unknown.length = 0;
+    this.#unknown = undefined;
     const found = findFields(layout, ranges, this);
-    const unknown = this.#unknown.splice(0);
-    const message: Record<string, unknown> = {};
-    layout.fields.forEach((field, index) => {
-      if (found[index] === undefined && field.presence !== Presence.IMPLICIT) {
-        if (field.isRequired) {
-          this.path.fail(`the required field ${field.name} is missing`);
-        }
-        return;
+    const unknown = this.#unknown;
+    const message: TypedMessage = {};
+    for (let index = 0; index < found.length; index++) {
+      const field = layout.fields[index]!;
+      const occurrences = found[index];
+      if (occurrences !== undefined) {
+        this.path.enter(field.name);
+        setField(message, field.name, this.#field(field, occurrences));
+        this.path.leave();
+      } else if (field.isRequired) this.onBreach(`the required field ${field.name} is missing`);
+      else if (field.presence === Presence.IMPLICIT && !this.output) {
+        setField(message, field.name, zeroOf(field));
       }
-      this.path.enter(field.name);
-      setField(message, field.name, this.#field(field, found[index] ?? []));
-      this.path.leave();
-    });
-    if (unknown.length > 0) message[UNKNOWN] = new Uint8Array(concatenate(unknown));
+    }
+    if (unknown !== undefined) message[UNKNOWN] = concatenate(unknown);
     return message;
   }
 
@@ -74,28 +91,55 @@ export class TypedReader implements Scan {
     const { entry } = field;
     if (entry !== null) {
       return new Map(ranges.map((range) => {
+        this.#unknown = undefined;
         const found = findFields(entry, [range], this);
+        if (this.#unknown && this.output) remarkUnknown(this.#unknown[0]!, this.output);
         return entry.fields.map((one, index) => this.#value(one, found[index] ?? [])) as [unknown, unknown];
       }));
     }
     if (field.fieldKind !== "list") return this.#value(field, ranges);
     const items: unknown[] = [];
-    eachItem(field, ranges, this, (range) => items.push(this.#value(field, [range])));
+    eachItem(field, ranges, this, (range) => {
+      this.path.enter(items.length);
+      items.push(this.#value(field, [range]));
+      this.path.leave();
+    });
     return items;
   }
 
-  #value({ message, scalar, enum: symbols, read }: Field, ranges: Ranges): unknown {
-    if (scalar === undefined) return this.message(message!, ranges);
-    const { from, to } = ranges.at(-1) ?? EMPTY;
-    if (scalar === Scalar.BYTES) return new Uint8Array(this.#bytes.subarray(from, to));
+  /** If a scalar occurs twice, the last one wins. */
+  #value(field: Field, ranges: Ranges): unknown {
+    const { scalar, enum: symbols } = field;
+    if (scalar === undefined) return this.message(field.message!, ranges);
+    if (ranges.length === 0) return zeroOf(field);
+    const { from, to } = ranges[ranges.length - 1]!;
     if (scalar === Scalar.STRING) {
-      return textOf(this.#bytes.subarray(from, to)) ?? this.path.fail("the text is not UTF-8");
+      return textIn(this.bytes, from, to, field.isStrictText ? this : this.#looseText);
+    }
+    if (scalar === Scalar.BYTES) {
+      const view = this.bytes.subarray(from, to);
+      return this.output ? view : new Uint8Array(view);
     }
     this.reader.pos = from;
-    const value = from < to ? this.reader[read]() : 0;
+    const value = this.reader[field.read]();
     if (symbols !== undefined) return symbols.value[Number(value)]?.name ?? value;
-    if (scalar === Scalar.BOOL) return Boolean(value);
-    if (scalar === Scalar.FLOAT) return shortestFloat(value as number);
-    return read.endsWith("64") ? BigInt(value) : value;
+    return scalar === Scalar.FLOAT ? shortestFloat(value as number) : value;
   }
+}
+
+/** Reports the first of the fields in `bytes` as missing from the JSON. */
+export function remarkUnknown(bytes: Uint8Array, output: JsonOutput): void {
+  const number = new BinaryReader(bytes).uint32() >>> 3;
+  output.remark(`field ${number} is not in the schema and is skipped`, { isBreach: false });
+  output.lose("field", `field ${number} is not in the schema and is dropped`);
+}
+
+/** The value of an absent field without presence. */
+export function zeroOf({ fieldKind, enum: symbols, scalar, read }: Field): unknown {
+  if (fieldKind === "list" || fieldKind === "map") return fieldKind === "list" ? [] : new Map();
+  if (symbols !== undefined) return symbols.value[0]?.name ?? 0;
+  if (scalar === Scalar.STRING || scalar === Scalar.BYTES) {
+    return scalar === Scalar.STRING ? "" : new Uint8Array(0);
+  }
+  return scalar === Scalar.BOOL ? false : read.endsWith("64") ? 0n : 0;
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the fields of a message in Protobuf's binary encoding, for decoding to JSON or JavaScript values and for
- * converting between schemas.
+ * Finds the fields of a message in Protobuf's binary encoding, for decoding to typed values and for converting between
+ * schemas.
  */
 
 import { type DescField, type DescMessage, ScalarType as Scalar } from "@bufbuild/protobuf";
@@ -24,8 +24,6 @@ export interface Scan {
 export type Range = Readonly<Record<"from" | "to", number>>;
 export type Ranges = readonly Range[];
 
-export const EMPTY: Range = { from: 0, to: 0 };
-
 /** The precomputed information for decoding a field, or the key or value of a map. */
 export interface Field
   extends Pick<DescField, "name" | "number" | "oneof" | "message" | "enum" | "fieldKind" | "presence"> {
@@ -39,8 +37,7 @@ export interface Field
   /** The name of the `BinaryReader` method that reads a numeric or boolean value of this field. */
   readonly read: "double" | "int64" | "bool";
   readonly wireType: WireType;
-  /** The JSON text that precedes the field's value: a comma, the quoted name and a colon. */
-  readonly label: string;
+  readonly isPacked: boolean;
   /** For a map field, the layout of an entry (key and value); otherwise null. */
   readonly entry: Layout | null;
 }
@@ -69,10 +66,10 @@ export function fieldOf(declared: DescField, part: Partial<Field> = {}): Field {
     fieldOf(declared, { number: 2, fieldKind: declared.mapKind }),
   ]);
   const { name, presence, jsonName, utf8Validation: isStrictText } = declared;
-  const label = `,${JSON.stringify(jsonName)}:`;
+  const isPacked = "packed" in declared && declared.packed === true;
   const isRequired = presence === Presence.LEGACY_REQUIRED;
   const isGroup = "delimitedEncoding" in declared && declared.delimitedEncoding === true;
-  const written = { name, jsonName, label, read, wireType: wireTypeOf(read), entry, isRequired, isGroup };
+  const written = { name, jsonName, isPacked, read, wireType: wireTypeOf(read), entry, isRequired, isGroup };
   return { number, oneof, message, enum: symbols, fieldKind, presence, scalar, isStrictText, ...written };
 }
 

@@ -4,7 +4,6 @@
  */
 
 import { DecodeError } from "../../core/errors.ts";
-import { toHex } from "../../core/bytes/hex.ts";
 import { DerTag, type DerValue, derValues, objectIdentifier } from "./der.ts";
 
 const keywords: Readonly<Record<string, string>> = {
@@ -52,7 +51,7 @@ function relativeName({ content }: DerValue): string {
     const identifier = objectIdentifier(type.content);
     const keyword = keywords[identifier];
     const encoding = encodings[value.tag];
-    if (keyword === undefined || encoding === undefined) return `${identifier}=#${toHex(value.whole)}`;
+    if (keyword === undefined || encoding === undefined) return `${identifier}=#${value.whole.toHex()}`;
     return `${keyword}=${escaped(new TextDecoder(encoding).decode(value.content))}`;
   }).join("+");
 }

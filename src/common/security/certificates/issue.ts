@@ -7,6 +7,8 @@ import "reflect-metadata";
 import { randomBytes, webcrypto } from "node:crypto";
 import * as x509 from "@peculiar/x509";
 
+/** The certificate library takes keys with the types of the web platform, which lack some usages of Node's. */
+const subtle = webcrypto.subtle as SubtleCrypto;
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 export const DAY_MS = 86_400_000;
 /**
@@ -40,7 +42,7 @@ interface CertificateFields {
 
 /** Creates a self-signed certificate authority. */
 export async function makeAuthority(commonName: string, validity: Validity): Promise<Identity> {
-  const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+  const keys = await subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const usages = x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign;
   const extensions = [
     new x509.BasicConstraintsExtension(true, 0, true),
@@ -57,14 +59,14 @@ export async function makeAuthority(commonName: string, validity: Validity): Pro
  */
 export async function issue(authority: Identity, holder: Holder, validity: Validity): Promise<Identity> {
   const issuer = new x509.X509Certificate(authority.certificate);
-  const signingKey = await webcrypto.subtle.importKey(
+  const signingKey = await subtle.importKey(
     "pkcs8",
     x509.PemConverter.decodeFirst(authority.key),
     ALGORITHM,
     false,
     ["sign"],
   );
-  const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+  const keys = await subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
   const extensions: x509.Extension[] = [
     new x509.BasicConstraintsExtension(false, undefined, true),
@@ -95,7 +97,7 @@ async function signCertificate(
     signingAlgorithm: ALGORITHM,
     extensions: [...extensions],
   });
-  const key = await webcrypto.subtle.exportKey("pkcs8", keys.privateKey);
+  const key = await subtle.exportKey("pkcs8", keys.privateKey);
   return {
     certificate: `${certificate.toString("pem")}\n`,
     key: `${x509.PemConverter.encode(key, "PRIVATE KEY")}\n`,

@@ -28,13 +28,13 @@ export function isPem(bytes: Uint8Array): boolean {
 
 /** Encodes binary content as a PEM block. */
 export function pemOf(label: string, content: Uint8Array): string {
-  return blockOf(label, btoa(Array.from(content, (byte) => String.fromCharCode(byte)).join("")));
+  return blockOf(label, content.toBase64());
 }
 
 /** Decodes the first block of a PEM text. */
 export function derOf(text: string): Uint8Array {
   const base64 = pemBlocks(text)[0]!.text.replace(/-----[^-]+-----|\s/g, "");
-  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  return Uint8Array.fromBase64(base64);
 }
 
 function blockOf(label: string, base64: string): string {

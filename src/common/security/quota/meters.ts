@@ -8,7 +8,6 @@
 import { BoundedMap } from "../../core/collections/bounded_map.ts";
 import { ClientLimits, type QuotaEntity, type QuotaUse, THROTTLED_FOR_MS } from "./limits.ts";
 import { type QuotaWindows, SampledRate } from "./sampled_rate.ts";
-import { TokenBucket } from "./token_bucket.ts";
 
 /**
  * The maximum number of clients whose usage is tracked at the same time. A limit is needed, because clients choose
@@ -176,5 +175,37 @@ export class FetchMeters extends TokenMeters {
 
   #burst(limit: number): number {
     return limit * this.windows.count * this.windows.sizeMs / 1000;
+  }
+}
+
+/**
+ * A token bucket for the controller mutation quota (KIP-599) and the fetch quota. Its capacity is the rate multiplied by the total length
+ * of the quota windows. A request may take more tokens than are left, which makes the balance negative.
+ */
+class TokenBucket {
+  readonly #windows: QuotaWindows;
+  /** The balance; null before the first use, when the bucket is full. */
+  #tokens: number | null = null;
+  #filledMs = 0;
+
+  constructor(windows: QuotaWindows) {
+    this.#windows = windows;
+  }
+
+  /** The time until the balance has reached `needed`, in milliseconds. `rate` is per second. */
+  waitMs(rate: number, nowMs: number, needed = 0): number {
+    return Math.max(0, Math.round((needed - this.balance(rate, nowMs)) / rate * 1000));
+  }
+
+  take(tokens: number, rate: number, nowMs: number): void {
+    this.#tokens = this.balance(rate, nowMs) - tokens;
+  }
+
+  balance(rate: number, nowMs: number): number {
+    const { count, sizeMs } = this.#windows;
+    const capacity = rate * count * sizeMs / 1000;
+    const filled = (this.#tokens ?? capacity) + rate * (nowMs - this.#filledMs) / 1000;
+    this.#filledMs = nowMs;
+    return this.#tokens = Math.min(capacity, filled);
   }
 }

@@ -3,7 +3,6 @@
  * implementations for PLAIN and SCRAM.
  */
 
-import { toBase64 } from "../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../core/bytes/bytes.ts";
 import type { Address } from "../../platform/network/network.ts";
 import {
@@ -116,7 +115,7 @@ export function scramLogin(
   const mechanism = scramMechanism(name)!;
   const keys = new SaltedPasswords(mechanism);
   const begin = (): ClientExchange => {
-    const nonce = toBase64(randomBytes(NONCE_BYTES));
+    const nonce = randomBytes(NONCE_BYTES).toBase64();
     const bare = `n=${saslName(login.user)},r=${nonce}${login.isToken === true ? ",tokenauth=true" : ""}`;
     let signature: Uint8Array | null = null;
     return {
@@ -146,7 +145,7 @@ export function scramLogin(
         const clientKey = clientKeyOf(mechanism, salted);
         const proof = xor(clientKey, hmac(mechanism, storedKeyOf(mechanism, clientKey), authMessage));
         signature = hmac(mechanism, hmac(mechanism, salted, "Server Key"), authMessage);
-        return encodeUtf8(`${withoutProof},p=${toBase64(proof)}`);
+        return encodeUtf8(`${withoutProof},p=${proof.toBase64()}`);
       },
     };
   };
@@ -163,7 +162,7 @@ class SaltedPasswords {
   }
 
   of(password: string, { salt, iterations }: { salt: Uint8Array; iterations: number }): Promise<Uint8Array> {
-    const inputs = `${toBase64(salt)} ${iterations} ${password}`;
+    const inputs = `${salt.toBase64()} ${iterations} ${password}`;
     if (this.#last?.inputs !== inputs) {
       this.#last = { inputs, key: saltPassword(this.#mechanism, password, { salt, iterations }) };
     }

@@ -6,9 +6,10 @@
  * the controller receives the request twice. A change of controller triggers an immediate retry.
  */
 
+import type { ClientConnection, ClientConnectionOptions } from "../../../client/connection/connection.ts";
+import { NodeLink } from "../../../client/connection/node_link.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Logger } from "../../../common/core/logger.ts";
-import { ClientConnection, type ClientConnectionOptions } from "../../../client/connection/connection.ts";
 import { isSameAddress } from "../../../common/platform/network/address.ts";
 import { type Address, NetworkError } from "../../../common/platform/network/network.ts";
 import type { Clock, Random, Timers } from "../../../common/platform/platform.ts";
@@ -38,19 +39,11 @@ const FIRST_BACKOFF_MS = 5;
 /** The timeout for connecting to a controller, including the ApiVersions request. */
 const CONNECT_TIMEOUT_MS = 3_000;
 
-/** A connection to a controller, either open or still being opened. */
-interface Link {
-  readonly address: Address;
-  /** Rejects if the link is closed before the connection is established. */
-  readonly connection: Promise<ClientConnection>;
-  readonly giveUp: (reason: NetworkError) => void;
-}
-
 export class ControllerChannel {
   readonly #options: ControllerChannelOptions;
-  #link: Link | undefined;
+  #link: NodeLink | undefined;
   /** Retired connections. They take no new requests, and stay open only to receive outstanding responses. */
-  readonly #retired = new Map<Link, ClientConnection>();
+  readonly #retired = new Set<NodeLink>();
   #closed = false;
   readonly #pauses = new Set<() => void>();
   readonly #listeners = new Set<() => void>();
@@ -111,9 +104,8 @@ export class ControllerChannel {
       const link = this.#connect();
       let reason: unknown = "no controller is active; check that a majority of the controllers is running";
       if (link !== null) {
-        let connection: ClientConnection | undefined;
         try {
-          connection = await link.connection;
+          const connection = await link.opening;
           const timeoutMs = Math.floor(deadlineMs - nowMs());
           if (timeoutMs > 0) {
             const response = await send(connection, timeoutMs);
@@ -122,8 +114,8 @@ export class ControllerChannel {
           } else reason = "connection timeout";
         } catch (error) {
           reason = error;
-          if (connection === undefined) this.#drop(link);
-          else this.#retire(link, connection, error);
+          if (link.connection === null) this.#drop(link);
+          else this.#retire(link, error);
         }
       }
       const pauseMs = Math.min(retryWaitMs(failures, FIRST_BACKOFF_MS, random), leftMs());
@@ -139,13 +131,9 @@ export class ControllerChannel {
     }
   }
 
-  /** See {@link ClientConnection.retireIfSilent}. */
+  /** See {@link NodeLink.retireIfSilent}. */
   replaceIfSilent(sinceMs: number, graceMs: number): void {
-    const link = this.#link;
-    // A failure to connect reaches the request that waits for the connection.
-    link?.connection.then((connection) => {
-      if (connection.retireIfSilent(sinceMs, graceMs)) this.#retire(link, connection, null);
-    }, () => {});
+    if (this.#link?.retireIfSilent(sinceMs, graceMs)) this.#retire(this.#link, null);
   }
 
   close(): void {
@@ -168,12 +156,12 @@ export class ControllerChannel {
     for (const listener of [...this.#listeners]) listener();
   }
 
-  #links(): readonly Link[] {
-    return this.#link === undefined ? [...this.#retired.keys()] : [...this.#retired.keys(), this.#link];
+  #links(): readonly NodeLink[] {
+    return this.#link === undefined ? [...this.#retired] : [...this.#retired, this.#link];
   }
 
   /** Whether the active controller has changed since the request was sent. */
-  #hasControllerChanged(link: Link | null): boolean {
+  #hasControllerChanged(link: NodeLink | null): boolean {
     const address = this.#options.controllerAddress();
     return address !== null && (link === null || !isSameAddress(address, link.address));
   }
@@ -187,52 +175,32 @@ export class ControllerChannel {
     return isWoken;
   }
 
-  #connect(): Link | null {
+  #connect(): NodeLink | null {
     const address = this.#closed ? null : this.#options.controllerAddress();
     if (address === null) return null;
     if (this.#link !== undefined && !isSameAddress(address, this.#link.address)) this.#drop(this.#link);
-    return this.#link ??= this.#open(address);
-  }
-
-  #open(address: Address): Link {
-    const requestTimeoutMs = Math.min(this.#options.requestTimeoutMs, CONNECT_TIMEOUT_MS);
-    const opening = ClientConnection.open(address, {
+    return this.#link ??= new NodeLink(address, {
       ...this.#options,
-      requestTimeoutMs,
+      requestTimeoutMs: Math.min(this.#options.requestTimeoutMs, CONNECT_TIMEOUT_MS),
       timesOutAlone: true,
     });
-    let giveUp: Link["giveUp"] = () => {};
-    const connection = new Promise<ClientConnection>((resolve, reject) => {
-      giveUp = reject;
-      opening.then(resolve, reject);
-    });
-    // Prevents an unhandled rejection if no caller awaits the connection. A caller that awaits it still gets the error.
-    connection.catch(() => {});
-    return {
-      address,
-      connection,
-      giveUp: (reason) => {
-        giveUp(reason);
-        opening.then((open) => open.close(reason), () => {});
-      },
-    };
   }
 
   /**
    * Retires a connection, so that the next request opens a new one. Requests in progress are not retried, because the
    * controller may be executing them.
    */
-  #retire(link: Link, connection: ClientConnection, reason: unknown): void {
+  #retire(link: NodeLink, reason: unknown): void {
     if (this.#link === link) this.#link = undefined;
-    connection.retire(reason);
-    this.#retired.set(link, connection);
-    for (const [one, { closed }] of this.#retired) if (closed) this.#retired.delete(one);
+    link.connection?.retire(reason);
+    this.#retired.add(link);
+    for (const one of this.#retired) if (one.connection?.closed) this.#retired.delete(one);
   }
 
-  #drop(link: Link): void {
+  #drop(link: NodeLink): void {
     if (this.#link === link) this.#link = undefined;
     this.#retired.delete(link);
-    link.giveUp(new NetworkError("closed", "switching to another controller"));
+    link.abort(new NetworkError("closed", "switching to another controller"));
   }
 }
 

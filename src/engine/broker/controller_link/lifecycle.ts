@@ -6,6 +6,8 @@
 
 import { messageOf, UsageError } from "../../../common/core/errors.ts";
 import type { NodeId, Uuid } from "../../../common/core/ids.ts";
+import type { Logger } from "../../../common/core/logger.ts";
+import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import { Gate } from "../../../common/core/work/gate.ts";
 import { MetadataVersion } from "../../../common/metadata/features.ts";
 import { type EndpointImage, type MetadataImage, metadataVersionOf } from "../../../common/metadata/image.ts";
@@ -14,13 +16,17 @@ import type { Platform } from "../../../common/platform/platform.ts";
 import { backoffMs } from "../../../common/platform/time/backoff.ts";
 import { within } from "../../../common/platform/time/within.ts";
 import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
-import { brokerRegistration } from "../../../common/protocol/messages/62_broker_registration.ts";
-import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../../common/protocol/messages/63_broker_heartbeat.ts";
-import type { ControllerChannel } from "./controller_channel.ts";
+import {
+  brokerRegistration,
+  type BrokerRegistrationRequest,
+} from "../../../common/protocol/messages/62_broker_registration.ts";
+import {
+  brokerHeartbeat,
+  type BrokerHeartbeatRequest,
+} from "../../../common/protocol/messages/63_broker_heartbeat.ts";
+import type { SupportedFeature } from "../../server/shared_apis/api_versions.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
-import type { Logger } from "../../../common/core/logger.ts";
-import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
-import { type Registrant, registrationRequest } from "./registration.ts";
+import type { ControllerChannel } from "./controller_channel.ts";
 
 /** The registration data and the services that a {@link BrokerLifecycle} needs. */
 export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "timers" | "random"> {
@@ -428,4 +434,59 @@ export class BrokerLifecycle {
   #logProblem(what: string, reason: string, level: "info" | "warn" = "warn"): void {
     this.#warnings.warn(what, { reason }, { level });
   }
+}
+
+// How a broker registers with the controller (KIP-631).
+
+/** The fields of a broker registration that do not depend on the broker's id. */
+export interface Registrant {
+  readonly incarnationId: Uuid;
+  readonly rack: string | null;
+  readonly endpoints: readonly EndpointImage[];
+  readonly features: readonly SupportedFeature[];
+  /** Identifies the current boot of the machine; undefined when that is unknown. */
+  readonly machine?: string | undefined;
+}
+
+/** The fields of a broker registration that come from the cluster and the data directory. */
+export interface RegisteredAs {
+  readonly brokerId: number;
+  readonly clusterId: string;
+  readonly logDirs: readonly Uuid[];
+  /**
+   * The broker epoch at the last clean shutdown. It is -1 after a crash, which means that replicas may lack
+   * acknowledged records.
+   */
+  readonly previousBrokerEpoch: number;
+  /**
+   * Whether the broker may register with an id that was removed from the cluster earlier. True on the broker's first
+   * start, and when `cluster.join` is set.
+   */
+  readonly joins: boolean;
+  /** Whether a broker without an id wants the id that is registered with its address. */
+  readonly wantsFormerId?: boolean;
+}
+
+export function registrationRequest(
+  { incarnationId, rack, endpoints, features, machine = "" }: Registrant,
+  { brokerId, clusterId, logDirs, previousBrokerEpoch, joins, wantsFormerId = false }: RegisteredAs,
+): BrokerRegistrationRequest {
+  return {
+    brokerId,
+    clusterId,
+    incarnationId,
+    listeners: endpoints.map((one) => ({ ...one })),
+    features: features.map(({ name, minVersion, maxVersion }) => ({
+      name,
+      minSupportedVersion: minVersion,
+      maxSupportedVersion: maxVersion,
+    })),
+    rack,
+    isMigratingZkBroker: false,
+    logDirs: [...logDirs],
+    previousBrokerEpoch,
+    machine,
+    joins,
+    wantsFormerId,
+  };
 }

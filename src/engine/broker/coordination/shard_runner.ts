@@ -6,6 +6,7 @@
 
 import { assert } from "../../../common/core/assert.ts";
 import { messageOf } from "../../../common/core/errors.ts";
+import { Later } from "../../../common/core/work/later.ts";
 import { inOneTurn, runSteps } from "../../../common/core/work/runner.ts";
 import type { Moment, ShardAppend, ShardEffects, ShardNotice } from "../../coordinator/shard.ts";
 import { Alarm } from "../../../common/platform/time/alarm.ts";
@@ -29,7 +30,7 @@ const AFTER_ERROR_MS = 100;
 /** Runs one coordinator shard. The type parameter `Event` covers all inputs of the shard, including requests. */
 export abstract class ShardRunner<Event, Request extends { readonly token: number }, Record, Response> {
   readonly #parts: RunnerParts;
-  readonly #replies = new Map<number, (response: Response) => void>();
+  readonly #replies = new Map<number, Later<Response>>();
   readonly #events: (Event | ShardNotice | Request)[] = [];
   readonly #writer: ShardWriter<Record>;
   readonly #alarm: Alarm;
@@ -136,13 +137,13 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
     if (!this.#unloaded) void this.load();
   }
 
-  /** Sends a request to the shard; resolves with its reply. */
-  request(request: WithoutToken<Request>): Promise<Response> {
-    return new Promise((resolve) => {
-      const token = this.#nextToken++;
-      this.#replies.set(token, resolve);
-      this.notice({ ...request, token } as unknown as Request);
-    });
+  /** Sends a request to the shard, and returns its reply. */
+  request(request: WithoutToken<Request>): Later<Response> {
+    const token = this.#nextToken++;
+    const reply = new Later<Response>();
+    this.#replies.set(token, reply);
+    this.notice({ ...request, token } as unknown as Request);
+    return reply;
   }
 
   /** Unloads the shard when this broker no longer leads its partition. All requests then get an error response. */
@@ -196,9 +197,9 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
 
   #respondWithFailure(request: Request): void {
     const { token } = request;
-    this.#replies.get(token)?.(this.refuse(request, ErrorCode.UNKNOWN_SERVER_ERROR));
-    // The shard may still reply to this request later. The empty callback discards that reply.
-    this.#replies.set(token, () => {});
+    this.#replies.get(token)?.complete(this.refuse(request, ErrorCode.UNKNOWN_SERVER_ERROR));
+    // The shard may still reply to this request later. Nobody receives that reply.
+    this.#replies.set(token, new Later());
   }
 
   #now(): Moment {
@@ -209,10 +210,10 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   #perform(effects: ShardEffects<Record, Response>): void {
     if (effects.appends.length > 0) this.#writer.write(effects.appends);
     for (const { token, response } of effects.replies) {
-      const resolve = this.#replies.get(token);
-      assert(resolve !== undefined, `request ${token} of a shard is answered once`);
+      const reply = this.#replies.get(token);
+      assert(reply !== undefined, "a request of a shard is answered once");
       this.#replies.delete(token);
-      resolve(response);
+      reply.complete(response);
     }
     this.#arm(effects.nextDeadlineMs);
   }

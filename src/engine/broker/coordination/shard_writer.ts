@@ -8,7 +8,7 @@ import { messageOf } from "../../../common/core/errors.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import type { PlainSteps } from "../../../common/core/work/steps.ts";
-import { appendErrorToResponse } from "../../coordinator/append_error.ts";
+import { appendErrorToResponse } from "../../coordinator/in_flight.ts";
 import type { ShardAppend, ShardMarker, ShardNotice, ShardTransaction } from "../../coordinator/shard.ts";
 import type { AppendResult } from "../../log/append/append_result.ts";
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";

@@ -13,14 +13,15 @@ import type { Subject } from "../../../common/protocol/message_subjects.ts";
 import type { ProduceResponse } from "../../../common/protocol/messages/00_produce.ts";
 import { leaveGroup } from "../../../common/protocol/messages/13_leave_group.ts";
 import type { FaultRule } from "../../../common/protocol/own/test_controls.ts";
-import { refusalOf } from "../../../common/protocol/refusals.ts";
+import type { Api } from "../../../common/protocol/schema.ts";
 import { type Handler, NO_RESPONSE, type RequestContext } from "../../server/handlers.ts";
+import { refusalOf } from "../../server/refusals.ts";
 import { clientFields } from "../../server/request_log/fields.ts";
 import type { Peers } from "../peers.ts";
 import { errorCodeFor } from "./conditions.ts";
 import { type ConsequenceParts, Consequences } from "./consequences.ts";
 import type { FaultRules } from "./fault_rules.ts";
-import { type ErrorOf, handleWithErrors, withErrorsAfterAppend } from "./injected_errors.ts";
+import { type ErrorOf, type Faults, withErrorsAfterAppend } from "./injected_errors.ts";
 import { type FaultedRequest, isExempt, selects, selectsClient, subjectsOfRequest } from "./matching.ts";
 import { realRefusalsOf, type RefusalParts } from "./real_refusals.ts";
 import type { RequestFields } from "./request_fields.ts";
@@ -35,6 +36,7 @@ interface InjectorTools {
   /** A Produce handler that counts towards no quota. */
   readonly dryRun: Handler;
   readonly peers: Pick<Peers, "send">;
+  faultsOf(api: Api): Faults | undefined;
 }
 
 /** A rule that can apply to a request. */
@@ -49,6 +51,7 @@ interface Match {
 
 interface Call extends FaultedRequest {
   readonly handle: Handler["handle"];
+  readonly refusal: Handler["refusal"];
 }
 
 /** Returns the handlers with the broker's fault rules in front of those that rules can name. */
@@ -58,7 +61,7 @@ export function withFaultRules(
   tools: InjectorTools,
 ): Handler[] {
   const injector = new FaultInjector(broker, handlers, tools);
-  return handlers.map((handler) => injector.wrap(handler));
+  return handlers.map((handler) => injector.wrap(handler, tools.faultsOf(handler.api)));
 }
 
 class FaultInjector {
@@ -74,10 +77,10 @@ class FaultInjector {
     this.#events = new EventLog({ logger: broker.logger, clock: broker.platform.clock });
   }
 
-  wrap(handler: Handler): Handler {
-    const { api, handle } = handler;
-    const [name, faultApi] = [...FAULT_APIS].find(([, { key }]) => key === api.key) ?? [];
-    if (name === undefined || faultApi === undefined) return handler;
+  wrap(handler: Handler, declared: Faults | undefined): Handler {
+    if (declared === undefined) return handler;
+    const { api, handle, refusal } = handler;
+    const [name] = [...FAULT_APIS].find(([, { key }]) => key === api.key)!;
     const { faults, access } = this.#broker;
     return {
       ...handler,
@@ -85,7 +88,7 @@ class FaultInjector {
         if ((faults.size === 0 && faults.copying === null) || isExempt(access, context)) {
           return handle(request, context);
         }
-        const call = { api, faultApi, request, context, handle };
+        const call = { api, faults: declared, request, context, handle, refusal };
         return faults.copying === null ? this.#handle(call, name) : this.#handleAfterCopy(call, name);
       },
     };
@@ -112,13 +115,13 @@ class FaultInjector {
   }
 
   #matchesOf(call: Call, activeRules: readonly FaultRule[]): Match[] {
-    const { faultApi, request, context } = call;
+    const { faults, request, context } = call;
     const rules = activeRules.filter((rule) => selectsClient(rule, this.#broker, context));
     if (rules.length === 0) return [];
     const all = subjectsOfRequest(this.#broker, call).filter((one) => isResponsible(this.#broker, call, one));
     return rules.flatMap((rule) => {
-      const isForPartitions = faultApi.partitionErrors?.includes(rule.error as ErrorName) === true;
-      const needsTopic = isForPartitions && faultApi.selectors.includes("topic");
+      const isForPartitions = faults.partitionErrors?.includes(rule.error as ErrorName) === true;
+      const needsTopic = isForPartitions && faults.selectors.includes("topic");
       const subjects = all.filter((one) => selects(rule, one) && !(needsTopic && one.topic === undefined));
       if (subjects.length === 0) return [];
       const { group } = subjects[0]!;
@@ -187,7 +190,7 @@ class FaultInjector {
 
   /** Runs the request as far as its errors allow. The result may be a promise of the response. */
   *#run(call: Call, hits: readonly Match[]): Steps<unknown> {
-    const { api, request, context, handle } = call;
+    const { faults, request, context, handle } = call;
     for (const { rule: { error }, subjects } of hits) {
       if (error === null) continue;
       yield* this.#consequences.apply({
@@ -203,7 +206,7 @@ class FaultInjector {
     const errorOf = errorLookup(hits.filter(({ rule }) => !isAfterAppend(rule)));
     const work = errorOf === null
       ? handle(request, context)
-      : handleWithErrors(api, request, { broker: this.#broker, handle, context, errorOf });
+      : faults.inject!(request as never, { broker: this.#broker, handle, context, errorOf });
     return isSteps(work) ? yield* work : work;
   }
 
@@ -253,12 +256,13 @@ class FaultInjector {
 /** LeaveGroup returns these errors for each member, if its version has a list of members. */
 const MEMBER_ERRORS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_INSTANCE_ID];
 
-function refuseRequest({ api, request, context }: Call, errorCode: number): unknown {
+function refuseRequest(call: Call, errorCode: number): unknown {
+  const { api, request, context } = call;
   const { acks, members = [] } = request as RequestFields;
   if (api === leaveGroup && members.length > 0 && MEMBER_ERRORS.includes(errorCode)) {
     return { errorCode: ErrorCode.NONE, members: members.map((member) => ({ ...member, errorCode })) };
   }
-  if (acks !== 0) return refusalOf(api, request as never, { errorCode, errorMessage: null });
+  if (acks !== 0) return refusalOf(call, request as never, { errorCode, errorMessage: null });
   context.connection.close();
   return NO_RESPONSE;
 }

@@ -7,35 +7,18 @@
  * the request, and added to the response.
  */
 
-import { andThen, outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
+import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
+import { outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import type { FaultApi } from "../../../common/protocol/fault_apis.ts";
 import type { Subject } from "../../../common/protocol/message_subjects.ts";
-import { produce, type ProduceResponse } from "../../../common/protocol/messages/00_produce.ts";
-import { fetch, type FetchRequest } from "../../../common/protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../../common/protocol/messages/02_list_offsets.ts";
-import {
-  metadata,
-  type MetadataRequest,
-  type MetadataResponse,
-} from "../../../common/protocol/messages/03_metadata.ts";
-import {
-  offsetCommit,
-  type OffsetCommitRequest,
-  type OffsetCommitResponse,
-} from "../../../common/protocol/messages/08_offset_commit.ts";
-import { offsetFetch, type OffsetFetchResponse } from "../../../common/protocol/messages/09_offset_fetch.ts";
-import {
-  addPartitionsToTxn,
-  type AddPartitionsToTxnRequest,
-} from "../../../common/protocol/messages/24_add_partitions_to_txn.ts";
-import { txnOffsetCommit } from "../../../common/protocol/messages/28_txn_offset_commit.ts";
-import { shareFetch } from "../../../common/protocol/messages/78_share_fetch.ts";
-import { shareAcknowledge } from "../../../common/protocol/messages/79_share_acknowledge.ts";
-import type { Api } from "../../../common/protocol/schema.ts";
+import type { ProduceResponse } from "../../../common/protocol/messages/00_produce.ts";
+import type { OffsetCommitResponse } from "../../../common/protocol/messages/08_offset_commit.ts";
+import type { Api, Decoded } from "../../../common/protocol/schema.ts";
 import type { Handler, RequestContext } from "../../server/handlers.ts";
-import { merge, refuseTopic } from "../groups/requested_topics.ts";
-import { refuse } from "../produce/partition_result.ts";
-import { asksForAllTopics, type MatchingParts, type NamedTopic, topicNameOf } from "./matching.ts";
+import { merge, refuseTopic, type RequestedTopic } from "../groups/requested_topics.ts";
+import { refuse } from "../produce/produced_batch.ts";
+import { type MatchingParts, topicNameOf } from "./matching.ts";
 
 /** Returns the injected error code of a topic, a partition or a group, or NONE. */
 export type ErrorOf = (subject: Subject) => number;
@@ -47,27 +30,61 @@ export interface Injection {
   readonly errorOf: ErrorOf;
 }
 
-// deno-lint-ignore no-explicit-any -- each function knows the request of its API
-type Inject = (request: any, injection: Injection) => unknown;
-
-const INJECT: ReadonlyMap<Api, Inject> = new Map<Api, Inject>([
-  [produce, inHandler],
-  [fetch, inFetch],
-  [listOffsets, withoutFailedPartitions],
-  [metadata, inMetadata],
-  [offsetCommit, withoutFailedPartitions],
-  [offsetFetch, inOffsetFetch],
-  [addPartitionsToTxn, inAddPartitions],
-  [txnOffsetCommit, withoutFailedPartitions],
-  // A failed partition ends the wait for records.
-  [shareFetch, (request, injection) => inHandler({ ...request, maxWaitMs: 0 }, injection)],
-  [shareAcknowledge, inHandler],
-]);
-
-/** Handles a request of which some topics or partitions must fail. Returns what a handler returns. */
-export function handleWithErrors(api: Api, request: unknown, injection: Injection): unknown {
-  return INJECT.get(api)!(request, injection);
+/** How fault rules apply to an API. */
+export interface Faults<A extends Api = Api> extends Omit<FaultApi, "key"> {
+  /** A request that goes to another broker, or lacks the access to its resources, keeps its real error. */
+  readonly servedBy: "leader" | "replica" | "group coordinator" | "transaction coordinator" | "any broker";
+  /** "write" and "read" differ only for topics. */
+  readonly access: "describe" | "read" | "write";
+  /** Serves a request of which some topics or partitions must fail. Needed with `partitionErrors`. */
+  inject?(request: Decoded<A["request"]>, injection: Injection): unknown;
 }
+
+// The errors that several APIs have in common.
+export const COORDINATOR_ERRORS = [
+  "COORDINATOR_NOT_AVAILABLE",
+  "NOT_COORDINATOR",
+  "COORDINATOR_LOAD_IN_PROGRESS",
+] as const;
+export const GROUP_ERRORS = [...COORDINATOR_ERRORS, "GROUP_AUTHORIZATION_FAILED"] as const;
+export const CLASSIC_MEMBER_ERRORS = [
+  ...GROUP_ERRORS,
+  "REBALANCE_IN_PROGRESS",
+  "ILLEGAL_GENERATION",
+  "UNKNOWN_MEMBER_ID",
+  "FENCED_INSTANCE_ID",
+] as const;
+export const HEARTBEAT_ERRORS = [
+  ...GROUP_ERRORS,
+  "UNKNOWN_MEMBER_ID",
+  "FENCED_MEMBER_EPOCH",
+  "GROUP_ID_NOT_FOUND",
+  "GROUP_MAX_SIZE_REACHED",
+  "TOPIC_AUTHORIZATION_FAILED",
+] as const;
+export const STATIC_MEMBER_ERRORS = ["FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID"] as const;
+export const TRANSACTION_ERRORS = [
+  ...COORDINATOR_ERRORS,
+  "CONCURRENT_TRANSACTIONS",
+  "INVALID_PRODUCER_EPOCH",
+  "INVALID_PRODUCER_ID_MAPPING",
+  "INVALID_TXN_STATE",
+  "PRODUCER_FENCED",
+  "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
+] as const;
+export const TOPIC_ERRORS = ["UNKNOWN_TOPIC_OR_PARTITION", "TOPIC_AUTHORIZATION_FAILED"] as const;
+export const LEADER_ERRORS = [...TOPIC_ERRORS, "NOT_LEADER_OR_FOLLOWER", "KAFKA_STORAGE_ERROR"] as const;
+export const LEADER_EPOCH_ERRORS = ["FENCED_LEADER_EPOCH", "UNKNOWN_LEADER_EPOCH"] as const;
+export const COMMITTED_PARTITION_ERRORS = [
+  ...TOPIC_ERRORS,
+  "UNKNOWN_TOPIC_ID",
+  "OFFSET_METADATA_TOO_LARGE",
+] as const;
+export const SHARE_SESSION_ERRORS = [
+  "GROUP_AUTHORIZATION_FAILED",
+  "SHARE_SESSION_NOT_FOUND",
+  "INVALID_SHARE_SESSION_EPOCH",
+] as const;
 
 /** Gives the stored batches of a Produce response their injected errors. A batch that really failed keeps its error. */
 export function withErrorsAfterAppend(
@@ -84,21 +101,14 @@ export function withErrorsAfterAppend(
   return { ...response, responses };
 }
 
-function inHandler(request: unknown, { handle, context, errorOf }: Injection): unknown {
+export function inHandler(request: unknown, { handle, context, errorOf }: Injection): unknown {
   context.injectedError = (topic, partition) => errorOf({ topic, partition });
   return handle(request, context);
 }
 
-function inFetch(request: FetchRequest, injection: Injection): unknown {
-  // An incremental fetch reads only the partitions that have changed.
-  const session = injection.broker.fetchSessions.find(request.sessionId);
-  for (const partition of session?.partitions.values() ?? []) session!.links.change(partition);
-  return inHandler(request, injection);
-}
-
 /** For the APIs whose requests and responses list partitions in the same way as OffsetCommit. */
-function* withoutFailedPartitions(
-  request: Pick<OffsetCommitRequest, "topics">,
+export function* withoutFailedPartitions(
+  request: { readonly topics: readonly Omit<RequestedTopic, "topicId">[] },
   { broker, handle, context, errorOf }: Injection,
 ): Steps<unknown> {
   const topics = [];
@@ -110,80 +120,16 @@ function* withoutFailedPartitions(
     );
     for (const [errorCode, partitions] of byError) {
       if (errorCode === ErrorCode.NONE) topics.push({ ...topic, partitions });
-      else failed.push(refuseTopic({ ...topic, partitions }, errorCode));
+      else failed.push(refuseTopic({ topicId: ZERO_UUID, ...topic, partitions }, errorCode));
     }
   }
   const response: OffsetCommitResponse = yield* outcomeOf(handle({ ...request, topics }, context));
   // A handler may add the name or the id that the request's version lacks. Without them, a topic has one entry.
   const asRequested = response.topics.map((topic) => {
-    const { name, topicId } = request.topics.find((one) =>
+    const { name, topicId = ZERO_UUID }: Partial<RequestedTopic> = request.topics.find((one) =>
       topicNameOf(broker, one) === topicNameOf(broker, topic)
     )!;
     return { ...topic, name, topicId };
   });
   return { ...response, topics: merge(asRequested, failed) };
-}
-
-/** The errors of topics that a broker omits from the list of all topics. */
-const HIDING: readonly number[] = [
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-];
-
-function inMetadata(request: MetadataRequest, { broker, handle, context, errorOf }: Injection): unknown {
-  const errorOfTopic = (topic: NamedTopic) => errorOf({ topic: topicNameOf(broker, topic) });
-  const isServed = (topic: NamedTopic) => errorOfTopic(topic) === ErrorCode.NONE;
-  const isForAll = asksForAllTopics(request, context);
-  // A failing topic is not passed on, so that it is not created automatically.
-  const served = isForAll ? request : { ...request, topics: request.topics!.filter(isServed) };
-  return andThen<MetadataResponse, MetadataResponse>(handle(served, context), (response) => {
-    const listed: readonly NamedTopic[] = isForAll ? response.topics : request.topics!;
-    const failed = listed.filter((topic) => !isServed(topic))
-      .map(({ name, topicId }) => ({
-        name: name ?? null,
-        topicId,
-        errorCode: errorOfTopic({ name, topicId }),
-        partitions: [],
-      }))
-      .filter(({ errorCode }) => !isForAll || !HIDING.includes(errorCode));
-    // Version 0 takes an empty list for all topics.
-    const isEmpty = !isForAll && served.topics!.length === 0;
-    return { ...response, topics: [...isEmpty ? [] : response.topics.filter(isServed), ...failed] };
-  });
-}
-
-function* inOffsetFetch(
-  request: { readonly groupId: string },
-  { handle, context, errorOf }: Injection,
-): Steps<OffsetFetchResponse> {
-  const response: OffsetFetchResponse = yield* outcomeOf(handle(request, context));
-  const withErrors = <T extends { readonly partitions: readonly object[] }>(
-    topics: readonly T[],
-    group: string,
-  ) => {
-    const errorCode = errorOf({ group });
-    const failure = { committedOffset: -1, committedLeaderEpoch: -1, metadata: "", errorCode };
-    return errorCode === ErrorCode.NONE ? topics : topics.map((topic) => ({
-      ...topic,
-      partitions: topic.partitions.map((partition) => ({ ...partition, ...failure })),
-    }));
-  };
-  return {
-    ...response,
-    topics: withErrors(response.topics ?? [], request.groupId),
-    groups: response.groups?.map((one) => ({ ...one, topics: withErrors(one.topics, one.groupId) })) ?? [],
-  };
-}
-
-/** The coordinator adds either all partitions or none. */
-function inAddPartitions({ v3AndBelowTopics }: AddPartitionsToTxnRequest, { errorOf }: Injection): unknown {
-  return {
-    resultsByTopicV3AndBelow: v3AndBelowTopics.map(({ name, partitions }) => ({
-      name,
-      resultsByPartition: partitions.map((partitionIndex) => ({
-        partitionIndex,
-        partitionErrorCode: errorOf({ topic: name }) || ErrorCode.OPERATION_NOT_ATTEMPTED,
-      })),
-    })),
-  };
 }

@@ -2,7 +2,6 @@
 
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import type { NodeId, Uuid } from "../../../common/core/ids.ts";
-import type { FaultApi } from "../../../common/protocol/fault_apis.ts";
 import { entriesOf, type Subject } from "../../../common/protocol/message_subjects.ts";
 import { fetch, type FetchRequest } from "../../../common/protocol/messages/01_fetch.ts";
 import { metadata, type MetadataRequest } from "../../../common/protocol/messages/03_metadata.ts";
@@ -15,6 +14,7 @@ import type { RequestContext } from "../../server/handlers.ts";
 import type { FetchSessions } from "../fetch/session.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { ShareSessions } from "../shares/sessions.ts";
+import type { Faults } from "./injected_errors.ts";
 
 export interface MatchingParts {
   readonly nodeId: NodeId;
@@ -26,7 +26,7 @@ export interface MatchingParts {
 /** A request of an API that fault rules can name. */
 export interface FaultedRequest {
   readonly api: Api;
-  readonly faultApi: FaultApi;
+  readonly faults: Faults;
   readonly request: unknown;
   readonly context: RequestContext;
 }
@@ -56,7 +56,7 @@ export function selects(rule: FaultRule, subject: Subject): boolean {
  * partitions. A request that names none of them has one subject, which stands for the request itself.
  */
 export function subjectsOfRequest(broker: MatchingParts, faulted: FaultedRequest): Subject[] {
-  const { api, faultApi: { selectors }, request } = faulted;
+  const { api, faults: { selectors }, request } = faulted;
   const nameOfId = (topicId: string) => topicNameOf(broker, { topicId });
   const entries = [...entriesOf(api.request, request, { topicNameOf: nameOfId })];
   const [whole] = entries;
@@ -84,7 +84,7 @@ function impliedSubjects(broker: MatchingParts, { api, request, context }: Fault
     const { sessionId, sessionEpoch, forgottenTopicsData } = request as FetchRequest;
     const session = sessionEpoch > 0 ? broker.fetchSessions.find(sessionId) : undefined;
     return withoutForgotten(
-      Array.from(session?.partitions.values() ?? [], ({ topic, topicId, index }) => ({
+      (session?.partitions() ?? []).map(({ topic, topicId, index }) => ({
         topic: nameOf(topicId, topic),
         partition: index,
       })),

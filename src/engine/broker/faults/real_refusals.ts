@@ -4,11 +4,15 @@
  */
 
 import type { Commit } from "../../coordinator/group/group.ts";
-import { checkProducer } from "../../coordinator/transaction/add_partitions.ts";
+import { checkProducer } from "../../coordinator/transaction/transaction_shard.ts";
 import { outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { MessageEntry, Subject } from "../../../common/protocol/message_subjects.ts";
-import { produce, type ProduceRequest, type ProduceResponse } from "../../../common/protocol/messages/00_produce.ts";
+import {
+  produce,
+  type ProduceRequest,
+  type ProduceResponse,
+} from "../../../common/protocol/messages/00_produce.ts";
 import { fetch } from "../../../common/protocol/messages/01_fetch.ts";
 import { metadata } from "../../../common/protocol/messages/03_metadata.ts";
 import { offsetCommit } from "../../../common/protocol/messages/08_offset_commit.ts";
@@ -17,7 +21,7 @@ import { endTxn } from "../../../common/protocol/messages/26_end_txn.ts";
 import { txnOffsetCommit } from "../../../common/protocol/messages/28_txn_offset_commit.ts";
 import type { FaultRule } from "../../../common/protocol/own/test_controls.ts";
 import { type Handler, NO_RESPONSE } from "../../server/handlers.ts";
-import { groupRequestContext } from "../groups/request_context.ts";
+import { groupRequestContext } from "../groups/member_request.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import { type FaultedRequest, topicNameOf } from "./matching.ts";
 import { membersOf, producerOf, type RequestFields } from "./request_fields.ts";

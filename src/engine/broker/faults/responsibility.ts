@@ -4,19 +4,6 @@
  */
 
 import type { Subject } from "../../../common/protocol/message_subjects.ts";
-import { produce } from "../../../common/protocol/messages/00_produce.ts";
-import { fetch } from "../../../common/protocol/messages/01_fetch.ts";
-import { listOffsets } from "../../../common/protocol/messages/02_list_offsets.ts";
-import { metadata } from "../../../common/protocol/messages/03_metadata.ts";
-import { offsetFetch } from "../../../common/protocol/messages/09_offset_fetch.ts";
-import { findCoordinator } from "../../../common/protocol/messages/10_find_coordinator.ts";
-import { initProducerId } from "../../../common/protocol/messages/22_init_producer_id.ts";
-import { addPartitionsToTxn } from "../../../common/protocol/messages/24_add_partitions_to_txn.ts";
-import { addOffsetsToTxn } from "../../../common/protocol/messages/25_add_offsets_to_txn.ts";
-import { endTxn } from "../../../common/protocol/messages/26_end_txn.ts";
-import { shareFetch } from "../../../common/protocol/messages/78_share_fetch.ts";
-import { shareAcknowledge } from "../../../common/protocol/messages/79_share_acknowledge.ts";
-import type { Api } from "../../../common/protocol/schema.ts";
 import {
   GroupPermission,
   type Permission,
@@ -34,59 +21,48 @@ export interface ResponsibilityParts extends MatchingParts {
   readonly transactions: TransactionCoordinator;
 }
 
-/** The APIs that need only DESCRIBE on their resources, and those that need WRITE instead of READ on their topics. */
-const LOOKUPS: ReadonlySet<Api> = new Set<Api>([listOffsets, metadata, offsetFetch, findCoordinator]);
-const WRITES: ReadonlySet<Api> = new Set<Api>([produce, addPartitionsToTxn]);
-
-const FOR_PARTITION: ReadonlySet<Api> = new Set<Api>([
-  produce,
-  fetch,
-  listOffsets,
-  shareFetch,
-  shareAcknowledge,
-]);
-const FOR_TRANSACTION: ReadonlySet<Api> = new Set<Api>([
-  initProducerId,
-  addPartitionsToTxn,
-  addOffsetsToTxn,
-  endTxn,
-]);
-
 export function isResponsible(
   broker: ResponsibilityParts,
   faulted: FaultedRequest,
   subject: Subject,
 ): boolean {
-  return isAuthorized(broker, faulted, subject) && !isForOtherBroker(broker, faulted.api, subject);
+  return isAuthorized(broker, faulted, subject) && !isForOtherBroker(broker, faulted.faults, subject);
 }
 
 function isAuthorized(
   { access }: ResponsibilityParts,
-  { api, context }: FaultedRequest,
+  { faults, context }: FaultedRequest,
   { topic, group, transactionalId }: Subject,
 ): boolean {
   const may = (name: string | undefined, usual: Permission, describe: Permission) =>
-    name === undefined || access.has(context, LOOKUPS.has(api) ? describe : usual, name);
+    name === undefined || access.has(context, faults.access === "describe" ? describe : usual, name);
   return may(
     topic,
-    WRITES.has(api) ? TopicPermission.WRITE : TopicPermission.READ,
+    faults.access === "write" ? TopicPermission.WRITE : TopicPermission.READ,
     TopicPermission.DESCRIBE,
   ) &&
     may(group, GroupPermission.READ, GroupPermission.DESCRIBE) &&
     may(transactionalId, TransactionPermission.WRITE, TransactionPermission.DESCRIBE);
 }
 
-function isForOtherBroker(broker: ResponsibilityParts, api: Api, subject: Subject): boolean {
+function isForOtherBroker(
+  broker: ResponsibilityParts,
+  { servedBy }: FaultedRequest["faults"],
+  subject: Subject,
+): boolean {
   const { topic = "", partition = -1, group, transactionalId } = subject;
   const isOther = (leader: number | null) => leader !== null && leader !== broker.nodeId;
-  if (FOR_PARTITION.has(api)) {
-    const state = broker.metadata.topic(topic)?.partitions[partition];
-    // Consumers may also fetch from a follower (KIP-392).
-    if (api === fetch) return state?.replicas.includes(broker.nodeId) === false;
-    return isOther(state?.leader ?? null);
+  const state = broker.metadata.topic(topic)?.partitions[partition];
+  switch (servedBy) {
+    case "leader":
+      return isOther(state?.leader ?? null);
+    case "replica":
+      return state?.replicas.includes(broker.nodeId) === false;
+    case "transaction coordinator":
+      return transactionalId !== undefined && isOther(broker.transactions.shards.leaderFor(transactionalId));
+    case "group coordinator":
+      return group !== undefined && isOther(broker.groups.shards.leaderFor(group));
+    case "any broker":
+      return false;
   }
-  if (FOR_TRANSACTION.has(api)) {
-    return transactionalId !== undefined && isOther(broker.transactions.shards.leaderFor(transactionalId));
-  }
-  return api !== findCoordinator && group !== undefined && isOther(broker.groups.shards.leaderFor(group));
 }

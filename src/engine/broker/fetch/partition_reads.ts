@@ -4,9 +4,11 @@
  */
 
 import type { Long } from "../../../common/core/bytes/long.ts";
+import type { EpochEnd } from "../../log/files/leader_epoch_cache.ts";
 import { abortedTransactions } from "../../log/producers/aborted_transactions.ts";
 import {
   BorrowedBytes,
+  type ColdRead,
   type LogRead,
   type ReadRecords,
   type ReadRefused,
@@ -17,10 +19,8 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { batches } from "../../../common/records/batch.ts";
 import { NO_NODE } from "../../../common/core/ids.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
-import { divergence } from "./divergence.ts";
-import type { FetchedPartition } from "./session.ts";
 import type { Partition } from "../replica/partition.ts";
-import type { FetchReader } from "./readers.ts";
+import type { FetchReader, WantedPartition } from "./readers.ts";
 
 export interface ReadParts {
   readonly replicas: ReplicaManager;
@@ -85,10 +85,12 @@ export interface PartitionRead {
   readonly compaction?: BatchSource["bounds"];
 }
 
+const NONE_ABORTED: PartitionRead["abortedTransactions"] = [];
+
 /** Reads one partition for a Fetch. Returns a promise if the records must first be loaded from a file. */
 export function readPartition(
   broker: ReadParts,
-  wanted: FetchedPartition,
+  wanted: WantedPartition,
   options: PartitionReadOptions,
 ): PartitionRead | Promise<PartitionRead> {
   const { reader, replica, isFirst } = options;
@@ -114,7 +116,7 @@ export function readPartition(
   if (reader.mustCopyAgain(found, wanted)) {
     // The follower keeps its log while this one is corrupt, because the repair may need it.
     if (found.log.integrity.needsRepair) return refusedRead(ErrorCode.NOT_LEADER_OR_FOLLOWER, replica);
-    // A divergence at the log start offset makes a follower of every release copy the log again.
+    // A divergence without an epoch makes the follower copy the log again.
     return { ...describe(found, reader), divergingEpoch: { epoch: -1, endOffset: found.log.logStartOffset } };
   }
   const refusal = isFirst ? reader.onFetch(found, wanted) : ErrorCode.NONE;
@@ -130,7 +132,7 @@ export function readPartition(
   if (reader.isReplica && fetchOffset < found.log.compaction.replacementsEnd) {
     return finishCompacted(found, reader, read, wanted);
   }
-  if (read.kind === "cold") return read.load().then((loaded) => finish(found, reader, loaded, wanted));
+  if (read.kind === "cold") return finishCold(found, reader, read, wanted);
   // Returns NOT_LEADER_OR_FOLLOWER instead of OFFSET_OUT_OF_RANGE if this broker may have lost leadership. The new
   // leader may have the records, and OFFSET_OUT_OF_RANGE would make the consumer reset its offset.
   const mayBeStale = read.kind === "offset-out-of-range" && !broker.hasLease();
@@ -140,12 +142,41 @@ export function readPartition(
 }
 
 /**
+ * Finds where the sender's log diverges from the local log (KIP-595). Returns undefined if the sender may read on.
+ *
+ * Leader epochs can decrease: when a controller is restored, or when a log comes from another cluster. The leader epoch
+ * cache then starts at the offset of the decrease. The earlier, "unlisted" records may have any epoch.
+ */
+function divergence(
+  partition: Partition,
+  { lastFetchedEpoch, fetchOffset }: WantedPartition,
+  reader: Reader,
+): EpochEnd | undefined {
+  if (lastFetchedEpoch < 0) return undefined;
+  const end = partition.endOfEpoch(lastFetchedEpoch);
+  if (end.epoch === lastFetchedEpoch && end.endOffset >= fetchOffset) return undefined;
+  const { log, leading } = partition;
+  const listedFrom = log.epochs.entries[0]?.startOffset ?? Infinity;
+  const hasUnlisted = listedFrom > log.logStartOffset;
+  if (end.epoch >= 0) {
+    // A follower that is copying the unlisted records would otherwise be told to truncate after each fetch.
+    const isCopying = hasUnlisted && fetchOffset <= listedFrom && reader.hasMatched?.(partition) === true;
+    return isCopying ? undefined : end;
+  }
+  // The sender's last epoch is later than every listed one, so it is from before the epochs decreased.
+  if (!reader.isReplica || leading === null || fetchOffset <= listedFrom) return undefined;
+  if (hasUnlisted) return { epoch: lastFetchedEpoch, endOffset: listedFrom };
+  // The follower has none of the records that this leader has appended, even if it has some with the same epoch.
+  return { epoch: log.epochs.latestEpoch, endOffset: leading.epochStartOffset };
+}
+
+/**
  * Returns whether the fetch offset must be read from remote storage. Always false for followers, which read only the
  * local log.
  */
 function isStored(
   { tier }: Partition,
-  { fetchOffset }: FetchedPartition,
+  { fetchOffset }: WantedPartition,
   { isReplica }: Reader,
 ): boolean {
   return !isReplica && tier?.mayHold(fetchOffset) === true;
@@ -158,7 +189,7 @@ function isStored(
  */
 function readStored(
   partition: Partition,
-  wanted: FetchedPartition,
+  wanted: WantedPartition,
   options: PartitionReadOptions,
 ): PartitionRead | null {
   const { reader } = options;
@@ -189,7 +220,7 @@ function readStored(
  */
 function servingReplica(
   { replicas }: ReadParts,
-  { topicId, topic, index }: FetchedPartition,
+  { topicId, topic, index }: WantedPartition,
   { byTopicId, reader, replica }: PartitionReadOptions,
 ): Partition | number {
   if (replica?.isLeader === true) return replica;
@@ -211,7 +242,7 @@ function finishCompacted(
   partition: Partition,
   reader: Reader,
   read: LogRead,
-  wanted: FetchedPartition,
+  wanted: WantedPartition,
 ): PartitionRead | Promise<PartitionRead> {
   const { log, log: { compaction: { compactedTo } } } = partition;
   const withBounds = (loaded: ReadRecords | ReadRefused) => ({
@@ -221,11 +252,20 @@ function finishCompacted(
   return read.kind === "cold" ? read.load().then(withBounds) : withBounds(read);
 }
 
+async function finishCold(
+  partition: Partition,
+  reader: Reader,
+  read: ColdRead,
+  wanted: WantedPartition,
+): Promise<PartitionRead> {
+  return finish(partition, reader, await read.load(), wanted);
+}
+
 function finish(
   partition: Partition,
   reader: Reader,
   read: ReadRecords | ReadRefused,
-  wanted: FetchedPartition,
+  wanted: WantedPartition,
 ): PartitionRead {
   // Reports a storage error or corrupt data as KAFKA_STORAGE_ERROR. Clients retry on this error until another replica
   // leads or the log is repaired.
@@ -253,7 +293,7 @@ function finish(
  * batch must not be listed: the consumer would get no marker for it, and so discard the producer's later transactions.
  * A flipped bit in a marker's offset, which no checksum covers, can leave such a gap in a compacted log.
  */
-function firstServedOffset({ fetchOffset }: FetchedPartition, { baseOffset }: RecordsSource): number {
+function firstServedOffset({ fetchOffset }: WantedPartition, { baseOffset }: RecordsSource): number {
   return Math.max(fetchOffset, baseOffset);
 }
 
@@ -273,7 +313,7 @@ function refuseIfTransactional(described: PartitionRead, records: RecordsSource)
  * Chooses the error code for an offset outside the log. A follower can return the retriable OFFSET_NOT_AVAILABLE,
  * because the records may simply not have reached it yet.
  */
-function outOfRange(partition: Partition, { currentLeaderEpoch, fetchOffset }: FetchedPartition): number {
+function outOfRange(partition: Partition, { currentLeaderEpoch, fetchOffset }: WantedPartition): number {
   return !partition.isLeader && currentLeaderEpoch < 0 && fetchOffset > partition.log.logEndOffset
     ? ErrorCode.OFFSET_NOT_AVAILABLE
     : ErrorCode.OFFSET_OUT_OF_RANGE;
@@ -294,7 +334,7 @@ function describe(
     divergingEpoch: undefined,
     preferredReadReplica: NO_NODE,
     isStored: false,
-    abortedTransactions: reader.readCommitted ? [] : null,
+    abortedTransactions: reader.readCommitted ? NONE_ABORTED : null,
     records,
   };
 }

@@ -1,68 +1,75 @@
 /**
- * Determines which partitions a Fetch request reads. Without a fetch session, these are the partitions in the request.
- * With a session, the request first updates the session, and then reads the session's partitions.
+ * Determines what a Fetch request reads. Without a fetch session, these are the partitions in the request. With a
+ * session, the request first updates the session, and then reads the session's changed partitions.
  */
 
-import { holderOf } from "../../server/limits/cluster_work.ts";
+import type { Platform } from "../../../common/platform/platform.ts";
 import { FINAL_EPOCH, INITIAL_EPOCH } from "../../../common/protocol/fetch_session.ts";
 import type { FetchRequest } from "../../../common/protocol/messages/01_fetch.ts";
 import type { RequestContext } from "../../server/handlers.ts";
-import type { Platform } from "../../../common/platform/platform.ts";
-import type { BrokerConfig } from "../../../common/config/broker_config.ts";
-import type { Access } from "../../server/access/access.ts";
-import type { MetadataCache } from "../metadata/metadata_cache.ts";
-import { isFollower } from "./readers.ts";
-import { type FetchedPartition, type FetchSession, type FetchSessions, sessionKey } from "./session.ts";
+import { holderOf } from "../../server/limits/cluster_work.ts";
+import { type FetchReader, isFollower, readerOf, type ReaderParts } from "./readers.ts";
+import { FetchedPartition, type FetchSession, type FetchSessions } from "./session.ts";
 
-interface PlanParts {
+interface PlanParts extends ReaderParts {
   readonly platform: Platform;
-  readonly config: BrokerConfig;
-  readonly access: Access;
-  readonly metadata: MetadataCache;
   readonly fetchSessions: FetchSessions;
 }
 
-/** The partitions to read, and the session that they belong to. */
-export interface FetchPlan {
+/** A Fetch request in progress, with everything that is needed to build its response. */
+export interface Fetch {
+  readonly request: FetchRequest;
+  readonly context: RequestContext;
+  readonly reader: FetchReader;
   readonly session: FetchSession | null;
   /** If true, the response lists only the partitions that have changed since the session's previous response. */
   readonly incremental: boolean;
   readonly byTopicId: boolean;
+  /** The partitions of the first read. */
   readonly partitions: readonly FetchedPartition[];
+  /** The response is sent as soon as it has this many bytes. The value is never more than `maxBytes`. */
+  readonly minBytes: number;
+  /** The maximum size of the response. */
+  readonly maxBytes: number;
 }
+
+type RequestedTopic = FetchRequest["topics"][number];
 
 /** The first version that names topics by id. */
 const FIRST_TOPIC_ID_VERSION = 13;
 
-/** Returns the fetch plan for a request, or an error code that makes the client start a new fetch session. */
-export function planFetch(
-  broker: PlanParts,
-  request: FetchRequest,
-  context: RequestContext,
-): FetchPlan | number {
+/** Returns the plan for a request, or an error code that makes the client start a new fetch session. */
+export function planFetch(broker: PlanParts, request: FetchRequest, context: RequestContext): Fetch | number {
   const byTopicId = context.apiVersion >= FIRST_TOPIC_ID_VERSION;
   const { sessionId, sessionEpoch } = request;
-  if (sessionEpoch === FINAL_EPOCH || sessionEpoch === INITIAL_EPOCH) {
-    if (sessionId !== 0) broker.fetchSessions.remove(sessionId);
-    const session = sessionEpoch === FINAL_EPOCH ? null : beginSession(broker, request, context);
-    const requested = requestedPartitions(broker, request, byTopicId);
-    if (session !== null) { for (const one of requested) name(session, one); }
-    const partitions = session === null ? requested : beginSessionRead(broker, session, { request, context });
-    return { session, incremental: false, byTopicId, partitions };
-  }
+  const incremental = sessionEpoch !== FINAL_EPOCH && sessionEpoch !== INITIAL_EPOCH;
   const nowMs = broker.platform.clock.monotonicMs();
-  const session = broker.fetchSessions.use(sessionId, sessionEpoch, { usesTopicIds: byTopicId, nowMs });
+  const session = incremental
+    ? broker.fetchSessions.use(sessionId, sessionEpoch, { usesTopicIds: byTopicId, nowMs })
+    : replaceSession(broker, request, context);
   if (typeof session === "number") return session;
-  updateSession(broker, session, request);
-  const partitions = beginSessionRead(broker, session, { request, context });
-  return { session, incremental: true, byTopicId, partitions };
+  const reader = session?.reader?.isSenderOf(request, context) === true
+    ? session.reader
+    : readerOf(broker, request, context);
+  if (session !== null) {
+    session.begin(reader);
+    updateSession(broker, session, request);
+    if (incremental) forgetPartitions(session, request);
+  }
+  const partitions = session?.takeChanged() ?? requestedPartitions(broker, request, byTopicId);
+  const maxBytes = Math.max(0, Math.min(request.maxBytes, reader.maxBytes));
+  const minBytes = Math.min(request.minBytes, maxBytes, reader.copiedBytes);
+  return { request, context, reader, session, incremental, byTopicId, partitions, minBytes, maxBytes };
 }
 
-function beginSession(
+/** Ends the session that a full fetch names, and begins a new one if the client wants that and there is room. */
+function replaceSession(
   { platform, fetchSessions }: PlanParts,
   request: FetchRequest,
   { apiVersion, connection }: RequestContext,
 ): FetchSession | null {
+  if (request.sessionId !== 0) fetchSessions.remove(request.sessionId);
+  if (request.sessionEpoch === FINAL_EPOCH) return null;
   const kind = {
     holder: holderOf(connection),
     usesTopicIds: apiVersion >= FIRST_TOPIC_ID_VERSION,
@@ -75,43 +82,9 @@ function beginSession(
   return session;
 }
 
-/** The partitions to check for a request: all that have changed since the last response. */
-function beginSessionRead(
-  { access, config }: PlanParts,
-  session: FetchSession,
-  { request, context }: { readonly request: FetchRequest; readonly context: RequestContext },
-): readonly FetchedPartition[] {
-  session.lookFrom([
-    isFollower(request),
-    request.isolationLevel,
-    request.rackId,
-    config.get("replica.selector.class"),
-    ...access.basisOf(context),
-  ]);
-  return session.links.begin();
-}
-
-/** Adds a partition to its session, or updates it from the request. */
-function name(session: FetchSession, one: FetchedPartition): void {
-  const key = sessionKey(session.usesTopicIds, one);
-  const known = session.partitions.get(key);
-  if (known === undefined) {
-    session.partitions.set(key, one);
-    session.moveToEnd(one);
-  } else {
-    known.currentLeaderEpoch = one.currentLeaderEpoch;
-    known.fetchOffset = one.fetchOffset;
-    known.lastFetchedEpoch = one.lastFetchedEpoch;
-    known.logStartOffset = one.logStartOffset;
-    known.compactedTo = one.compactedTo;
-    known.isStale = one.isStale;
-    known.isDiskBehind = one.isDiskBehind;
-    known.maxBytes = one.maxBytes;
-    // Forces the partition into the next response, because the follower may have discarded the previous response. This
-    // happens when the follower must flush or truncate its log, or when the leader epoch changes.
-    if (session.isFollower) known.toldLogStartOffset = -1;
-  }
-  session.links.change(known ?? one);
+/** The name is empty for a topic id that this broker does not know. */
+function nameOf({ metadata }: PlanParts, { topic, topicId }: RequestedTopic, byTopicId: boolean): string {
+  return byTopicId ? metadata.topicById(topicId)?.name ?? "" : topic;
 }
 
 function requestedPartitions(
@@ -120,40 +93,41 @@ function requestedPartitions(
   byTopicId: boolean,
 ): FetchedPartition[] {
   const found: FetchedPartition[] = [];
-  for (const topic of request.topics) {
-    const name = byTopicId ? broker.metadata.topicById(topic.topicId)?.name ?? "" : topic.topic;
-    for (const one of topic.partitions) {
-      found.push({
-        topic: name,
-        topicId: topic.topicId,
-        index: one.partition,
-        currentLeaderEpoch: one.currentLeaderEpoch,
-        fetchOffset: one.fetchOffset,
-        lastFetchedEpoch: one.lastFetchedEpoch,
-        logStartOffset: one.logStartOffset,
-        compactedTo: one.compactedTo,
-        isStale: one.isStale,
-        isDiskBehind: one.isDiskBehind,
-        maxBytes: one.partitionMaxBytes,
-        toldHighWatermark: -1,
-        toldLogStartOffset: -1,
-        order: 0,
-      });
+  for (const requested of request.topics) {
+    const topic = nameOf(broker, requested, byTopicId);
+    for (const one of requested.partitions) {
+      const place = { topic, topicId: requested.topicId, index: one.partition };
+      found.push(new FetchedPartition(place, null).update(one));
     }
   }
   return found;
 }
 
-function updateSession(broker: PlanParts, session: FetchSession, request: FetchRequest): void {
-  const byTopicId = session.usesTopicIds;
-  for (const one of requestedPartitions(broker, request, byTopicId)) name(session, one);
-  for (const topic of request.forgottenTopicsData) {
-    for (const index of topic.partitions) {
-      const key = `${byTopicId ? topic.topicId : topic.topic}/${index}`;
-      const known = session.partitions.get(key);
-      if (known === undefined) continue;
-      session.partitions.delete(key);
-      session.links.forget(known);
+/** Adds the partitions of a request to its session, or updates them. */
+function updateSession(broker: PlanParts, session: FetchSession, { topics }: FetchRequest): void {
+  const { usesTopicIds } = session;
+  for (let topicAt = 0; topicAt < topics.length; topicAt++) {
+    const requested = topics[topicAt]!;
+    const { topicId, partitions } = requested;
+    for (let at = 0; at < partitions.length; at++) {
+      const one = partitions[at]!;
+      const known = session.find(usesTopicIds ? topicId : requested.topic, one.partition);
+      if (known === undefined) {
+        const place = { topic: nameOf(broker, requested, usesTopicIds), topicId, index: one.partition };
+        session.add(new FetchedPartition(place, session).update(one));
+        continue;
+      }
+      session.change(known.update(one));
+      // Forces the partition into the next response, because the follower may have discarded the previous response. This
+      // happens when the follower must flush or truncate its log, or when the leader epoch changes.
+      if (session.isFollower) known.toldLogStartOffset = -1;
     }
+  }
+}
+
+function forgetPartitions(session: FetchSession, { forgottenTopicsData }: FetchRequest): void {
+  if (forgottenTopicsData.length === 0) return;
+  for (const { topic, topicId, partitions } of forgottenTopicsData) {
+    for (const index of partitions) session.forget(session.usesTopicIds ? topicId : topic, index);
   }
 }

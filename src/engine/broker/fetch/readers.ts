@@ -1,9 +1,11 @@
 /**
  * The two kinds of Fetch senders: consumers and followers. Each class has the rules for one kind: permissions, readable
- * offsets, size limits, throttling and redirects. The Fetch handler creates one reader per request.
+ * offsets, size limits, throttling and redirects. A fetch session keeps its reader while nothing changes that these
+ * rules depend on.
  */
 
-import { NO_NODE, type NodeId, nodeId } from "../../../common/core/ids.ts";
+import { isSameList } from "../../../common/core/collections/lists.ts";
+import { NO_NODE, type NodeId, nodeId, type Uuid } from "../../../common/core/ids.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { FetchRequest } from "../../../common/protocol/messages/01_fetch.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
@@ -13,12 +15,10 @@ import type { Access } from "../../server/access/access.ts";
 import type { ClientQuotas } from "../../server/limits/client_quotas.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
-import { hasUnprovenStart } from "../replica/unproven_start.ts";
+import { hasUnprovenStart } from "../repair/log_comparison.ts";
 import type { Partition } from "../replica/partition.ts";
 import { countSent } from "../replication/replication_quota.ts";
-import { isFarFrom, preferredReadReplica, readsNearby } from "./read_replicas.ts";
-import type { FetchedPartition } from "./session.ts";
-import type { FetchPlace } from "./watch.ts";
+import type { FetchPlace } from "./waiting_fetches.ts";
 
 export interface ReaderParts {
   readonly config: BrokerConfig;
@@ -56,6 +56,23 @@ export interface Detour {
   readonly preferredReadReplica: NodeId;
 }
 
+/** What a fetch asks of one partition. */
+export interface WantedPartition {
+  readonly topic: string;
+  readonly topicId: Uuid;
+  readonly index: number;
+  readonly currentLeaderEpoch: number;
+  readonly fetchOffset: number;
+  readonly lastFetchedEpoch: number;
+  readonly logStartOffset: number;
+  /** How far a follower's log is compacted, if that is beyond its end; otherwise 0. */
+  readonly compactedTo: number;
+  /** Whether a follower is replacing its old segments, and must not join the ISR yet. */
+  readonly isStale: boolean;
+  /** Whether a follower has waited for its disk before this fetch. */
+  readonly isDiskBehind: boolean;
+}
+
 /** The sender of a Fetch. */
 export interface FetchReader {
   /** Whether the reader is a follower, which copies the log unchanged. */
@@ -72,6 +89,8 @@ export interface FetchReader {
   readonly maxBytes: number;
   /** The current maximum number of bytes per response to copy in memory, rather than send from a file. */
   readonly copiedBytes: number;
+  /** Whether a new reader for this request would be the same as this one. */
+  isSenderOf(request: FetchRequest, context: RequestContext): boolean;
   /** Called for every request. */
   onRequest(): void;
   mayRead(topic: string): boolean;
@@ -83,7 +102,7 @@ export interface FetchReader {
    * Validates the fetch of one partition, and records the progress that a follower reports in it. Returns an error
    * code, or NONE.
    */
-  onFetch(partition: Partition, wanted: FetchedPartition): number;
+  onFetch(partition: Partition, wanted: WantedPartition): number;
   /**
    * Called when the sender of the Fetch has records that this broker's log lacks. Returns true if the sender must keep
    * its records and retry the fetch, rather than truncate its log.
@@ -92,12 +111,12 @@ export interface FetchReader {
   /** Whether the sender is a follower whose log has matched this leader's, and that has not restarted since. */
   hasMatched?(partition: Partition): boolean;
   /** Whether the sender is a follower that has missed a tombstone or marker, and must copy the log from its start. */
-  mustCopyAgain(partition: Partition, wanted: FetchedPartition): boolean;
+  mustCopyAgain(partition: Partition, wanted: WantedPartition): boolean;
   /**
    * Returns the reason why the fetch gets no records of this partition now, or null if it may read them. `isFirst` is
    * true for the first read of a request, and false when the fetch has waited and reads again.
    */
-  detour(partition: Partition, wanted: FetchedPartition, isFirst: boolean): Detour | null;
+  detour(partition: Partition, wanted: WantedPartition, isFirst: boolean): Detour | null;
   /** Returns whether the broker might later redirect this consumer to a follower in the consumer's rack (KIP-392). */
   mayComeToPrefer(partition: Partition): boolean;
   /** Called with the number of record bytes that the reader receives. */
@@ -111,45 +130,71 @@ export function readerOf(broker: ReaderParts, request: FetchRequest, context: Re
 }
 
 /** Returns whether a Fetch request comes from a follower rather than a consumer. */
-export function isFollower({ replicaId, replicaState }: FetchRequest): boolean {
-  return replicaId >= 0 || replicaState.replicaId >= 0;
+export function isFollower(request: FetchRequest): boolean {
+  return replicaIdOf(request) >= 0;
+}
+
+function replicaIdOf({ replicaId, replicaState }: FetchRequest): NodeId {
+  return nodeId(replicaState.replicaId >= 0 ? replicaState.replicaId : Math.max(replicaId, NO_NODE));
+}
+
+/** The values from which a reader was made. */
+abstract class Sender {
+  protected readonly broker: ReaderParts;
+  /** The reader's first request. */
+  protected readonly context: RequestContext;
+  readonly connectionId: number;
+  readonly readCommitted: boolean;
+  /** The consumer's rack, or "" if it is unknown. */
+  protected readonly rackId: string;
+  /** The id and the broker epoch (KIP-903) of a follower; -1 if they are unknown. */
+  protected readonly replicaId: NodeId;
+  protected readonly brokerEpoch: number;
+  readonly #configVersion: number;
+  readonly #accessBasis: readonly unknown[];
+
+  constructor(broker: ReaderParts, request: FetchRequest, context: RequestContext) {
+    this.broker = broker;
+    this.context = context;
+    this.connectionId = context.connection.id;
+    this.readCommitted = request.isolationLevel === READ_COMMITTED;
+    this.rackId = request.rackId;
+    this.replicaId = replicaIdOf(request);
+    this.brokerEpoch = request.replicaState.replicaEpoch;
+    this.#configVersion = broker.config.version;
+    this.#accessBasis = broker.access.basisOf(context);
+  }
+
+  get user(): string {
+    return this.context.connection.principal.name;
+  }
+
+  isSenderOf(request: FetchRequest, context: RequestContext): boolean {
+    const first = this.context;
+    return context.connection === first.connection && context.apiVersion === first.apiVersion &&
+      context.clientId === first.clientId && request.rackId === this.rackId &&
+      (request.isolationLevel === READ_COMMITTED) === this.readCommitted &&
+      replicaIdOf(request) === this.replicaId && request.replicaState.replicaEpoch === this.brokerEpoch &&
+      this.broker.config.version === this.#configVersion &&
+      isSameList(this.broker.access.basisOf(context), this.#accessBasis);
+  }
 }
 
 /**
  * The fetch rules for a consumer. It needs READ on the topic, and reads up to the high watermark, or up to the last
  * stable offset with read_committed.
  */
-class ConsumerReader implements FetchReader {
+class ConsumerReader extends Sender implements FetchReader {
   readonly isReplica = false;
   readonly wantsHighWatermark = false;
-  readonly mayReadFollowers: boolean;
-  readonly readCommitted: boolean;
-  readonly #broker: ReaderParts;
-  readonly #context: RequestContext;
-  /** The consumer's rack, or "" if it is unknown. */
-  readonly #rackId: string;
-
-  constructor(broker: ReaderParts, request: FetchRequest, context: RequestContext) {
-    this.#broker = broker;
-    this.#context = context;
-    this.#rackId = request.rackId;
-    this.readCommitted = request.isolationLevel === READ_COMMITTED;
-    // From v11 on, consumers support a redirect to a follower.
-    this.mayReadFollowers = context.apiVersion >= FIRST_RACK_VERSION && readsNearby(broker.config);
-  }
-
-  get connectionId(): number {
-    return this.#context.connection.id;
-  }
-
-  get user(): string {
-    return this.#context.connection.principal.name;
-  }
+  /** From v11 on, consumers support a redirect to a follower. */
+  readonly mayReadFollowers = this.context.apiVersion >= FIRST_RACK_VERSION &&
+    readsNearby(this.broker.config);
+  readonly #configuredBytes = Math.min(RESPONSE_BYTES, this.broker.config.get("fetch.max.bytes"));
 
   /** Limits the response size by the consumer's quota, so that the consumer is not throttled for long. */
   get maxBytes(): number {
-    const { config, quotas } = this.#broker;
-    return Math.min(RESPONSE_BYTES, config.get("fetch.max.bytes"), quotas.maxFetchBytes(this.#context));
+    return Math.min(this.#configuredBytes, this.broker.quotas.maxFetchBytes(this.context));
   }
 
   /**
@@ -157,13 +202,13 @@ class ConsumerReader implements FetchReader {
    * memory, which happens when clients read slowly.
    */
   get copiedBytes(): number {
-    return Math.min(COPIED_BYTES, this.#context.connection.unsent?.responseBytes ?? COPIED_BYTES);
+    return Math.min(COPIED_BYTES, this.context.connection.unsent?.responseBytes ?? COPIED_BYTES);
   }
 
   onRequest(): void {}
 
   mayRead(topic: string): boolean {
-    return this.#broker.access.allows(this.#context, TopicPermission.READ, topic);
+    return this.broker.access.allows(this.context, TopicPermission.READ, topic);
   }
 
   endOf(partition: Partition): number {
@@ -187,15 +232,15 @@ class ConsumerReader implements FetchReader {
     return false;
   }
 
-  detour(partition: Partition, { fetchOffset }: FetchedPartition, isFirst: boolean): Detour | null {
-    const rackId = this.#rackId;
+  detour(partition: Partition, { fetchOffset }: WantedPartition, isFirst: boolean): Detour | null {
+    const { rackId } = this;
     if (!this.mayReadFollowers || rackId === "" || !isFirst) return null;
-    const preferred = preferredReadReplica(this.#broker.metadata, partition, { rackId, fetchOffset });
+    const preferred = preferredReadReplica(this.broker.metadata, partition, { rackId, fetchOffset });
     return preferred === NO_NODE ? null : { preferredReadReplica: preferred };
   }
 
   mayComeToPrefer(partition: Partition): boolean {
-    return this.mayReadFollowers && isFarFrom(this.#broker.metadata, partition, this.#rackId);
+    return this.mayReadFollowers && isFarFrom(this.broker.metadata, partition, this.rackId);
   }
 
   onGiven(): void {}
@@ -205,44 +250,20 @@ class ConsumerReader implements FetchReader {
  * The fetch rules for a follower. It needs CLUSTER_ACTION on the cluster, reads up to the leader's log end offset, and
  * reports its replication progress.
  */
-class FollowerReader implements FetchReader {
+class FollowerReader extends Sender implements FetchReader {
   readonly isReplica = true;
   readonly mayReadFollowers = false;
-  readonly wantsHighWatermark: boolean;
-  readonly readCommitted: boolean;
+  /** With rack-aware reads, followers serve consumers too, so they need each new high watermark at once. */
+  readonly wantsHighWatermark = readsNearby(this.broker.config);
   readonly maxBytes = Infinity;
   readonly copiedBytes = Infinity;
-  readonly #broker: ReaderParts;
-  readonly #context: RequestContext;
-  readonly #id: NodeId;
-  /** The broker epoch of the follower; -1 if it is unknown (KIP-903). */
-  readonly #brokerEpoch: number;
-
-  constructor(broker: ReaderParts, request: FetchRequest, context: RequestContext) {
-    const { replicaId, replicaState, isolationLevel } = request;
-    this.#broker = broker;
-    this.#context = context;
-    this.#id = nodeId(replicaState.replicaId >= 0 ? replicaState.replicaId : replicaId);
-    this.#brokerEpoch = replicaState.replicaEpoch;
-    this.readCommitted = isolationLevel === READ_COMMITTED;
-    // With rack-aware reads, followers serve consumers too, so they need each new high watermark at once.
-    this.wantsHighWatermark = readsNearby(broker.config);
-  }
-
-  get connectionId(): number {
-    return this.#context.connection.id;
-  }
-
-  get user(): string {
-    return this.#context.connection.principal.name;
-  }
 
   onRequest(): void {
-    this.#broker.replicas.onHeard(this.#id);
+    this.broker.replicas.onHeard(this.replicaId);
   }
 
   mayRead(): boolean {
-    return this.#broker.access.allows(this.#context, ClusterPermission.CLUSTER_ACTION);
+    return this.broker.access.allows(this.context, ClusterPermission.CLUSTER_ACTION);
   }
 
   endOf({ log }: Partition): number {
@@ -253,28 +274,28 @@ class FollowerReader implements FetchReader {
     return fetches.replicas;
   }
 
-  onFetch(partition: Partition, wanted: FetchedPartition): number {
+  onFetch(partition: Partition, wanted: WantedPartition): number {
     const { log } = partition;
     if (wanted.fetchOffset > log.logEndOffset) return ErrorCode.NONE;
     const { logStartOffset, isDiskBehind } = wanted;
-    const isStale = wanted.isStale && !partition.state.isr.includes(this.#id);
+    const isStale = wanted.isStale && !partition.state.isr.includes(this.replicaId);
     const fetchOffset = isStale || hasUnprovenStart(wanted, log) ? log.logStartOffset : wanted.fetchOffset;
-    const replicaId = this.#id;
-    const brokerEpoch = this.#brokerEpoch;
+    const { replicaId, brokerEpoch } = this;
     return partition.onFollowerFetch({ replicaId, brokerEpoch, fetchOffset, logStartOffset, isDiskBehind });
   }
 
   onAhead(partition: Partition): boolean {
-    return partition.role.onFollowerAhead(this.#id);
+    return partition.role.onFollowerAhead(this.replicaId);
   }
 
   hasMatched({ leading }: Partition): boolean {
-    const follower = leading?.follower(this.#id);
-    return follower !== undefined && follower.endOffset >= 0 && follower.brokerEpoch === this.#brokerEpoch;
+    const follower = leading?.follower(this.replicaId);
+    return follower !== undefined && follower.endOffset >= 0 && follower.brokerEpoch === this.brokerEpoch;
   }
 
-  mustCopyAgain({ log, leading }: Partition, wanted: FetchedPartition): boolean {
-    return log.mayBeCompacted && !wanted.isStale && leading?.mustCopyAgain(this.#id, wanted, log) === true;
+  mustCopyAgain({ log, leading }: Partition, wanted: WantedPartition): boolean {
+    return log.mayBeCompacted && !wanted.isStale &&
+      leading?.mustCopyAgain(this.replicaId, wanted, log) === true;
   }
 
   /**
@@ -282,8 +303,8 @@ class FollowerReader implements FetchReader {
    * follower, so throttling never delays their acknowledgements.
    */
   detour(partition: Partition): Detour | null {
-    const { leader } = this.#broker.replicas.quotas;
-    if (!partition.settings.throttled.leader || partition.isWaitedFor(this.#id) || !leader.isExceeded) {
+    const { leader } = this.broker.replicas.quotas;
+    if (!partition.settings.throttled.leader || partition.isWaitedFor(this.replicaId) || !leader.isExceeded) {
       return null;
     }
     leader.heldBack++;
@@ -295,6 +316,45 @@ class FollowerReader implements FetchReader {
   }
 
   onGiven(partition: Partition, bytes: number): void {
-    countSent(this.#broker.replicas.quotas, partition.settings.throttled, bytes);
+    countSent(this.broker.replicas.quotas, partition.settings.throttled, bytes);
   }
+}
+
+const RACK_AWARE = "RackAwareReplicaSelector";
+
+/**
+ * Whether `replica.selector.class` names Kafka's rack-aware selector, with or without its package. It prefers a replica in
+ * the consumer's rack, to save traffic between racks (KIP-392). Without a selector, only leaders serve consumers, and a
+ * follower rejects a fetch immediately (KAFKA-14255).
+ */
+export function readsNearby(config: BrokerConfig): boolean {
+  return config.get("replica.selector.class")?.endsWith(RACK_AWARE) === true;
+}
+
+/** Returns whether this broker leads the partition and is in a different rack than the consumer (`rackId`). */
+function isFarFrom(metadata: MetadataCache, { leading, state }: Partition, rackId: string): boolean {
+  return leading !== null && rackId !== "" && metadata.image.brokers.get(state.leader)?.rack !== rackId;
+}
+
+/**
+ * If the leader is in another rack than the consumer, returns a follower in the consumer's rack that has the requested
+ * offset. Otherwise returns -1.
+ */
+function preferredReadReplica(
+  metadata: MetadataCache,
+  partition: Partition,
+  consumer: { readonly rackId: string; readonly fetchOffset: number },
+): NodeId {
+  const { leading, state } = partition;
+  const { rackId, fetchOffset } = consumer;
+  const { brokers } = metadata.image;
+  if (leading === null || !isFarFrom(metadata, partition, rackId)) return NO_NODE;
+  let best: (typeof leading.followers)[number] | undefined;
+  for (const follower of leading.followers) {
+    const broker = brokers.get(follower.id);
+    const isNear = broker?.rack === rackId && !broker.fenced && state.isr.includes(follower.id);
+    const hasIt = follower.logStartOffset <= fetchOffset && follower.endOffset >= fetchOffset;
+    if (isNear && hasIt && (best === undefined || follower.endOffset > best.endOffset)) best = follower;
+  }
+  return best?.id ?? NO_NODE;
 }

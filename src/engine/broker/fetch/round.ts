@@ -4,17 +4,16 @@
  */
 
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
+import { BorrowedBytes } from "../../log/read/log_read.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { FetchRequest } from "../../../common/protocol/messages/01_fetch.ts";
 import { BATCH_HEADER_BYTES } from "../../../common/records/batch.ts";
-import type { RequestContext } from "../../server/handlers.ts";
+import { markedEmptyBatch } from "../../../common/records/batch_builder.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
-import type { FetchPlan } from "./plan.ts";
+import type { Fetch } from "./plan.ts";
 import type { FetchedPartition } from "./session.ts";
 import type { Partition } from "../replica/partition.ts";
 import { type PartitionRead, readPartition, type ReadParts, refusedRead } from "./partition_reads.ts";
-import { COPIED_BYTES, type FetchReader, readerOf, type ReaderParts } from "./readers.ts";
-import { withGapBatch } from "./reset_gap.ts";
+import { COPIED_BYTES, type ReaderParts } from "./readers.ts";
 
 interface RoundParts extends ReadParts, ReaderParts {
   readonly platform: Platform;
@@ -25,31 +24,6 @@ interface RoundParts extends ReadParts, ReaderParts {
  * request has waited for records, it yields to the event loop before it reads its partitions again.
  */
 const MANY_PARTITIONS = 32;
-
-/** A Fetch request in progress, with everything that is needed to build its response. */
-export interface Fetch {
-  readonly request: FetchRequest;
-  readonly context: RequestContext;
-  readonly plan: FetchPlan;
-  readonly reader: FetchReader;
-  /** The response is sent as soon as it has this many bytes. The value is never more than `maxBytes`. */
-  readonly minBytes: number;
-  /** The maximum size of the response. */
-  readonly maxBytes: number;
-}
-
-/** Builds the {@link Fetch} for a request: its reader and its effective byte limits. */
-export function fetchOf(
-  broker: RoundParts,
-  request: FetchRequest,
-  context: RequestContext,
-  plan: FetchPlan,
-): Fetch {
-  const reader = readerOf(broker, request, context);
-  const maxBytes = Math.max(0, Math.min(request.maxBytes, reader.maxBytes));
-  const minBytes = Math.min(request.minBytes, maxBytes, reader.copiedBytes);
-  return { request, context, plan, reader, maxBytes, minBytes };
-}
 
 /** The result of reading all partitions of a Fetch request one time. A request that waits reads them again later. */
 export interface Round {
@@ -73,21 +47,32 @@ export interface Round {
   readonly lacksMemory: boolean;
 }
 
+/** The round of a session in which nothing has changed. */
+const EMPTY_ROUND: Round = {
+  partitions: [],
+  reads: [],
+  bytes: 0,
+  urgent: false,
+  isComing: false,
+  isFull: false,
+  lacksMemory: false,
+};
+
 /**
  * Reads the partitions of a fetch request. They are read one after another, because they share the response's byte
- * limit. `isFirst` is false when a request that has waited reads its partitions again.
+ * limit. `isFirst` is false when a request that has waited reads again. An incremental fetch then reads only the changed
+ * partitions.
  *
  * Returns the result directly if there is at most one partition and its records are available without waiting. Otherwise
  * returns a generator that the caller must run.
  */
-export function readRound(
-  broker: RoundParts,
-  fetch: Fetch,
-  what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
-): Round | Steps<Round> {
-  const round = new RoundBuilder(broker, fetch, what);
-  if (what.partitions.length === 0) return round;
-  if (what.partitions.length > 1) return readAll(broker, round, what);
+export function readRound(broker: RoundParts, fetch: Fetch, isFirst: boolean): Round | Steps<Round> {
+  // A full fetch reads all partitions again, which includes the changed ones.
+  const changed = isFirst ? undefined : fetch.session?.takeChanged();
+  const partitions = changed !== undefined && fetch.incremental ? changed : fetch.partitions;
+  if (partitions.length === 0) return EMPTY_ROUND;
+  const round = new RoundBuilder(broker, fetch, partitions, isFirst);
+  if (partitions.length > 1) return readAll(broker, round, isFirst);
   const read = round.read(0);
   if (read instanceof Promise) return addLoaded(round, read);
   round.add(read);
@@ -99,15 +84,11 @@ function* addLoaded(round: RoundBuilder, read: Promise<PartitionRead>): Steps<Ro
   return round;
 }
 
-function* readAll(
-  broker: RoundParts,
-  round: RoundBuilder,
-  what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
-): Steps<Round> {
-  const count = what.partitions.length;
+function* readAll(broker: RoundParts, round: RoundBuilder, isFirst: boolean): Steps<Round> {
+  const count = round.partitions.length;
   // A large request yields before it reads its partitions again after a wait. One append may wake many waiting
   // requests, and they must not all run in the same event loop iteration.
-  if (!what.isFirst && count > MANY_PARTITIONS) yield broker.platform.timers.yield();
+  if (!isFirst && count > MANY_PARTITIONS) yield broker.platform.timers.yield();
   for (let index = 0; index < count; index++) {
     if (index > 0) yield;
     const read = round.read(index);
@@ -119,8 +100,11 @@ function* readAll(
 /**
  * Whether more records have become readable since the round began. This can happen because reading a file takes time.
  */
-export function hasMovedOn({ plan, reader }: Fetch, round: Round): boolean {
-  if (plan.session !== null) return plan.session.links.hasMissed;
+export function hasMovedOn(fetch: Fetch, round: Round): boolean {
+  return fetch.session === null ? hasAnyMovedOn(fetch, round) : fetch.session.hasMissed;
+}
+
+function hasAnyMovedOn({ reader }: Fetch, round: Round): boolean {
   return round.reads.some(({ replica, readableTo, records }, index) =>
     replica === undefined || replica.closed || reader.endOf(replica) !== readableTo ||
     (records === null && replica.tier?.reads.has(round.partitions[index]!.fetchOffset) === true)
@@ -139,7 +123,7 @@ export function hasNews(wanted: FetchedPartition, read: PartitionRead): boolean 
 /** The local replica of the partition, leader or follower. */
 function findPartition(
   { replicas }: RoundParts,
-  { byTopicId }: FetchPlan,
+  { byTopicId }: Fetch,
   { topic, topicId, index }: FetchedPartition,
 ): Partition | undefined {
   return byTopicId ? replicas.findById(topicId, index) : replicas.find(topic, index);
@@ -171,15 +155,11 @@ class RoundBuilder implements Round {
   #leftCopiedBytes: number;
   #copiedBytes = 0;
 
-  constructor(
-    broker: RoundParts,
-    fetch: Fetch,
-    what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
-  ) {
-    this.partitions = what.partitions;
+  constructor(broker: RoundParts, fetch: Fetch, partitions: readonly FetchedPartition[], isFirst: boolean) {
+    this.partitions = partitions;
     this.#broker = broker;
     this.#fetch = fetch;
-    this.#isFirst = what.isFirst;
+    this.#isFirst = isFirst;
     this.#leftBytes = this.#limitBytes = fetch.maxBytes;
     this.#leftCopiedBytes = fetch.reader.copiedBytes;
     this.lacksMemory = !fetch.reader.isReplica && fetch.context.connection.unsent?.isFull === true;
@@ -191,9 +171,9 @@ class RoundBuilder implements Round {
   }
 
   read(index: number): PartitionRead | Promise<PartitionRead> {
-    const { plan, reader } = this.#fetch;
+    const { session, reader, byTopicId } = this.#fetch;
     const wanted = this.partitions[index]!;
-    const replica = findPartition(this.#broker, plan, wanted);
+    const replica = findPartition(this.#broker, this.#fetch, wanted);
     // The topic name is empty if this broker did not know the topic id when the partition was added to the fetch
     // session.
     const topic = wanted.topic === "" ? replica?.topic ?? "" : wanted.topic;
@@ -205,7 +185,7 @@ class RoundBuilder implements Round {
       ? replica.offsetAfterReset(wanted.fetchOffset)
       : wanted.fetchOffset;
     const isInGap = fetchOffset !== wanted.fetchOffset;
-    plan.session?.links.listen(wanted, replica && reader.placeAt(replica, fetchOffset));
+    session?.listen(wanted, replica && reader.placeAt(replica, fetchOffset));
     const maxBytes = Math.min(this.#leftBytes, this.#leftCopiedBytes, Math.max(0, wanted.maxBytes));
     const minOneBatch = this.bytes === 0 && !this.lacksMemory;
     const read = readPartition(this.#broker, isInGap ? { ...wanted, fetchOffset } : wanted, {
@@ -213,7 +193,7 @@ class RoundBuilder implements Round {
       replica,
       maxBytes,
       minOneBatch,
-      byTopicId: plan.byTopicId,
+      byTopicId,
       isFirst: this.#isFirst,
     });
     // Only a read that has records waits for the disk.
@@ -266,10 +246,10 @@ class RoundBuilder implements Round {
    * lists the partition.
    */
   #keepInMind(wanted: FetchedPartition, read: PartitionRead): void {
-    const links = this.#fetch.plan.session?.links;
-    if (links === undefined) return;
+    const { session } = this.#fetch;
+    if (session === null) return;
     const hasMore = read.errorCode === ErrorCode.NONE && read.readableTo > wanted.fetchOffset;
-    if (hasMore || this.#mayDifferNext(read)) links.change(wanted);
+    if (hasMore || this.#mayDifferNext(read)) session.change(wanted);
   }
 
   /**
@@ -289,4 +269,29 @@ class RoundBuilder implements Round {
  */
 function whatIsLeft(bytes: number, limitBytes: number): number {
   return bytes < limitBytes / 100 ? 0 : bytes;
+}
+
+/** kafka-python 2.0, which uses Fetch v4, crashes on a response that has only an empty batch. */
+const FIRST_GAP_VERSION = 5;
+
+/**
+ * Serves the offsets that the reset of a test cluster has removed like a gap that compaction has left: a consumer gets
+ * the next records, or an empty batch that moves it to the end. After OFFSET_OUT_OF_RANGE it might look up the end
+ * too late, and miss the records of the next test.
+ */
+function withGapBatch(
+  read: PartitionRead,
+  { gapEnd, apiVersion }: { readonly gapEnd: number; readonly apiVersion: number },
+): PartitionRead {
+  const isRedirected = read.preferredReadReplica >= 0 || read.divergingEpoch !== undefined;
+  if (read.readableTo !== gapEnd || isRedirected || apiVersion < FIRST_GAP_VERSION) return read;
+  const offset = gapEnd - 1;
+  const batch = markedEmptyBatch({
+    baseOffset: offset,
+    lastOffset: offset,
+    partitionLeaderEpoch: read.replica!.leaderEpoch,
+    mark: -1,
+    timestamp: -1,
+  });
+  return { ...read, records: new BorrowedBytes(batch, () => {}) };
 }

@@ -1,11 +1,82 @@
-/**
- * The fetches that wait at one partition (Kafka's fetch purgatory), grouped by isolation level. Also counts the new
- * bytes that are readable at each level.
- */
+/** The Fetch purgatory: the lists in which fetch requests wait for the records and other changes of a partition. */
 
 import type { PartitionLog } from "../../log/partition_log.ts";
-import { FetchPlace } from "./watch.ts";
 
+/** A waiting fetch, which is notified of events in its partitions. */
+export interface FetchWaiter {
+  /** Whether a fetch request is waiting right now. It is false while a fetch session is between two requests. */
+  readonly isWaiting: boolean;
+  /** Called when `bytes` more bytes have become readable in the partition. */
+  onReadable(bytes: number): void;
+  /** Called when the high watermark or the log start offset has changed. The next response reports the new value. */
+  onMoved(): void;
+  /** Ends the wait, because of a change that the client must learn about at once. */
+  finish(): void;
+}
+
+const NOBODY: readonly FetchWaiter[] = [];
+
+/**
+ * A wait list of fetches at one partition; it notifies them of new data. A partition has separate lists for consumers
+ * and for followers.
+ */
+export class FetchPlace {
+  readonly #watches = new Set<FetchWaiter>();
+  /**
+   * The waiters as an array, until the next change. Sessions stay for long, and an array is faster to walk. A waiter that
+   * leaves during a notification may still get that notification.
+   */
+  #listed: readonly FetchWaiter[] | null = NOBODY;
+
+  /** The number of fetch requests that are waiting now. */
+  get size(): number {
+    let count = 0;
+    for (const { isWaiting } of this.#watches) if (isWaiting) count++;
+    return count;
+  }
+
+  /** The number of registered waiters, including fetch sessions that have no waiting request. */
+  get listeners(): number {
+    return this.#watches.size;
+  }
+
+  add(watch: FetchWaiter): void {
+    this.#watches.add(watch);
+    this.#listed = null;
+  }
+
+  delete(watch: FetchWaiter): void {
+    this.#watches.delete(watch);
+    this.#listed = null;
+  }
+
+  /** Notifies all waiters that `bytes` more bytes have become readable. */
+  onReadable(bytes: number): void {
+    const listed = this.#listed ?? this.#list();
+    for (let index = 0; index < listed.length; index++) listed[index]!.onReadable(bytes);
+  }
+
+  /** Notifies all waiters that the high watermark or the log start offset has moved. */
+  onMoved(): void {
+    const listed = this.#listed ?? this.#list();
+    for (let index = 0; index < listed.length; index++) listed[index]!.onMoved();
+  }
+
+  /** Ends all waits. */
+  finish(): void {
+    const listed = this.#listed ?? this.#list();
+    for (let index = 0; index < listed.length; index++) listed[index]!.finish();
+  }
+
+  #list(): readonly FetchWaiter[] {
+    return this.#listed = this.#watches.size === 0 ? NOBODY : [...this.#watches];
+  }
+}
+
+/**
+ * The fetches that wait at one partition, grouped by isolation level. Also counts the new bytes that are readable at
+ * each level.
+ */
 export class WaitingFetches {
   /** Consumers that wait for the high watermark to move. */
   readonly readers = new FetchPlace();

@@ -2,25 +2,31 @@
  * The group coordinator of a broker. It has one shard for each `__consumer_offsets` partition that this broker leads.
  */
 
+import type { DeletedTopic, GroupResponse } from "../../coordinator/group/types.ts";
+import type { ShardMarker } from "../../coordinator/shard.ts";
 import { javaUuidFromRandom } from "../../../common/core/bytes/uuid.ts";
+import { DeadLetterConfig, REDRIVE_SUFFIX } from "../../../common/core/dead_letters.ts";
 import { applicationTopic, OFFSETS_TOPIC } from "../../../common/core/topic_names.ts";
 import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
+import type { Later } from "../../../common/core/work/later.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
-import type { ShardMarker } from "../../coordinator/shard.ts";
-import type { DeletedTopic, GroupResponse } from "../../coordinator/group/types.ts";
 import type { MetadataChange } from "../../../common/metadata/change.ts";
-import { configResourceKey, ConfigResourceType } from "../../../common/metadata/image.ts";
+import {
+  configResourceKey,
+  ConfigResourceType,
+  configsOf,
+  type MetadataImage,
+} from "../../../common/metadata/image.ts";
+import { mirroredCommitOrigin, offsetsHeldUntilMs } from "../../../common/metadata/mirrors.ts";
 import type { Random } from "../../../common/platform/platform.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { possibleReplicas, type TopicToCreate } from "../auto_topics.ts";
 import { type CoordinatorParts, LedShards } from "../coordination/led_shards.ts";
 import type { Partition } from "../replica/partition.ts";
 import { groupConfigOf } from "./group_config.ts";
-import { GroupCounters, GroupRunner, type ShardRequest } from "./group_runner.ts";
 import { GroupHistory } from "./group_history.ts";
+import { GroupCounters, GroupRunner, type ShardRequest } from "./group_runner.ts";
 import { ReaderIndex } from "./reader_index.ts";
-import { mirroredCommitOrigin, offsetsHeldUntilMs } from "../../../common/metadata/mirrors.ts";
-import { redrivenTopicOf } from "./redrive_offsets.ts";
 
 export interface GroupCoordinatorParts extends CoordinatorParts {
   readonly random: Random;
@@ -91,10 +97,10 @@ export class GroupCoordinator {
     groupId: string,
     request: ShardRequest,
     refuse: (errorCode: number) => T,
-  ): T | Promise<T> {
+  ): T | Later<T> {
     const shard = this.shards.shardOf(groupId);
     if (shard === undefined) return refuse(ErrorCode.NOT_COORDINATOR);
-    return shard.request(request) as Promise<T>;
+    return shard.request(request).valueOrSelf() as T | Later<T>;
   }
 
   /**
@@ -164,4 +170,17 @@ function offsetsTopic({ config, metadata }: GroupCoordinatorParts): TopicToCreat
       "segment.bytes": String(config.get("offsets.topic.segment.bytes")),
     },
   };
+}
+
+/**
+ * Protects the committed offsets of the group `GROUP.redrive`. They state which dead-letter records a redrive has sent
+ * back, so without them the next redrive would revive finished jobs.
+ *
+ * Returns the existing dead-letter topic whose redrives `groupId` tracks; null for any other group.
+ */
+export function redrivenTopicOf(image: MetadataImage, groupId: string): string | null {
+  if (!groupId.endsWith(REDRIVE_SUFFIX)) return null;
+  const configs = configsOf(image, ConfigResourceType.GROUP, groupId.slice(0, -REDRIVE_SUFFIX.length));
+  const topic = configs.get(DeadLetterConfig.topic);
+  return topic !== undefined && image.topics.byName.has(topic) ? topic : null;
 }

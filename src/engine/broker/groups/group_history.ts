@@ -1,6 +1,6 @@
 /** Logs the events of a broker's groups, and keeps the most recent ones in memory. */
 
-import type { ActivityEvent } from "../../coordinator/group/activity/types.ts";
+import type { ActivityEvent } from "../../coordinator/group/activity/events.ts";
 import { BoundedMap } from "../../../common/core/collections/bounded_map.ts";
 import { EventLog, truncated } from "../../../common/core/event_log.ts";
 import { firstOf } from "../../../common/core/text/amounts.ts";

@@ -3,14 +3,14 @@
  * coordinator/group.
  */
 
-import type { GroupResponse } from "../../coordinator/group/types.ts";
+import type { GroupRequestContext, GroupResponse } from "../../coordinator/group/types.ts";
+import type { Later } from "../../../common/core/work/later.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
-import type { RequestContext } from "../../server/handlers.ts";
 import type { Access } from "../../server/access/access.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { GroupCoordinator } from "./group_coordinator.ts";
 import type { ShardRequest } from "./group_runner.ts";
-import { groupRequestContext } from "./request_context.ts";
 
 interface MemberRequestParts {
   readonly access: Access;
@@ -29,7 +29,7 @@ export function askForMember<T extends GroupResponse>(
   asked: WithoutContext<Extract<ShardRequest, { readonly type: MemberApi }>>,
   context: RequestContext,
   refuse: (errorCode: number) => T,
-): T | Promise<T> {
+): T | Later<T> {
   const { groupId } = asked.request;
   if (!broker.access.allows(context, GroupPermission.READ, groupId)) {
     return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
@@ -42,4 +42,14 @@ export function askForMember<T extends GroupResponse>(
 /** Whether an id in a heartbeat is set but empty. */
 export function isBlank(text: string | null): boolean {
   return text !== null && text.trim() === "";
+}
+
+/**
+ * Builds the sender information for the group coordinator. The host has Kafka's format, such as "/127.0.0.1", because
+ * DescribeGroups shows it.
+ */
+export function groupRequestContext(
+  { apiVersion, clientId, connection }: RequestContext,
+): GroupRequestContext {
+  return { apiVersion, clientId: clientId ?? "", clientHost: `/${connection.remote.host}` };
 }

@@ -7,7 +7,7 @@ import { BoundedMap } from "../../../common/core/collections/bounded_map.ts";
 import type { Clock } from "../../../common/platform/platform.ts";
 import { clientKey } from "../../server/connection/connection_activity.ts";
 import type { ConnectionInfo } from "../../server/handlers.ts";
-import type { Fetch } from "../fetch/round.ts";
+import type { Fetch } from "../fetch/plan.ts";
 import type { FetchedPartition } from "../fetch/session.ts";
 
 /** A killed member is removed long after its connection has closed, so the last closed connections are kept. */
@@ -24,7 +24,7 @@ export interface MemberClient {
 
 /** The times are monotonic; -Infinity means never. */
 interface Reader {
-  last: Pick<Fetch, "plan" | "request">;
+  last: Pick<Fetch, "session" | "partitions" | "request">;
   requestMs: number;
   firstRecordsMs: number;
   lastRecordsMs: number;
@@ -61,7 +61,7 @@ export class ReaderIndex {
   onRequest(fetch: Fetch): void {
     const reader = this.#byConnection.get(fetch.context.connection) ?? this.#add(fetch);
     // The request that closes a session names no partitions.
-    if (fetch.plan.partitions.length > 0) reader.last = fetch;
+    if (fetch.partitions.length > 0) reader.last = fetch;
     reader.requestMs = fetch.context.receivedMs;
   }
 
@@ -160,8 +160,8 @@ function keyOf({ clientId, clientHost }: MemberClient): string {
   return clientKey(clientHost.replace(/^\//, ""), clientId);
 }
 
-function partitionsOf({ last: { plan } }: Reader): readonly FetchedPartition[] {
-  return plan.session === null ? plan.partitions : [...plan.session.partitions.values()];
+function partitionsOf({ last }: Reader): readonly FetchedPartition[] {
+  return last.session?.partitions() ?? last.partitions;
 }
 
 function positionOf({ topic, index, fetchOffset }: FetchedPartition): FetchPosition {

@@ -17,7 +17,7 @@ interface RequestedTopicsParts {
 }
 
 /** The fields of a topic entry that OffsetCommit and TxnOffsetCommit requests have in common. */
-interface RequestedTopic {
+export interface RequestedTopic {
   readonly name: string;
   readonly topicId: Uuid;
   readonly partitions: readonly { readonly partitionIndex: number }[];

@@ -21,106 +21,248 @@
  * everything is appended.
  */
 
-import { andThen, isSteps, type Steps } from "../../../common/core/work/steps.ts";
+import { Deadline } from "../../../common/core/collections/deadlines.ts";
+import { Later } from "../../../common/core/work/later.ts";
+import { isSteps, type Steps } from "../../../common/core/work/steps.ts";
+import type { Waiting } from "../../../common/core/work/timeouts.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
+import {
+  produce,
+  type ProduceRequest,
+  type ProduceResponse,
+} from "../../../common/protocol/messages/00_produce.ts";
+import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
 import { BatchCursor } from "../../../common/records/batch.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { produce, type ProduceRequest, type ProduceResponse } from "../../../common/protocol/messages/00_produce.ts";
-import { refusalOf } from "../../../common/protocol/refusals.ts";
-import { TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, NO_RESPONSE, type RequestContext } from "../../server/handlers.ts";
+import { TopicPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
+import { inTransaction } from "../../server/access/local_rules.ts";
+import { NO_RESPONSE, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
-import { ACKS_ALL } from "../produce/admission.ts";
-import type { PartitionResult } from "../produce/partition_result.ts";
-import type { PendingAcks } from "../produce/pending_acks.ts";
-import { WriteGroup } from "../produce/write_group.ts";
+import { inHandler, LEADER_ERRORS } from "../faults/injected_errors.ts";
+import { ACKS_ALL, type Admissions } from "../produce/admission.ts";
+import { applicationChanges, mayWriteApplications } from "../produce/application_records.ts";
 import { LongBatches } from "../produce/long_batches.ts";
-import { appendBatch, type Attempt, type ProducedTopic } from "../produce/produced_batches.ts";
+import { type Attempt, type PartitionResult, ProducedBatch } from "../produce/produced_batch.ts";
 import { RefusedBatches } from "../produce/refused_batches.ts";
+import { WriteGroup } from "../produce/write_group.ts";
 import { admitTransaction, topicNameIn } from "../transactions/produce_gate.ts";
+import { brokerApi } from "./declaration.ts";
 
-type ProduceResult = ProduceResponse | typeof NO_RESPONSE;
+type ProduceResult = ProduceResponse | Later<ProduceResponse> | typeof NO_RESPONSE;
+type TopicData = ProduceRequest["topicData"][number];
 
-/** A Produce response under construction. Its partition results may still change while the request waits. */
-interface TopicResponses {
-  readonly responses: { name: string; topicId: string; partitionResponses: PartitionResult[] }[];
+/** A topic of a response under construction. Its results may still change while the request waits. */
+interface TopicResults {
+  readonly name: string;
+  readonly topicId: string;
+  readonly partitionResponses: PartitionResult[];
 }
+
+/** What all Produce requests of a broker share. */
+type Shared = Pick<Attempt, "longBatches" | "refusedBatches" | "writeGroup"> & {
+  readonly broker: BrokerContext;
+};
 
 /** The first Produce version whose response can name the current leader of a partition (KIP-951). */
 const FIRST_LEADER_VERSION = 10;
 
-export function produceHandler(broker: BrokerContext): Handler {
-  const longBatches = new LongBatches(broker.platform, produce.name);
-  const refusedBatches = new RefusedBatches();
-  const writeGroup = new WriteGroup();
-  return handler(produce, (request, context) => {
-    if (broker.access.isRestricted && !mayTransact(broker, request, context)) {
-      return refuseAll(request, context);
-    }
-    const attempt: Attempt = {
-      request,
-      context,
-      admissions: undefined,
-      longBatches,
-      refusedBatches,
-      writeGroup,
-      pendingAcks: null,
+export const produceApi = brokerApi(produce, {
+  advertisedMin: 0,
+  overlap: "same",
+  refusal,
+  localRule: {
+    check(request, user) {
+      const isRefused = request.topicData.some((topic) => user.nameOf(topic) === APPLICATIONS_TOPIC) &&
+        !mayWriteApplications(user.access, user.asker);
+      if (isRefused) return ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+      return inTransaction(request, user) || user.needsOnTopics(TopicPermission.WRITE, request.topicData);
+    },
+    audit({ topicData }, response, { user, note }) {
+      const index = topicData.findIndex((topic) => user.nameOf(topic) === APPLICATIONS_TOPIC);
+      if (index < 0 || response.responses[index]?.partitionResponses[0]?.errorCode !== ErrorCode.NONE) return;
+      note(applicationChanges(topicData[index]!.partitionData[0]!.records!));
+    },
+  },
+  faults: {
+    servedBy: "leader",
+    access: "write",
+    selectors: ["topic", "partition", "transactionalId"],
+    requestErrors: ["TRANSACTIONAL_ID_AUTHORIZATION_FAILED"],
+    partitionErrors: [
+      ...LEADER_ERRORS,
+      "UNKNOWN_TOPIC_ID",
+      "LEADER_NOT_AVAILABLE",
+      "REQUEST_TIMED_OUT",
+      "NOT_ENOUGH_REPLICAS",
+      "NOT_ENOUGH_REPLICAS_AFTER_APPEND",
+      "CORRUPT_MESSAGE",
+      "INVALID_RECORD",
+      "INVALID_TIMESTAMP",
+      "INVALID_TOPIC_EXCEPTION",
+      "MESSAGE_TOO_LARGE",
+      "RECORD_LIST_TOO_LARGE",
+      "UNSUPPORTED_COMPRESSION_TYPE",
+      "OUT_OF_ORDER_SEQUENCE_NUMBER",
+      "UNKNOWN_PRODUCER_ID",
+      "INVALID_PRODUCER_EPOCH",
+      "INVALID_PRODUCER_ID_MAPPING",
+      "INVALID_TXN_STATE",
+      "CONCURRENT_TRANSACTIONS",
+      "TRANSACTION_ABORTABLE",
+      "UNKNOWN_SERVER_ERROR",
+    ],
+    inject: inHandler,
+  },
+  serve(broker) {
+    const shared = {
+      broker,
+      longBatches: new LongBatches(broker.platform, produce.name),
+      refusedBatches: new RefusedBatches(),
+      writeGroup: new WriteGroup(),
     };
-    return hasOneBatch(request) ? appendSingleBatch(broker, attempt) : appendAll(broker, attempt);
-  }, { advertisedMin: 0, overlap: "same" });
+    return (request, context) => {
+      if (broker.access.isRestricted && !mayTransact(broker, request, context)) {
+        return refuseAll(request, context);
+      }
+      return new ProduceAttempt(shared, request, context).run();
+    };
+  },
+});
+
+/** One request: it appends the batches, and then waits until they are replicated or flushed, or its time is up. */
+class ProduceAttempt extends Later<ProduceResponse> implements Attempt, Waiting {
+  readonly broker: BrokerContext;
+  readonly longBatches: LongBatches;
+  readonly refusedBatches: RefusedBatches;
+  readonly writeGroup: WriteGroup;
+  readonly request: ProduceRequest;
+  readonly context: RequestContext;
+  admissions: Admissions | undefined = undefined;
+  readonly #deadline = new Deadline<Waiting>(this);
+  /** The batches that the response waits for, and how many of them have no final result yet. */
+  readonly #awaited: ProducedBatch[] = [];
+  #unsettled = 0;
+  /** The results of all batches, once the request waits. */
+  #responses: readonly TopicResults[] | null = null;
+
+  constructor(shared: Shared, request: ProduceRequest, context: RequestContext) {
+    super();
+    this.broker = shared.broker;
+    this.longBatches = shared.longBatches;
+    this.refusedBatches = shared.refusedBatches;
+    this.writeGroup = shared.writeGroup;
+    this.request = request;
+    this.context = context;
+  }
+
+  /** Needs no generator for the most common request, which has one batch that needs no preparation or verification. */
+  run(): ProduceResult | Steps<ProduceResult> {
+    const { transactionalId, topicData } = this.request;
+    const topic = topicData[0];
+    if (transactionalId !== null || topicData.length !== 1 || topic!.partitionData.length !== 1) {
+      return this.#appendAll();
+    }
+    const appended = this.#append(topic!, 0);
+    return isSteps(appended) ? this.#respondToPrepared(appended) : this.#respondToOnly(appended);
+  }
+
+  *#respondToPrepared(appending: Steps<PartitionResult>): Steps<ProduceResult> {
+    return this.#respondToOnly(yield* appending);
+  }
+
+  #respondToOnly(result: PartitionResult): ProduceResult {
+    const { name, topicId } = this.request.topicData[0]!;
+    return this.#respond([{ name, topicId, partitionResponses: [result] }]);
+  }
+
+  /** Appends the batches one by one, and yields between them. */
+  *#appendAll(): Steps<ProduceResult> {
+    const { broker, request, context } = this;
+    if (request.transactionalId !== null) this.admissions = yield* admitTransaction(broker, request, context);
+    const responses: TopicResults[] = [];
+    let isBegun = false;
+    for (const topic of request.topicData) {
+      const partitionResponses: PartitionResult[] = [];
+      responses.push({ name: topic.name, topicId: topic.topicId, partitionResponses });
+      for (let index = 0; index < topic.partitionData.length; index++) {
+        if (isBegun) yield;
+        isBegun = true;
+        // Stops if the connection has closed, because closing releases the buffer that holds the request.
+        if (context.connection.closed) return NO_RESPONSE;
+        const appended = this.#append(topic, index);
+        partitionResponses.push(isSteps(appended) ? yield* appended : appended);
+      }
+    }
+    return this.#respond(responses);
+  }
+
+  #append(topic: TopicData, index: number): PartitionResult | Steps<PartitionResult> {
+    const name = topicNameIn(topic, this.broker, this.context);
+    const asked = topic.name || topic.topicId;
+    return new ProducedBatch(this, { name, asked }, topic.partitionData[index]!).append();
+  }
+
+  /** Called when all batches are appended. */
+  #respond(responses: readonly TopicResults[]): ProduceResult {
+    const { broker, request: { acks, timeoutMs }, context } = this;
+    if (acks === 0) return hasErrors(responses) ? closeInsteadOf({ responses }, context) : NO_RESPONSE;
+    if (this.#unsettled === 0) return this.#responseOf(responses);
+    this.#responses = responses;
+    broker.replicas.counters.waitingProduces++;
+    if (acks === ACKS_ALL) broker.timeouts.start(this.#deadline, timeoutMs);
+    return this;
+  }
+
+  waitFor(batch: ProducedBatch): void {
+    this.#awaited.push(batch);
+    this.#unsettled++;
+  }
+
+  onSettled(): void {
+    if (--this.#unsettled > 0 || this.#responses === null) return;
+    this.broker.timeouts.cancel(this.#deadline);
+    this.broker.replicas.counters.waitingProduces--;
+    if (hasErrors(this.#responses)) void this.#completeWithErrors(this.#responses);
+    else this.complete({ responses: this.#responses });
+  }
+
+  /** A leader resigns while the metadata is being applied, so the next leader is known only afterwards. */
+  async #completeWithErrors(responses: readonly TopicResults[]): Promise<void> {
+    await Promise.resolve();
+    this.complete(this.#responseOf(responses));
+  }
+
+  onTimeout(): void {
+    for (const batch of this.#awaited) batch.onTimeout();
+  }
+
+  #responseOf(responses: readonly TopicResults[]): ProduceResponse {
+    const namesLeaders = this.context.apiVersion >= FIRST_LEADER_VERSION && hasErrors(responses);
+    return namesLeaders ? withCurrentLeaders(this.broker, responses, this.context) : { responses };
+  }
 }
 
-/** Returns whether the request has exactly one batch and is not transactional. This is the most common case. */
-function hasOneBatch({ transactionalId, topicData }: ProduceRequest): boolean {
-  return transactionalId === null && topicData.length === 1 && topicData[0]!.partitionData.length === 1;
+function hasErrors(responses: readonly TopicResults[]): boolean {
+  for (let topicAt = 0; topicAt < responses.length; topicAt++) {
+    const results = responses[topicAt]!.partitionResponses;
+    for (let at = 0; at < results.length; at++) if (results[at]!.errorCode !== ErrorCode.NONE) return true;
+  }
+  return false;
 }
 
-/** Appends the batch of a single-batch request. This is synchronous unless the batch needs preparation first. */
-function appendSingleBatch(
+/** Adds the current leader to each partition result that failed because this broker is not the leader (KIP-951). */
+function withCurrentLeaders(
   broker: BrokerContext,
-  attempt: Attempt,
-): ProduceResult | Promise<ProduceResult> | Steps<ProduceResult | Promise<ProduceResult>> {
-  const topic = attempt.request.topicData[0]!;
-  const { name, topicId, partitionData: [data] } = topic;
-  const appended = appendBatch(broker, topicOf(broker, topic, attempt), data!, attempt);
-  return andThen(appended, (result) => {
-    return respondTo(broker, attempt, { responses: [{ name, topicId, partitionResponses: [result] }] });
-  });
-}
-
-/** Appends the batches of a request one by one, and yields between them. */
-function* appendAll(
-  broker: BrokerContext,
-  unadmitted: Attempt,
-): Steps<ProduceResult | Promise<ProduceResult>> {
-  const { request, context } = unadmitted;
-  const admissions = request.transactionalId === null
-    ? undefined
-    : yield* admitTransaction(broker, request, context);
-  const attempt = { ...unadmitted, admissions };
-  const responses: TopicResponses["responses"] = [];
-  let isBegun = false;
-  for (const topic of request.topicData) {
-    const partitionResponses: PartitionResult[] = [];
-    responses.push({ name: topic.name, topicId: topic.topicId, partitionResponses });
-    for (const data of topic.partitionData) {
-      if (isBegun) yield;
-      isBegun = true;
-      // Stops if the connection has closed, because closing releases the buffer that holds the request.
-      if (context.connection.closed) return NO_RESPONSE;
-      const appended = appendBatch(broker, topicOf(broker, topic, attempt), data, attempt);
-      partitionResponses.push(isSteps(appended) ? yield* appended : appended);
+  responses: readonly TopicResults[],
+  context: RequestContext,
+): ProduceResponse {
+  const leaders = new CurrentLeaders(broker, context);
+  for (const { name, topicId, partitionResponses } of responses) {
+    for (const result of partitionResponses) {
+      result.currentLeader = leaders.of({ topic: name, topicId, index: result.index }, result.errorCode);
     }
   }
-  return respondTo(broker, attempt, { responses });
-}
-
-function topicOf(
-  broker: BrokerContext,
-  topic: ProduceRequest["topicData"][number],
-  { context }: Attempt,
-): ProducedTopic {
-  return { name: topicNameIn(topic, broker, context), asked: topic.name || topic.topicId };
+  return { responses, nodeEndpoints: leaders.endpoints() };
 }
 
 /** Records of a transaction need a permission on the transactional id, in addition to the permissions on the topics. */
@@ -140,7 +282,7 @@ function isTransactionalBatch(records: Uint8Array): boolean {
 
 function refuseAll(request: ProduceRequest, context: RequestContext) {
   const errorCode = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-  const response = refusalOf(produce, request, { errorCode, errorMessage: null });
+  const response = refusal(request, { errorCode, errorMessage: null });
   return request.acks === 0 ? closeInsteadOf(response, context) : response;
 }
 
@@ -151,54 +293,17 @@ function closeInsteadOf(response: ProduceResponse, context: RequestContext): typ
   return NO_RESPONSE;
 }
 
-/**
- * Builds the response after all batches are appended. Returns a promise if the response must wait for replicas or for
- * the disk.
- */
-function respondTo(
-  broker: BrokerContext,
-  attempt: Attempt,
-  response: TopicResponses,
-): ProduceResult | Promise<ProduceResponse> {
-  const { request, context, pendingAcks } = attempt;
-  if (request.acks === 0) {
-    const failed = response.responses.some((topic) =>
-      topic.partitionResponses.some((one) => one.errorCode !== 0)
-    );
-    return failed ? closeInsteadOf(response, context) : NO_RESPONSE;
-  }
-  return pendingAcks === null || pendingAcks.isSettled
-    ? addCurrentLeaders(broker, response, context)
-    : respondAfter(broker, pendingAcks, response, attempt);
-}
-
-async function respondAfter(
-  broker: BrokerContext,
-  pendingAcks: PendingAcks,
-  response: TopicResponses,
-  { request, context }: Attempt,
-): Promise<ProduceResponse> {
-  const { counters } = broker.replicas;
-  counters.waitingProduces++;
-  await pendingAcks.settled(broker.platform.timers, request.acks === ACKS_ALL ? request.timeoutMs : null);
-  counters.waitingProduces--;
-  return addCurrentLeaders(broker, response, context);
-}
-
-/** Adds the current leader to each partition result that failed because this broker is not the leader (KIP-951). */
-function addCurrentLeaders(
-  broker: BrokerContext,
-  response: TopicResponses,
-  context: RequestContext,
-): ProduceResponse {
-  if (context.apiVersion < FIRST_LEADER_VERSION) return response;
-  let leaders: CurrentLeaders | undefined;
-  for (const { name, topicId, partitionResponses } of response.responses) {
-    for (const result of partitionResponses) {
-      if (result.errorCode === ErrorCode.NONE) continue;
-      leaders ??= new CurrentLeaders(broker, context);
-      result.currentLeader = leaders.of({ topic: name, topicId, index: result.index }, result.errorCode);
-    }
-  }
-  return leaders === undefined ? response : { ...response, nodeEndpoints: leaders.endpoints() };
+function refusal({ topicData }: ProduceRequest, error: RequestError): ProduceResponse {
+  return {
+    responses: topicData.map(({ name, topicId, partitionData }) => ({
+      name,
+      topicId,
+      partitionResponses: partitionData.map(({ index }) => ({
+        index,
+        baseOffset: -1,
+        logStartOffset: -1,
+        ...error,
+      })),
+    })),
+  };
 }

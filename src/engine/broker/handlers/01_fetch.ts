@@ -14,31 +14,38 @@
  * - v13+ identifies topics by id (KIP-516).
  */
 
+import { Deadline } from "../../../common/core/collections/deadlines.ts";
+import { Later, type Pending } from "../../../common/core/work/later.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
-import { andThen, isSteps, type Steps } from "../../../common/core/work/steps.ts";
+import { isSteps, type Steps } from "../../../common/core/work/steps.ts";
+import type { Waiting } from "../../../common/core/work/timeouts.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { FINAL_EPOCH } from "../../../common/protocol/fetch_session.ts";
 import {
-  fetch as fetchApi,
+  fetch as api,
   type FetchRequest,
   type FetchResponse,
 } from "../../../common/protocol/messages/01_fetch.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { TopicPermission } from "../../../common/security/acl/permissions.ts";
+import { onTopics } from "../../server/access/local_rules.ts";
+import { isSluiceClient } from "../../server/connection/connection_activity.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import { refuseFetch } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
 import { type CurrentLeader, CurrentLeaders } from "../current_leaders.ts";
-import { type FetchPlan, planFetch } from "../fetch/plan.ts";
-import { type Fetch, fetchOf, hasMovedOn, hasNews, readRound, type Round } from "../fetch/round.ts";
-import type { FetchedPartition } from "../fetch/session.ts";
-import type { SessionLinks } from "../fetch/session_links.ts";
-import { type FetchPlace, type FetchWait, FetchWatch } from "../fetch/watch.ts";
+import { inHandler, type Injection, LEADER_EPOCH_ERRORS, LEADER_ERRORS } from "../faults/injected_errors.ts";
 import type { PartitionRead } from "../fetch/partition_reads.ts";
+import { type Fetch, planFetch } from "../fetch/plan.ts";
 import type { FetchReader } from "../fetch/readers.ts";
+import { hasMovedOn, hasNews, readRound, type Round } from "../fetch/round.ts";
+import type { FetchedPartition, FetchSession } from "../fetch/session.ts";
+import type { FetchPlace, FetchWaiter } from "../fetch/waiting_fetches.ts";
 import { handleRepair } from "../repair/repair_reads.ts";
-import { isSluiceClient } from "../../server/connection/connection_activity.ts";
+import { brokerApi } from "./declaration.ts";
 
-type FetchResult = FetchResponse | Promise<FetchResponse>;
+type FetchResult = FetchResponse | Pending<FetchResponse>;
 type Topic = FetchResponse["responses"][number];
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+type TopicUnderWay = Topic & { readonly partitions: Topic["partitions"][number][] };
 
 /**
  * Upper limit for a request's `maxWaitMs`. No real client waits longer, and a mistaken larger value would only keep the
@@ -50,16 +57,43 @@ const MAX_WAIT_MS = 15 * 60 * 1000;
 const FIRST_WITH_STORAGE_ERROR = 6;
 
 const NO_BYTES = new Uint8Array(0);
+const NO_PLACES: readonly FetchPlace[] = [];
 
-export function fetchHandler(broker: BrokerContext): Handler {
-  return handler(fetchApi, (request, context) => {
+export const fetchApi = brokerApi(api, {
+  overlap: "same",
+  refusal: refuseFetch,
+  localRule: {
+    applies: ({ replicaId, replicaState }) => replicaId < 0 && replicaState.replicaId < 0,
+    check: onTopics(TopicPermission.READ),
+    // A request of a fetch session does not repeat its topics, so only the response names them all.
+    checkResponse: ({ responses }, user) => user.needsOnTopics(TopicPermission.READ, responses),
+  },
+  faults: {
+    servedBy: "replica",
+    access: "read",
+    selectors: ["topic", "partition"],
+    requestErrors: ["FETCH_SESSION_ID_NOT_FOUND", "INVALID_FETCH_SESSION_EPOCH"],
+    partitionErrors: [
+      ...LEADER_ERRORS,
+      ...LEADER_EPOCH_ERRORS,
+      "UNKNOWN_TOPIC_ID",
+      "OFFSET_OUT_OF_RANGE",
+      "OFFSET_NOT_AVAILABLE",
+      "REPLICA_NOT_AVAILABLE",
+      "CORRUPT_MESSAGE",
+      "UNSUPPORTED_COMPRESSION_TYPE",
+      "UNKNOWN_SERVER_ERROR",
+    ],
+    inject: inSession,
+  },
+  serve: (broker) => (request, context) => {
     const { earlier } = context;
     if (earlier === undefined) return handleFetch(broker, request, context);
     // Waits for the connection's previous fetch, because that one could otherwise report a newer state than this one.
     endPreviousWait(broker, request);
-    return respondAfter(earlier, () => handleFetch(broker, request, context));
-  }, { overlap: "same" });
-}
+    return handleAfter(earlier.answered(), broker, { request, context });
+  },
+});
 
 /**
  * Completes the waiting request of the session that `request` continues, wakes or closes. Responses are sent in request
@@ -69,7 +103,7 @@ function endPreviousWait({ fetchSessions }: BrokerContext, request: FetchRequest
   const { sessionId, sessionEpoch, wakesSessionId } = request;
   const session = fetchSessions.find(sessionId || wakesSessionId);
   if (wakesSessionId > 0 || sessionEpoch === FINAL_EPOCH || sessionEpoch === session?.nextEpoch) {
-    session?.links.waiting?.finish();
+    session?.waiting?.finish();
   }
   return session;
 }
@@ -88,23 +122,23 @@ function handleFetch(
   if (request.isRepair) return handleRepair(broker, request, context);
   const session = endPreviousWait(broker, request);
   const reading = session?.reading ?? null;
-  if (reading !== null) return respondAfter(reading, () => handleFetch(broker, request, context));
-  const plan = planFetch(broker, request, context);
-  if (typeof plan === "number") return { errorCode: plan, sessionId: 0, responses: [] };
-  const incoming = fetchOf(broker, request, context, plan);
-  incoming.reader.onRequest();
-  if (!incoming.reader.isReplica) broker.groups.readers.onRequest(incoming);
-  const first = read(broker, incoming, { partitions: plan.partitions, isFirst: true });
-  return andThen(first, (round) => respondOrWait(broker, incoming, round));
+  if (reading !== null) return handleAfter(reading, broker, { request, context });
+  const fetch = planFetch(broker, request, context);
+  if (typeof fetch === "number") return { errorCode: fetch, sessionId: 0, responses: [] };
+  fetch.reader.onRequest();
+  if (!fetch.reader.isReplica) broker.groups.readers.onRequest(fetch);
+  const first = read(broker, fetch, true);
+  return isSteps(first) ? respondAfterRead(broker, fetch, first) : respondOrWait(broker, fetch, first);
 }
 
 /** Waits for the previous request of the connection or the session, then handles this request. */
-function* respondAfter(
+function* handleAfter(
   previous: Promise<unknown>,
-  next: () => FetchResult | Steps<FetchResult>,
+  broker: BrokerContext,
+  { request, context }: Pick<Fetch, "request" | "context">,
 ): Steps<FetchResult> {
   yield previous;
-  const work = next();
+  const work = handleFetch(broker, request, context);
   return isSteps(work) ? yield* work : work;
 }
 
@@ -112,29 +146,28 @@ function* respondAfter(
  * Reads the records for a request. If the read takes several steps, the next request of the session waits until they
  * are done.
  */
-function read(
-  broker: BrokerContext,
-  fetch: Fetch,
-  what: { readonly partitions: readonly FetchedPartition[]; readonly isFirst: boolean },
-): Round | Steps<Round> {
-  const work = readRound(broker, fetch, what);
-  const { session } = fetch.plan;
-  return session !== null && isSteps(work) ? session.read(work) : work;
+function read(broker: BrokerContext, fetch: Fetch, isFirst: boolean): Round | Steps<Round> {
+  const work = readRound(broker, fetch, isFirst);
+  return fetch.session !== null && isSteps(work) ? fetch.session.read(work) : work;
+}
+
+function* respondAfterRead(broker: BrokerContext, fetch: Fetch, reading: Steps<Round>): Steps<FetchResult> {
+  return respondOrWait(broker, fetch, yield* reading);
 }
 
 function respondOrWait(broker: BrokerContext, fetch: Fetch, round: Round): FetchResult {
-  const { plan } = fetch;
+  const { session, context } = fetch;
   const minBytes = round.isComing ? Math.max(1, fetch.minBytes) : fetch.minBytes;
   const enough = round.urgent || round.isFull || round.bytes >= minBytes ||
-    maxWaitMs(broker, fetch, round) <= 0;
-  const isEmpty = plan.partitions.length === 0 && (plan.session?.partitions.size ?? 0) === 0;
+    maxWaitMs(broker, fetch, round) <= 0 || context.connection.hasEnded === true;
+  const isEmpty = session === null ? fetch.partitions.length === 0 : session.isEmpty;
   // Responds at once to the request that opens a follower's session. The follower needs the session id from this
   // response before it can end a wait.
-  const begins = !plan.incremental && plan.session?.isFollower === true;
+  const begins = !fetch.incremental && session?.isFollower === true;
   // Also responds at once if a partition changed while the partitions were being read. A wait that starts now would not
   // be notified of that change.
   if (enough || isEmpty || begins || hasMovedOn(fetch, round)) return respond(broker, fetch, round);
-  return waitThenRespond(broker, fetch, round);
+  return new WaitingFetch(broker, fetch, round);
 }
 
 /**
@@ -146,51 +179,87 @@ function maxWaitMs({ config }: BrokerContext, { request }: Fetch, { isComing }: 
 }
 
 /**
- * Waits for more records, then reads the partitions again and responds. An incremental fetch reads only the changed
- * partitions again.
+ * A request that waits until enough bytes are readable, a partition's state changes, or its time is up. It then reads
+ * its partitions again and responds. It has no result if the client has gone.
  */
-function waitThenRespond(broker: BrokerContext, fetch: Fetch, first: Round): Promise<FetchResponse> {
-  const { context, plan, reader } = fetch;
-  const links = plan.session?.links;
-  if (links !== undefined) keepNews(links, first);
-  // The records of the first round are read again after the wait.
-  context.connection.unsent?.reserve(context, 0);
-  return new Promise((resolve, reject) => {
-    const wait: FetchWait = {
-      missingBytes: fetch.minBytes - first.bytes,
-      maxWaitMs: maxWaitMs(broker, fetch, first),
-      wantsHighWatermark: reader.wantsHighWatermark,
-    };
-    const places = links === undefined ? placesOf(fetch, first) : [];
-    const unwatchMemory = first.lacksMemory
-      ? context.connection.unsent?.whenFree(() => watch.finish())
-      : undefined;
-    let unwatchConnection = () => {};
-    const leave = () => {
-      unwatchMemory?.();
-      if (links?.waiting === watch) links.waiting = null;
-    };
-    const watch = new FetchWatch(places, wait, broker.platform.timers, () => {
-      unwatchConnection();
-      leave();
-      // This callback may run inside another request's append, so it must not throw.
-      try {
-        const partitions = links !== undefined && plan.incremental ? links.toRead() : plan.partitions;
-        const work = read(broker, fetch, { partitions, isFirst: false });
-        const round = isSteps(work) ? runSteps(work, { loop: broker.platform, what: fetchApi.name }) : work;
-        if (round instanceof Promise) round.then((loaded) => resolve(respond(broker, fetch, loaded)), reject);
-        else resolve(respond(broker, fetch, round));
-      } catch (error) {
-        reject(error);
-      }
-    });
-    if (links !== undefined) links.waiting = watch;
-    unwatchConnection = context.connection.onClose(() => {
-      if (!context.connection.closed) return watch.finish();
-      watch.abandon();
-      leave();
-    });
-  });
+class WaitingFetch extends Later<FetchResponse> implements FetchWaiter, Waiting {
+  isWaiting = true;
+  readonly #broker: BrokerContext;
+  readonly #fetch: Fetch;
+  readonly #deadline = new Deadline<Waiting>(this);
+  /** The wait lists that hold this request. A request of a session is notified through its session instead. */
+  readonly #places: readonly FetchPlace[] = NO_PLACES;
+  #missingBytes: number;
+  readonly #unwatchMemory: (() => void) | undefined;
+
+  constructor(broker: BrokerContext, fetch: Fetch, first: Round) {
+    super();
+    const { context, context: { connection }, session } = fetch;
+    this.#broker = broker;
+    this.#fetch = fetch;
+    this.#missingBytes = fetch.minBytes - first.bytes;
+    // The records of the first round are read again after the wait.
+    connection.unsent?.reserve(context, 0);
+    if (session === null) {
+      this.#places = placesOf(fetch, first);
+      for (const place of this.#places) place.add(this);
+    } else {
+      keepNews(session, first);
+      session.waiting = this;
+    }
+    broker.timeouts.start(this.#deadline, maxWaitMs(broker, fetch, first));
+    if (first.lacksMemory) this.#unwatchMemory = connection.unsent?.whenFree(this.finish.bind(this));
+    context.wait = this;
+  }
+
+  onClientEnded(): void {
+    if (this.#fetch.context.connection.closed) this.#leave();
+    else this.finish();
+  }
+
+  onReadable(bytes: number): void {
+    this.#missingBytes -= bytes;
+    if (this.#missingBytes <= 0) this.finish();
+  }
+
+  onMoved(): void {
+    if (this.#fetch.reader.wantsHighWatermark) this.finish();
+  }
+
+  onTimeout(): void {
+    this.finish();
+  }
+
+  /** Responds with the available records. This may run inside another request's append, so it never throws. */
+  finish(): void {
+    if (!this.isWaiting) return;
+    this.#leave();
+    try {
+      const work = read(this.#broker, this.#fetch, false);
+      if (isSteps(work)) void this.#finishAfter(work);
+      else this.complete(respond(this.#broker, this.#fetch, work));
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  async #finishAfter(reading: Steps<Round>): Promise<void> {
+    try {
+      const round = runSteps(reading, { loop: this.#broker.platform, what: api.name });
+      this.complete(respond(this.#broker, this.#fetch, round instanceof Promise ? await round : round));
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  #leave(): void {
+    this.isWaiting = false;
+    this.#broker.timeouts.cancel(this.#deadline);
+    const { session } = this.#fetch;
+    if (session === null) { for (const place of this.#places) place.delete(this); }
+    else if (session.waiting === this) session.waiting = null;
+    this.#unwatchMemory?.();
+  }
 }
 
 function placesOf({ reader }: Fetch, { partitions, reads }: Round): FetchPlace[] {
@@ -200,17 +269,16 @@ function placesOf({ reader }: Fetch, { partitions, reads }: Round): FetchPlace[]
 }
 
 function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchResponse {
-  const { plan } = fetch;
+  const { session } = fetch;
   const throttleTimeMs = fetch.reader.isReplica ? 0 : broker.quotas.admitFetch(fetch.context, round.bytes);
-  if (throttleTimeMs > 0) return { ...withheld(broker, plan, round), throttleTimeMs };
+  if (throttleTimeMs > 0) return { ...withheld(broker, fetch, round), throttleTimeMs };
   const leaders = new CurrentLeaders(broker, fetch.context);
-  const responses: { topic: string; topicId: string; partitions: Mutable<Topic["partitions"][number]>[] }[] =
-    [];
-  const { session } = plan;
+  const responses: TopicUnderWay[] = [];
+  let topic: TopicUnderWay | undefined;
   for (let index = 0; index < round.reads.length; index++) {
     const wanted = round.partitions[index]!;
     const read = round.reads[index]!;
-    if (plan.incremental && !hasNews(wanted, read)) continue;
+    if (fetch.incremental && !hasNews(wanted, read)) continue;
     countRead(broker, fetch.reader, wanted, read);
     // Remembers the high watermark and log start offset that were sent to the client. A follower ignores both offsets
     // if the response has a diverging epoch. In that case, stores -1, which means "not sent".
@@ -218,7 +286,6 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
     wanted.toldHighWatermark = isTaken ? read.highWatermark : -1;
     wanted.toldLogStartOffset = isTaken ? read.logStartOffset : -1;
     if (read.records !== null) session?.moveToEnd(wanted);
-    let topic = responses.at(-1);
     if (topic === undefined || topic.topic !== wanted.topic || topic.topicId !== wanted.topicId) {
       topic = { topic: wanted.topic, topicId: wanted.topicId, partitions: [] };
       responses.push(topic);
@@ -247,7 +314,7 @@ function respond(broker: BrokerContext, fetch: Fetch, round: Round): FetchRespon
  */
 function withheld(
   { fetchSessions }: BrokerContext,
-  { session, incremental }: FetchPlan,
+  { session, incremental }: Fetch,
   round: Round,
 ): FetchResponse {
   const empty = { errorCode: ErrorCode.NONE, sessionId: 0, responses: [] };
@@ -256,13 +323,15 @@ function withheld(
     fetchSessions.remove(session.id);
     return empty;
   }
-  keepNews(session.links, round);
+  keepNews(session, round);
   return { ...empty, sessionId: session.id };
 }
 
 /** Makes the session read the partitions again whose news in `round` is not sent. */
-function keepNews(links: SessionLinks, { partitions, reads }: Round): void {
-  partitions.forEach((one, index) => hasNews(one, reads[index]!) && links.change(one));
+function keepNews(session: FetchSession, { partitions, reads }: Round): void {
+  for (let index = 0; index < partitions.length; index++) {
+    if (hasNews(partitions[index]!, reads[index]!)) session.change(partitions[index]!);
+  }
 }
 
 function countRead(
@@ -314,4 +383,11 @@ function describe(
     // Some other clients fail at a tagged field that they do not know.
     isRemoteFailure: read.isRemoteFailure === true && isSluiceClient(context.connection),
   };
+}
+
+/** Injects errors into all partitions of a session, although an incremental fetch reads only those that have changed. */
+function inSession(request: FetchRequest, injection: Injection): unknown {
+  const session = injection.broker.fetchSessions.find(request.sessionId);
+  for (const partition of session?.partitions() ?? []) session!.change(partition);
+  return inHandler(request, injection);
 }

@@ -17,6 +17,7 @@ import {
   offsetOfMaxTimestamp,
   type TimestampSearch,
 } from "../../log/read/list_offsets.ts";
+import { within } from "../../../common/platform/time/within.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   listOffsets,
@@ -24,13 +25,16 @@ import {
   type ListOffsetsResponse,
 } from "../../../common/protocol/messages/02_list_offsets.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { onTopics } from "../../server/access/local_rules.ts";
+import { isSluiceClient } from "../../server/connection/connection_activity.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import { eachPartition } from "../../server/refusals.ts";
 import type { Searcher } from "../../tier/read/stored_search.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
-import { within } from "../../../common/platform/time/within.ts";
+import type { BrokerContext } from "../context.ts";
+import { LEADER_EPOCH_ERRORS, LEADER_ERRORS, withoutFailedPartitions } from "../faults/injected_errors.ts";
 import type { Partition } from "../replica/partition.ts";
-import { isSluiceClient } from "../../server/connection/connection_activity.ts";
+import { brokerApi } from "./declaration.ts";
 
 type Requested = ListOffsetsRequest["topics"][number]["partitions"][number];
 type PartitionResponse = ListOffsetsResponse["topics"][number]["partitions"][number];
@@ -59,27 +63,46 @@ type Position = Required<Pick<PartitionResponse, "timestamp" | "offset" | "leade
 type Scheduled = { readonly scheduled: Promise<PartitionResponse> };
 const NOT_FOUND: Position = { timestamp: -1, offset: -1, leaderEpoch: -1 };
 
-export function listOffsetsHandler(broker: BrokerContext): Handler {
-  return handler(listOffsets, function* (request, context) {
-    const duplicates = partitionsAskedTwice(request);
-    const places = request.topics.flatMap((topic) =>
-      [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()]
-        .map((requested) => ({ topic, requested }))
-    );
-    const begun = yield* mapInGroups<(typeof places)[number], PartitionResponse | Scheduled>(
-      places,
-      ({ topic, requested }) =>
-        handlePartition(broker, { topic: topic.name, request, context, duplicates }, requested),
-    );
-    const responses = begun.some((one) => "scheduled" in one)
-      ? yield* waitFor(Promise.all(begun.map((one) => "scheduled" in one ? one.scheduled : one)))
-      : begun as PartitionResponse[];
-    const byTopic = Map.groupBy(responses, (_, index) => places[index]!.topic);
-    return {
-      topics: request.topics.map((topic) => ({ name: topic.name, partitions: byTopic.get(topic) ?? [] })),
-    };
-  });
-}
+export const listOffsetsApi = brokerApi(listOffsets, {
+  refusal: ({ topics }, error) => ({ topics: eachPartition(topics, error) }),
+  localRule: { check: onTopics(TopicPermission.DESCRIBE) },
+  faults: {
+    servedBy: "leader",
+    access: "describe",
+    selectors: ["topic", "partition"],
+    requestErrors: [],
+    partitionErrors: [
+      ...LEADER_ERRORS,
+      ...LEADER_EPOCH_ERRORS,
+      "LEADER_NOT_AVAILABLE",
+      "OFFSET_NOT_AVAILABLE",
+      "REPLICA_NOT_AVAILABLE",
+      "REQUEST_TIMED_OUT",
+      "UNKNOWN_SERVER_ERROR",
+    ],
+    inject: withoutFailedPartitions,
+  },
+  serve: (broker) =>
+    function* (request, context) {
+      const duplicates = partitionsAskedTwice(request);
+      const places = request.topics.flatMap((topic) =>
+        [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()]
+          .map((requested) => ({ topic, requested }))
+      );
+      const begun = yield* mapInGroups<(typeof places)[number], PartitionResponse | Scheduled>(
+        places,
+        ({ topic, requested }) =>
+          handlePartition(broker, { topic: topic.name, request, context, duplicates }, requested),
+      );
+      const responses = begun.some((one) => "scheduled" in one)
+        ? yield* waitFor(Promise.all(begun.map((one) => "scheduled" in one ? one.scheduled : one)))
+        : begun as PartitionResponse[];
+      const byTopic = Map.groupBy(responses, (_, index) => places[index]!.topic);
+      return {
+        topics: request.topics.map((topic) => ({ name: topic.name, partitions: byTopic.get(topic) ?? [] })),
+      };
+    },
+});
 
 /**
  * Finds the partitions that a request lists more than once. They are rejected, as in Kafka. This also stops a request

@@ -14,8 +14,9 @@
  * was just deleted is created again too, but is first reported as unknown.
  */
 
-import { mapSteps, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
+import { isInternalTopic, isValidTopicName } from "../../../common/core/topic_names.ts";
+import { andThen, mapSteps, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import type { TopicImage } from "../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
@@ -28,37 +29,60 @@ import { ResourceType } from "../../../common/security/acl/names.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access/access.ts";
 import { isSluiceClient } from "../../server/connection/connection_activity.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import { clientFields } from "../../server/request_log/fields.ts";
 import { MAX_TOPICS_PER_REQUEST } from "../auto_topics.ts";
 import { brokerAddress } from "../broker_address.ts";
 import type { BrokerContext } from "../context.ts";
 import { forwardToController } from "../controller_link/forwarding.ts";
-import { isInternalTopic, isValidTopicName } from "../../../common/core/topic_names.ts";
+import { type Injection, TOPIC_ERRORS } from "../faults/injected_errors.ts";
+import { asksForAllTopics, type NamedTopic, topicNameOf } from "../faults/matching.ts";
 import type { TopicDescription as Topic } from "../metadata/topic_descriptions.ts";
-import { clientFields } from "../../server/request_log/fields.ts";
+import { brokerApi } from "./declaration.ts";
 
 const UNAUTHORIZED = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 
 type RequestedTopic = NonNullable<MetadataRequest["topics"]>[number];
 
-export function metadataHandler(broker: BrokerContext): Handler {
-  return handler(metadata, function* (request, context): Steps<MetadataResponse> {
-    const { topics: asked } = request;
-    const hasUnsupportedIds = context.apiVersion < 12 &&
-      asked?.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID) === true;
-    // Versions 10 and 11 have a field for ids but do not support requests by id.
-    if (hasUnsupportedIds) {
-      const topics = asked!.map(({ name, topicId }) =>
-        refuse(ErrorCode.INVALID_REQUEST, { name: name ?? "", topicId })
-      );
-      return { brokers: [], topics };
-    }
-    const missing = missingTopics(broker, request, context);
-    const creations = missing.length === 0 ? new Map() : yield* waitFor(create(broker, context, missing));
-    const topics = yield* describeTopics(broker, request, context, creations);
-    return respondWith(broker, request, context, topics);
-  });
-}
+export const metadataApi = brokerApi(metadata, {
+  refusal: ({ topics }, error) => ({
+    ...error,
+    topics: topics?.map(({ name, topicId }) => ({ name: name ?? "", topicId, ...error })),
+  }),
+  // This request tells a client whether a broker is alive.
+  localRule: { applies: ({ topics }) => topics?.length === 0 },
+  faults: {
+    servedBy: "any broker",
+    access: "describe",
+    selectors: ["topic"],
+    requestErrors: [],
+    partitionErrors: [
+      ...TOPIC_ERRORS,
+      "LEADER_NOT_AVAILABLE",
+      "INVALID_TOPIC_EXCEPTION",
+      "INVALID_REPLICATION_FACTOR",
+      "UNKNOWN_SERVER_ERROR",
+    ],
+    inject: withFailedTopics,
+  },
+  serve: (broker) =>
+    function* (request, context): Steps<MetadataResponse> {
+      const { topics: asked } = request;
+      const hasUnsupportedIds = context.apiVersion < 12 &&
+        asked?.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID) === true;
+      // Versions 10 and 11 have a field for ids but do not support requests by id.
+      if (hasUnsupportedIds) {
+        const topics = asked!.map(({ name, topicId }) =>
+          refuse(ErrorCode.INVALID_REQUEST, { name: name ?? "", topicId })
+        );
+        return { brokers: [], topics };
+      }
+      const missing = missingTopics(broker, request, context);
+      const creations = missing.length === 0 ? new Map() : yield* waitFor(create(broker, context, missing));
+      const topics = yield* describeTopics(broker, request, context, creations);
+      return respondWith(broker, request, context, topics);
+    },
+});
 
 /** Builds a topic entry of the response that has an error code and no partitions. */
 function refuse(errorCode: number, topic: Pick<Topic, "name" | "topicId">): Topic {
@@ -246,4 +270,36 @@ function describeRequested(
     ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     : created;
   return { errorCode, name, isInternal: isInternalTopic(name), partitions: [] };
+}
+
+/** The errors of topics that a broker omits from the list of all topics. */
+const HIDING: readonly number[] = [
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+];
+
+/** Serves a request with injected errors. */
+function withFailedTopics(
+  request: MetadataRequest,
+  { broker, handle, context, errorOf }: Injection,
+): unknown {
+  const errorOfTopic = (topic: NamedTopic) => errorOf({ topic: topicNameOf(broker, topic) });
+  const isServed = (topic: NamedTopic) => errorOfTopic(topic) === ErrorCode.NONE;
+  const isForAll = asksForAllTopics(request, context);
+  // A failing topic is not passed on, so that it is not created automatically.
+  const served = isForAll ? request : { ...request, topics: request.topics!.filter(isServed) };
+  return andThen<MetadataResponse, MetadataResponse>(handle(served, context), (response) => {
+    const listed: readonly NamedTopic[] = isForAll ? response.topics : request.topics!;
+    const failed = listed.filter((topic) => !isServed(topic))
+      .map(({ name, topicId }) => ({
+        name: name ?? null,
+        topicId,
+        errorCode: errorOfTopic({ name, topicId }),
+        partitions: [],
+      }))
+      .filter(({ errorCode }) => !isForAll || !HIDING.includes(errorCode));
+    // Version 0 takes an empty list for all topics.
+    const isEmpty = !isForAll && served.topics!.length === 0;
+    return { ...response, topics: [...isEmpty ? [] : response.topics.filter(isServed), ...failed] };
+  });
 }

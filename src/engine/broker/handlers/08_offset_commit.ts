@@ -10,17 +10,44 @@ import {
   type OffsetCommitResponse,
 } from "../../../common/protocol/messages/08_offset_commit.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
-import { groupRequestContext } from "../groups/request_context.ts";
+import { succeededOffsets } from "../../server/access/audit_log.ts";
+import { onOffsets } from "../../server/access/local_rules.ts";
+import { eachPartition } from "../../server/refusals.ts";
+import {
+  CLASSIC_MEMBER_ERRORS,
+  COMMITTED_PARTITION_ERRORS,
+  withoutFailedPartitions,
+} from "../faults/injected_errors.ts";
+import { groupRequestContext } from "../groups/member_request.ts";
 import { merge, refuseTopic, splitTopics } from "../groups/requested_topics.ts";
+import { brokerApi } from "./declaration.ts";
 
 type RequestedTopic = OffsetCommitRequest["topics"][number];
 
 const FIRST_TOPIC_ID_VERSION = 10;
 
-export function offsetCommitHandler(broker: BrokerContext): Handler {
-  return handler(offsetCommit, async (request, context) => {
+export const offsetCommitApi = brokerApi(offsetCommit, {
+  refusal: ({ topics }, error) => ({ topics: eachPartition(topics, error) }),
+  audit: {
+    // A commit from outside the group resets its offsets.
+    isChange: ({ memberId }) => !memberId,
+    isRoutineOfBrokers: true,
+    resources: ({ groupId }, { topics }, before) => succeededOffsets(groupId, topics, before),
+  },
+  localRule: { check: onOffsets(GroupPermission.READ) },
+  faults: {
+    servedBy: "group coordinator",
+    access: "read",
+    selectors: ["group", "topic", "partition"],
+    requestErrors: [
+      ...CLASSIC_MEMBER_ERRORS,
+      "STALE_MEMBER_EPOCH",
+      "GROUP_ID_NOT_FOUND",
+    ],
+    partitionErrors: COMMITTED_PARTITION_ERRORS,
+    inject: withoutFailedPartitions,
+  },
+  serve: (broker) => (request, context) => {
     const refuseAll = (topics: readonly RequestedTopic[], errorCode: number) =>
       topics.map((topic) => refuseTopic(topic, errorCode));
     if (!broker.access.allows(context, GroupPermission.READ, request.groupId)) {
@@ -36,11 +63,12 @@ export function offsetCommitHandler(broker: BrokerContext): Handler {
       context: groupRequestContext(context),
       request: { ...request, topics: known },
     } as const;
-    const response = await broker.groups.ask<OffsetCommitResponse>(
+    const response = broker.groups.ask<OffsetCommitResponse>(
       request.groupId,
       asked,
       (errorCode) => ({ topics: refuseAll(known, errorCode) }),
     );
-    return refused.length === 0 ? response : { topics: merge(response.topics, refused) };
-  });
-}
+    if (refused.length === 0) return response;
+    return Promise.resolve(response).then(({ topics }) => ({ topics: merge(topics, refused) }));
+  },
+});

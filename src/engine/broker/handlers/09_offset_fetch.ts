@@ -6,9 +6,9 @@
  */
 
 import type { OffsetFetchGroup, OffsetFetchGroupResult } from "../../coordinator/group/types.ts";
-import { eachOnceInSteps } from "../../../common/core/collections/lists.ts";
-import { mapInGroups, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
+import { eachOnceInSteps } from "../../../common/core/collections/lists.ts";
+import { mapInGroups, outcomeOf, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   offsetFetch,
@@ -16,38 +16,70 @@ import {
   type OffsetFetchResponse,
 } from "../../../common/protocol/messages/09_offset_fetch.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { readingOffsets, withVisibleTopics } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import { GROUP_ERRORS, type Injection } from "../faults/injected_errors.ts";
+import { brokerApi } from "./declaration.ts";
 
 const FIRST_BATCHED_VERSION = 8;
 const FIRST_TOPIC_ID_VERSION = 10;
 
-export function offsetFetchHandler(broker: BrokerContext): Handler {
-  return handler(offsetFetch, function* (request, context): Steps<OffsetFetchResponse> {
-    const { apiVersion } = context;
-    const { requireStable } = request;
-    if (apiVersion < FIRST_BATCHED_VERSION) {
-      const asked = { group: singleGroup(request), requireStable, context };
-      const response = yield* waitFor(fetchGroup(broker, asked));
-      const { errorCode = ErrorCode.NONE } = response;
-      // Version 1 has error codes only for partitions.
-      if (apiVersion < 2 && errorCode !== ErrorCode.NONE) {
-        return { errorCode, topics: request.topics!.map((topic) => refuseNamed(topic, errorCode)) };
+export const offsetFetchApi = brokerApi(offsetFetch, {
+  refusal: ({ topics, groups }, error) => ({
+    ...error,
+    topics: (topics ?? []).map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => ({
+        partitionIndex,
+        committedOffset: -1,
+        metadata: "",
+        ...error,
+      })),
+    })),
+    groups: groups.map(({ groupId }) => ({ groupId, topics: [], ...error })),
+  }),
+  localRule: {
+    check: (request, user) => readingOffsets(request.groups.length === 0 ? [request] : request.groups, user),
+    filter: ({ topics, groups }, user) => ({
+      topics: user.allowedTopics(TopicPermission.DESCRIBE, topics),
+      groups: withVisibleTopics(groups, user),
+    }),
+  },
+  faults: {
+    servedBy: "group coordinator",
+    access: "describe",
+    selectors: ["group"],
+    requestErrors: [...GROUP_ERRORS, "UNKNOWN_MEMBER_ID", "STALE_MEMBER_EPOCH"],
+    partitionErrors: ["UNSTABLE_OFFSET_COMMIT", "TOPIC_AUTHORIZATION_FAILED"],
+    inject: withFailedOffsets,
+  },
+  serve: (broker) =>
+    function* (request, context): Steps<OffsetFetchResponse> {
+      const { apiVersion } = context;
+      const { requireStable } = request;
+      if (apiVersion < FIRST_BATCHED_VERSION) {
+        const asked = { group: singleGroup(request), requireStable, context };
+        const response = yield* waitFor(fetchGroup(broker, asked));
+        const { errorCode = ErrorCode.NONE } = response;
+        // Version 1 has error codes only for partitions.
+        if (apiVersion < 2 && errorCode !== ErrorCode.NONE) {
+          return { errorCode, topics: request.topics!.map((topic) => refuseNamed(topic, errorCode)) };
+        }
+        return {
+          errorCode,
+          topics: response.topics.map(({ name = "", partitions }) => ({ name, partitions })),
+        };
       }
-      return {
-        errorCode,
-        topics: response.topics.map(({ name = "", partitions }) => ({ name, partitions })),
+      const byTopicId = apiVersion >= FIRST_TOPIC_ID_VERSION;
+      const fetchOne = (group: OffsetFetchGroup) => {
+        const asked = { group, requireStable, context };
+        return byTopicId ? fetchGroupById(broker, asked) : fetchGroup(broker, asked);
       };
-    }
-    const byTopicId = apiVersion >= FIRST_TOPIC_ID_VERSION;
-    const fetchOne = (group: OffsetFetchGroup) => {
-      const asked = { group, requireStable, context };
-      return byTopicId ? fetchGroupById(broker, asked) : fetchGroup(broker, asked);
-    };
-    const distinct = yield* eachOnceInSteps(request.groups, JSON.stringify);
-    return { groups: yield* mapInGroups(distinct, fetchOne) };
-  });
-}
+      const distinct = yield* eachOnceInSteps(request.groups, JSON.stringify);
+      return { groups: yield* mapInGroups(distinct, fetchOne) };
+    },
+});
 
 function singleGroup({ groupId, topics }: OffsetFetchRequest): OffsetFetchGroup {
   return {
@@ -139,4 +171,28 @@ function refuseTopic(
     errorCode,
   }));
   return { name, topicId, partitions };
+}
+
+/** Serves a request with injected errors. */
+function* withFailedOffsets(
+  request: { readonly groupId: string },
+  { handle, context, errorOf }: Injection,
+): Steps<OffsetFetchResponse> {
+  const response: OffsetFetchResponse = yield* outcomeOf(handle(request, context));
+  const withErrors = <T extends { readonly partitions: readonly object[] }>(
+    topics: readonly T[],
+    group: string,
+  ) => {
+    const errorCode = errorOf({ group });
+    const failure = { committedOffset: -1, committedLeaderEpoch: -1, metadata: "", errorCode };
+    return errorCode === ErrorCode.NONE ? topics : topics.map((topic) => ({
+      ...topic,
+      partitions: topic.partitions.map((partition) => ({ ...partition, ...failure })),
+    }));
+  };
+  return {
+    ...response,
+    topics: withErrors(response.topics ?? [], request.groupId),
+    groups: response.groups?.map((one) => ({ ...one, topics: withErrors(one.topics, one.groupId) })) ?? [],
+  };
 }

@@ -8,14 +8,14 @@ import { SCHEMAS_TOPIC } from "../../../common/core/topic_names.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { findSchema } from "../../../common/protocol/own/find_schema.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
 const MAX_MESSAGE_LENGTH = 8_000;
 const NO_SCHEMAS = { code: 40401, message: "the cluster has no schemas" };
 
-export function findSchemaHandler(broker: BrokerContext): Handler {
-  return handler(findSchema, async ({ subject, id, guid, schemaType, schema }, context) => {
+export const findSchemaApi = brokerApi(findSchema, {
+  isOwn: true,
+  serve: (broker) => async ({ subject, id, guid, schemaType, schema }, context) => {
     const text = schemaType === "" ? null : { type: schemaType, text: decodeUtf8(schema, 0, schema.length) };
     // Every producer of Sluice looks up the subjects of its topic, which must not load an unused registry.
     const isUnused = text === null && broker.metadata.topic(SCHEMAS_TOPIC) === undefined;
@@ -51,5 +51,5 @@ export function findSchemaHandler(broker: BrokerContext): Handler {
       schema: encodeUtf8(found.source.text),
       references: references.map(([name, one]) => ({ name, schema: encodeUtf8(one) })),
     };
-  }, { isOwn: true });
-}
+  },
+});

@@ -6,14 +6,28 @@
 import { runSteps } from "../../../common/core/work/runner.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { shareJobs } from "../../../common/protocol/own/share_jobs.ts";
-import { GroupPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
 import { changeJob, listJobs } from "../shares/job_requests.ts";
 import { checkOffsetsChange, checkPlace, failure } from "../shares/share_requests.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function shareJobsHandler(broker: BrokerContext): Handler {
-  return handler(shareJobs, async (request, context) => {
+export const shareJobsApi = brokerApi(shareJobs, {
+  isOwn: true,
+  audit: {
+    isChange: ({ action }) => action !== "list",
+    resources: ({ groupId, topicId, partition, offset, action }, response, before) =>
+      succeeded(
+        [response],
+        () => `${action} ${before.topicName(topicId)}-${partition}@${offset} of ${groupId}`,
+      ),
+  },
+  localRule: {
+    check: ({ groupId, topicId, action }, user) =>
+      user.needs(action === "list" ? GroupPermission.DESCRIBE : GroupPermission.READ, [groupId]) ||
+      user.needsOnTopics(TopicPermission.READ, [{ topicId }]),
+  },
+  serve: (broker) => async (request, context) => {
     const { groupId, topicId, partition: index, action, offset } = request;
     if (action !== "list" && action !== "cancel" && action !== "runNow") {
       return {
@@ -37,5 +51,5 @@ export function shareJobsHandler(broker: BrokerContext): Handler {
         }),
     );
     return { jobs: [], ...response };
-  }, { isOwn: true });
-}
+  },
+});

@@ -9,28 +9,29 @@
 
 import { forward } from "../../../common/protocol/own/forward.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type ConnectionInfo, type Handler, handler, NO_RESPONSE } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
-import { readsNearby } from "../fetch/read_replicas.ts";
+import { type ConnectionInfo, NO_RESPONSE, type Pushes } from "../../server/handlers.ts";
+import { readsNearby } from "../fetch/readers.ts";
 import { Forwarder } from "../replication/forwarder.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function forwardHandler({ access, config, replicas }: BrokerContext): Handler {
-  const forwarders = new WeakMap<ConnectionInfo, Forwarder>();
-  const self = handler(forward, (request, context) => {
-    const { connection } = context;
-    const { pushes } = connection;
-    if (pushes === undefined || !access.allows(context, ClusterPermission.CLUSTER_ACTION)) {
-      connection.close();
-      return NO_RESPONSE;
-    }
-    let forwarder = forwarders.get(connection);
-    if (forwarder === undefined) {
-      const made = new Forwarder({ replicas, pushes, handler: self, isEager: readsNearby(config) });
-      forwarders.set(connection, forwarder = made);
+export const forwardApi = brokerApi(forward, {
+  isOwn: true,
+  isEnabled: ({ config }) => config.get("replica.forwarding.enable"),
+  serve({ access, config, replicas }) {
+    const forwarders = new WeakMap<ConnectionInfo, Forwarder>();
+    const begin = (connection: ConnectionInfo, pushes: Pushes) => {
+      const made = new Forwarder({ replicas, pushes, isEager: readsNearby(config) });
+      forwarders.set(connection, made);
       connection.onClose(() => made.close());
-    }
-    forwarder.onRequest(request);
-    return NO_RESPONSE;
-  }, { isOwn: true });
-  return self;
-}
+      return made;
+    };
+    return (request, context) => {
+      const { connection } = context;
+      const { pushes } = connection;
+      if (pushes === undefined || !access.allows(context, ClusterPermission.CLUSTER_ACTION)) {
+        connection.close();
+      } else (forwarders.get(connection) ?? begin(connection, pushes)).onRequest(request);
+      return NO_RESPONSE;
+    };
+  },
+});

@@ -6,14 +6,14 @@
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { shareLocks } from "../../../common/protocol/own/share_locks.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function shareLocksHandler(broker: BrokerContext): Handler {
-  return handler(shareLocks, async ({ partitions }, context) => {
+export const shareLocksApi = brokerApi(shareLocks, {
+  isOwn: true,
+  serve: (broker) => async ({ partitions }, context) => {
     if (!broker.access.allows(context, ClusterPermission.CLUSTER_ACTION)) {
       return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, shares: [] };
     }
     return { errorCode: ErrorCode.NONE, shares: await broker.shares.handover.give(partitions) };
-  }, { isOwn: true });
-}
+  },
+});

@@ -5,11 +5,11 @@
 
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { impersonate } from "../../../common/protocol/own/impersonate.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function impersonateHandler({ access }: BrokerContext): Handler {
-  return handler(impersonate, ({ user, host }, context) => {
+export const impersonateApi = brokerApi(impersonate, {
+  isOwn: true,
+  serve: ({ access }) => ({ user, host }, context) => {
     const { connection } = context;
     const { principal } = connection;
     if (!access.allowsImpersonation(context)) {
@@ -27,5 +27,5 @@ export function impersonateHandler({ access }: BrokerContext): Handler {
       viaHost: connection.remote.host,
     }, host);
     return { errorCode: ErrorCode.NONE };
-  }, { isOwn: true });
-}
+  },
+});

@@ -7,15 +7,15 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { alterMirror } from "../../../common/protocol/own/mirrors.ts";
-import { refusalOf } from "../../../common/protocol/refusals.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
 import { visibilityFor } from "../mirror_visibility.ts";
+import { brokerApi } from "./declaration.ts";
 import { askController } from "./forwarded.ts";
 
-export function alterMirrorHandler(broker: BrokerContext): Handler {
-  return handler(alterMirror, async (request, context) => {
+export const alterMirrorApi = brokerApi(alterMirror, {
+  isOwn: true,
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  serve: (broker) => async (request, context) => {
     let probe = null;
     try {
       if (request.source !== null) probe = await (await broker.mirrors.load()).probe(request);
@@ -23,12 +23,15 @@ export function alterMirrorHandler(broker: BrokerContext): Handler {
       const errorMessage = `broker ${broker.nodeId} cannot use the source ${request.source}: ${
         messageOf(error)
       }`;
-      return refusalOf(alterMirror, request, { errorCode: ErrorCode.INVALID_CONFIG, errorMessage });
+      return broker.apis.refusalOf(alterMirror, request, {
+        errorCode: ErrorCode.INVALID_CONFIG,
+        errorMessage,
+      });
     }
     const sourceClusterId = probe?.sourceClusterId ?? null;
     const response = await askController(broker, alterMirror, { ...request, sourceClusterId }, context);
     await broker.metadata.whenCaughtUp();
     const notices = probe === null ? [] : visibilityFor(broker, context, probe).notices(probe.notices);
     return { ...response, topics: probe?.topics ?? [], notices };
-  }, { isOwn: true, needs: broker.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});

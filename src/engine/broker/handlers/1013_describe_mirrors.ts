@@ -6,33 +6,36 @@
 import { mirroredTopic } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { describeMirrors } from "../../../common/protocol/own/mirrors.ts";
-import { refusalOf } from "../../../common/protocol/refusals.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { HIDDEN, visibilityFor } from "../mirror_visibility.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function describeMirrorsHandler(broker: BrokerContext): Handler {
-  const { access, mirrors, metadata } = broker;
-  return handler(describeMirrors, async (request, context) => {
-    const topics = request.ownersOf?.filter((topic) =>
-      access.has(context, TopicPermission.DESCRIBE, topic)
-    ) ?? [];
-    if (topics.length > 0) {
-      return { errorCode: ErrorCode.NONE, mirrors: [], owners: ownersOf(broker, topics, context) };
-    }
-    const refusal = access.onCluster(ClusterPermission.DESCRIBE)(context);
-    if (refusal !== null) return refusalOf(describeMirrors, request, refusal);
-    const described = mirrors.hasMirrors ? await (await mirrors.load()).describe(request) : [];
-    return {
-      errorCode: ErrorCode.NONE,
-      metadataOffset: metadata.image.offset,
-      mirrors: described.map(({ subjects, ...mirror }) =>
-        visibilityFor(broker, context, { subjects }).description(mirror)
-      ),
+export const describeMirrorsApi = brokerApi(describeMirrors, {
+  isOwn: true,
+  serve(broker) {
+    const { access, mirrors, metadata } = broker;
+    return async (request, context) => {
+      const topics = request.ownersOf?.filter((topic) =>
+        access.has(context, TopicPermission.DESCRIBE, topic)
+      ) ?? [];
+      if (topics.length > 0) {
+        return { errorCode: ErrorCode.NONE, mirrors: [], owners: ownersOf(broker, topics, context) };
+      }
+      const refusal = access.onCluster(ClusterPermission.DESCRIBE)(context);
+      if (refusal !== null) return broker.apis.refusalOf(describeMirrors, request, refusal);
+      const described = mirrors.hasMirrors ? await (await mirrors.load()).describe(request) : [];
+      return {
+        errorCode: ErrorCode.NONE,
+        metadataOffset: metadata.image.offset,
+        mirrors: described.map(({ subjects, ...mirror }) =>
+          visibilityFor(broker, context, { subjects }).description(mirror)
+        ),
+      };
     };
-  }, { isOwn: true });
-}
+  },
+});
 
 /** A user who may describe a topic learns that it is mirrored, but not necessarily the name of its mirror. */
 function ownersOf({ access, metadata }: BrokerContext, topics: readonly string[], context: RequestContext) {

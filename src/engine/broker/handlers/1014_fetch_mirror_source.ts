@@ -6,15 +6,16 @@
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { fetchMirrorSource } from "../../../common/protocol/own/mirrors.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function fetchMirrorSourceHandler({ access, mirrors }: BrokerContext): Handler {
-  return handler(fetchMirrorSource, async (request, context) => {
+export const fetchMirrorSourceApi = brokerApi(fetchMirrorSource, {
+  isOwn: true,
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  serve: ({ access, mirrors }) => async (request, context) => {
     if (!access.allows(context, TopicPermission.READ, request.topic)) {
       return { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
     }
     if (!mirrors.hasMirrors) return { errorCode: ErrorCode.RESOURCE_NOT_FOUND };
     return await (await mirrors.load()).fetchSource(request);
-  }, { isOwn: true, needs: access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});

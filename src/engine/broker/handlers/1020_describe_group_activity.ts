@@ -5,41 +5,45 @@ import { mapSteps } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { describeGroupActivity } from "../../../common/protocol/own/group_activity.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { eachGroup } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
 import type { MemberClient } from "../groups/reader_index.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function describeGroupActivityHandler(broker: BrokerContext): Handler {
-  return handler(describeGroupActivity, function* ({ groupIds, maxAgeMs }, context) {
-    const mayDescribe = (topic: string) => broker.access.has(context, TopicPermission.DESCRIBE, topic);
-    function* describe(groupId: string) {
-      if (!broker.access.allows(context, GroupPermission.DESCRIBE, groupId)) {
-        return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
+export const describeGroupActivityApi = brokerApi(describeGroupActivity, {
+  isOwn: true,
+  refusal: ({ groupIds }, error) => ({ groups: eachGroup(groupIds, error) }),
+  serve: (broker) =>
+    function* ({ groupIds, maxAgeMs }, context) {
+      const mayDescribe = (topic: string) => broker.access.has(context, TopicPermission.DESCRIBE, topic);
+      function* describe(groupId: string) {
+        if (!broker.access.allows(context, GroupPermission.DESCRIBE, groupId)) {
+          return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
+        }
+        const runner = broker.groups.shards.shardOf(groupId);
+        if (runner === undefined) return { groupId, errorCode: ErrorCode.NOT_COORDINATOR };
+        if (!runner.isLoaded) return { groupId, errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS };
+        const activity = runner.shard.activityOf(groupId, broker.platform.clock.monotonicMs());
+        return {
+          groupId,
+          errorCode: ErrorCode.NONE,
+          ...activity,
+          ...yield* readersOf(broker, activity?.members ?? [], mayDescribe),
+          events: broker.groups.history.of(groupId).filter(({ ageMs }) => maxAgeMs < 0 || ageMs <= maxAgeMs)
+            .map((event) => ({
+              ...event,
+              lastFetch: event.lastFetch.filter(({ topic }) => mayDescribe(topic)),
+            })),
+        };
       }
-      const runner = broker.groups.shards.shardOf(groupId);
-      if (runner === undefined) return { groupId, errorCode: ErrorCode.NOT_COORDINATOR };
-      if (!runner.isLoaded) return { groupId, errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS };
-      const activity = runner.shard.activityOf(groupId, broker.platform.clock.monotonicMs());
-      return {
-        groupId,
-        errorCode: ErrorCode.NONE,
-        ...activity,
-        ...yield* readersOf(broker, activity?.members ?? [], mayDescribe),
-        events: broker.groups.history.of(groupId).filter(({ ageMs }) => maxAgeMs < 0 || ageMs <= maxAgeMs)
-          .map((event) => ({
-            ...event,
-            lastFetch: event.lastFetch.filter(({ topic }) => mayDescribe(topic)),
-          })),
-      };
-    }
-    const groups = [];
-    for (const groupId of eachOnce(groupIds)) {
-      if (groups.length > 0) yield;
-      groups.push(yield* describe(groupId));
-    }
-    return { groups };
-  }, { isOwn: true });
-}
+      const groups = [];
+      for (const groupId of eachOnce(groupIds)) {
+        if (groups.length > 0) yield;
+        groups.push(yield* describe(groupId));
+      }
+      return { groups };
+    },
+});
 
 function* readersOf(
   broker: BrokerContext,

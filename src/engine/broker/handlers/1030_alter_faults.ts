@@ -8,29 +8,38 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { problemOfRule, ruleText } from "../../../common/protocol/fault_apis.ts";
 import { alterFaults, countFaultHit, type FaultRule } from "../../../common/protocol/own/test_controls.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { MAX_FAULT_RULES } from "../faults/fault_rules.ts";
 import { onTestBroker } from "../test_broker.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function alterFaultsHandler(broker: BrokerContext): Handler {
-  const { faults } = broker;
-  return handler(alterFaults, ({ action, rule, id }) => {
-    if (action === "list") return succeeded(faults.list());
-    if (action === "remove") return succeeded(faults.remove(id));
-    if (action === "clear") return succeeded(faults.clear());
-    if (action === "add" && rule !== null) return add(broker, rule);
-    return invalid("expected the action list, remove, clear, or add with a rule");
-  }, { isOwn: true, needs: onTestBroker(broker) });
-}
+export const alterFaultsApi = brokerApi(alterFaults, {
+  isOwn: true,
+  needs: onTestBroker,
+  audit: {
+    isChange: ({ action }) => action !== "list",
+    resources: ({ action }, { rules = [] }) =>
+      rules.map((rule) =>
+        `${action === "add" ? "add" : "remove"} fault ${rule.id}: ${ruleText(rule as FaultRule)}`
+      ),
+  },
+  serve(broker) {
+    const { faults } = broker;
+    return ({ action, rule, id }) => {
+      if (action === "list") return succeeded(faults.list());
+      if (action === "remove") return succeeded(faults.remove(id));
+      if (action === "clear") return succeeded(faults.clear());
+      if (action === "add" && rule !== null) return add(broker, rule);
+      return invalid("expected the action list, remove, clear, or add with a rule");
+    };
+  },
+});
 
-export function countFaultHitHandler({ faults, access }: BrokerContext): Handler {
-  return handler(
-    countFaultHit,
-    ({ id, hits }) => ({ errorCode: ErrorCode.NONE, ...faults.count(id, hits) }),
-    { isOwn: true, needs: access.onCluster(ClusterPermission.CLUSTER_ACTION) },
-  );
-}
+export const countFaultHitApi = brokerApi(countFaultHit, {
+  isOwn: true,
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: ({ faults }) => ({ id, hits }) => ({ errorCode: ErrorCode.NONE, ...faults.count(id, hits) }),
+});
 
 function add({ faults, replicas, shares, logger, metadata }: BrokerContext, rule: FaultRule) {
   const problem = problemOfRule(rule);

@@ -2,13 +2,24 @@
 
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { RESET_SCOPES, resetBroker } from "../../../common/protocol/own/test_controls.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
 import { contentsOf, reset, ResetFailure } from "../reset.ts";
 import { onTestBroker } from "../test_broker.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function resetBrokerHandler(broker: BrokerContext): Handler {
-  return handler(resetBroker, async (request) => {
+export const resetBrokerApi = brokerApi(resetBroker, {
+  isOwn: true,
+  needs: onTestBroker,
+  audit: {
+    resources: (_, response) =>
+      response.errorCode !== ErrorCode.NONE ? [] : [
+        "reset",
+        // A response has only the lists of its scope.
+        ...(["faults", "topics", "partitions", "groups", "subjects", "transactions"] as const).flatMap((
+          kind,
+        ) => (response[kind] ?? []).map((name) => `${kind.slice(0, -1)} ${name}`)),
+      ],
+  },
+  serve: (broker) => async (request) => {
     const scope = RESET_SCOPES.find((one) => one === request.scope);
     if (scope === undefined) {
       return {
@@ -26,5 +37,5 @@ export function resetBrokerHandler(broker: BrokerContext): Handler {
       if (!(error instanceof ResetFailure)) throw error;
       return { errorCode: error.code, errorMessage: error.message };
     }
-  }, { isOwn: true, needs: onTestBroker(broker) });
-}
+  },
+});

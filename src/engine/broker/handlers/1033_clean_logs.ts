@@ -5,19 +5,21 @@
 
 import { DiskError } from "../../../common/platform/disk.ts";
 import { Retries } from "../../../common/platform/time/retries.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import { cleanLogs } from "../../../common/protocol/own/test_controls.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
 import type { BrokerContext } from "../context.ts";
 import type { Partition } from "../replica/partition.ts";
+import { brokerApi } from "./declaration.ts";
 
 /** How long to wait until the records of a replica are below its high watermark. Followers learn it with a delay. */
 const REPLICATION_WAIT_MS = 2_000;
 
-export function cleanLogsHandler(broker: BrokerContext): Handler {
-  return handler(cleanLogs, async ({ topic, validateOnly }, context) => {
+export const cleanLogsApi = brokerApi(cleanLogs, {
+  isOwn: true,
+  audit: { resources: ({ topic }, response) => succeeded([response], () => topic) },
+  serve: (broker) => async ({ topic, validateOnly }, context) => {
     if (!broker.access.allows(context, TopicPermission.ALTER, topic)) {
       return { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED };
     }
@@ -36,8 +38,8 @@ export function cleanLogsHandler(broker: BrokerContext): Handler {
       if (!(error instanceof DiskError)) throw error;
       return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, errorMessage: error.message };
     }
-  }, { isOwn: true });
-}
+  },
+});
 
 function refusalFor({ config }: BrokerContext, replicas: readonly Partition[]): RequestError | null {
   const refusal = (errorMessage: string) => ({ errorCode: ErrorCode.POLICY_VIOLATION, errorMessage });

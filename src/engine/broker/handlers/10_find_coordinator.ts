@@ -9,10 +9,15 @@ import {
   findCoordinator,
   type FindCoordinatorResponse,
 } from "../../../common/protocol/messages/10_find_coordinator.ts";
-import { ClusterPermission, GroupPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import {
+  ClusterPermission,
+  GroupPermission,
+  TransactionPermission,
+} from "../../../common/security/acl/permissions.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import { brokerAddress } from "../broker_address.ts";
+import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
 type Coordinator = NonNullable<FindCoordinatorResponse["coordinators"]>[number];
 
@@ -23,18 +28,33 @@ const FIRST_BATCHED_VERSION = 4;
 const FIRST_SHARE_VERSION = 6;
 const SHARE_KEY = /.:[\w-]{22}:\d{1,10}$/s;
 
-export function findCoordinatorHandler(broker: BrokerContext): Handler {
-  return handler(findCoordinator, function* (request, context): Steps<FindCoordinatorResponse> {
-    const { keyType } = request;
-    const batched = context.apiVersion >= FIRST_BATCHED_VERSION;
-    const keys = batched ? request.coordinatorKeys : [request.key];
-    const coordinators = yield* mapInGroups(keys, (key) => find(broker, { key, keyType }, context));
-    if (batched) return { coordinators };
-    const [found] = coordinators as [Coordinator];
-    // Sets the error message to "NONE" on success, as Kafka does before version 4.
-    return found.errorCode === ErrorCode.NONE ? { ...found, errorMessage: "NONE" } : found;
-  });
-}
+export const findCoordinatorApi = brokerApi(findCoordinator, {
+  refusal({ coordinatorKeys }, error) {
+    const nobody = { ...error, nodeId: -1, host: "", port: -1 };
+    return { ...nobody, coordinators: coordinatorKeys.map((key) => ({ key, ...nobody })) };
+  },
+  faults: {
+    servedBy: "any broker",
+    access: "describe",
+    selectors: ["group", "transactionalId"],
+    requestErrors: [
+      "COORDINATOR_NOT_AVAILABLE",
+      "GROUP_AUTHORIZATION_FAILED",
+      "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
+    ],
+  },
+  serve: (broker) =>
+    function* (request, context): Steps<FindCoordinatorResponse> {
+      const { keyType } = request;
+      const batched = context.apiVersion >= FIRST_BATCHED_VERSION;
+      const keys = batched ? request.coordinatorKeys : [request.key];
+      const coordinators = yield* mapInGroups(keys, (key) => find(broker, { key, keyType }, context));
+      if (batched) return { coordinators };
+      const [found] = coordinators as [Coordinator];
+      // Sets the error message to "NONE" on success, as Kafka does before version 4.
+      return found.errorCode === ErrorCode.NONE ? { ...found, errorMessage: "NONE" } : found;
+    },
+});
 
 async function find(
   broker: BrokerContext,

@@ -4,21 +4,34 @@
  */
 
 import { joinGroup, type JoinGroupResponse } from "../../../common/protocol/messages/11_join_group.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { asMember } from "../../server/access/local_rules.ts";
+import { GROUP_ERRORS } from "../faults/injected_errors.ts";
 import { askForMember } from "../groups/member_request.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function joinGroupHandler(broker: BrokerContext): Handler {
-  return handler(
-    joinGroup,
-    (request, context) =>
-      askForMember(broker, { type: "joinGroup", request }, context, (errorCode): JoinGroupResponse => ({
-        errorCode,
-        protocolName: "",
-        leader: "",
-        memberId: request.memberId,
-        generationId: -1,
-        members: [],
-      })),
-  );
-}
+export const joinGroupApi = brokerApi(joinGroup, {
+  localRule: { check: asMember },
+  faults: {
+    servedBy: "group coordinator",
+    access: "read",
+    selectors: ["group"],
+    requestErrors: [
+      ...GROUP_ERRORS,
+      "REBALANCE_IN_PROGRESS",
+      "UNKNOWN_MEMBER_ID",
+      "FENCED_INSTANCE_ID",
+      "INCONSISTENT_GROUP_PROTOCOL",
+      "INVALID_SESSION_TIMEOUT",
+      "GROUP_MAX_SIZE_REACHED",
+    ],
+  },
+  serve: (broker) => (request, context) =>
+    askForMember(broker, { type: "joinGroup", request }, context, (errorCode): JoinGroupResponse => ({
+      errorCode,
+      protocolName: "",
+      leader: "",
+      memberId: request.memberId,
+      generationId: -1,
+      members: [],
+    })),
+});

@@ -4,14 +4,22 @@
  */
 
 import { heartbeat, type HeartbeatResponse } from "../../../common/protocol/messages/12_heartbeat.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { asMember } from "../../server/access/local_rules.ts";
+import { CLASSIC_MEMBER_ERRORS } from "../faults/injected_errors.ts";
 import { askForMember } from "../groups/member_request.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function heartbeatHandler(broker: BrokerContext): Handler {
-  const refuse = (errorCode: number): HeartbeatResponse => ({ errorCode });
-  return handler(
-    heartbeat,
-    (request, context) => askForMember(broker, { type: "heartbeat", request }, context, refuse),
-  );
-}
+export const heartbeatApi = brokerApi(heartbeat, {
+  localRule: { check: asMember },
+  faults: {
+    servedBy: "group coordinator",
+    access: "read",
+    selectors: ["group"],
+    // A coordinator that is loading responds to a heartbeat without an error.
+    requestErrors: CLASSIC_MEMBER_ERRORS.filter((error) => error !== "COORDINATOR_LOAD_IN_PROGRESS"),
+  },
+  serve(broker) {
+    const refuse = (errorCode: number): HeartbeatResponse => ({ errorCode });
+    return (request, context) => askForMember(broker, { type: "heartbeat", request }, context, refuse);
+  },
+});

@@ -10,33 +10,44 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { describeGroups } from "../../../common/protocol/messages/15_describe_groups.ts";
 import { ResourceType } from "../../../common/security/acl/names.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
-import { groupRequestContext } from "../groups/request_context.ts";
+import { eachGroup } from "../../server/refusals.ts";
+import { groupRequestContext } from "../groups/member_request.ts";
+import { brokerApi } from "./declaration.ts";
 
 const refusal = { groupState: "", protocolType: "", protocolData: "", members: [] };
 
-export function describeGroupsHandler(broker: BrokerContext): Handler {
-  return handler(describeGroups, function* (request, context) {
-    const describe = async (groupId: string): Promise<DescribedGroup> => {
-      if (!broker.access.allows(context, GroupPermission.DESCRIBE, groupId)) {
-        return { ...refusal, groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
-      }
-      const asked = {
-        type: "describeGroups",
-        context: groupRequestContext(context),
-        groupIds: [groupId],
-      } as const;
-      const response = await broker.groups.ask<{ groups: readonly DescribedGroup[] }>(
-        groupId,
-        asked,
-        (errorCode) => ({ groups: [{ ...refusal, groupId, errorCode }] }),
-      );
-      const group = response.groups[0]!;
-      if (!request.includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
-      const authorizedOperations = broker.access.operations(context, ResourceType.GROUP, groupId);
-      return { ...group, authorizedOperations };
-    };
-    return { groups: yield* mapInGroups(eachOnce(request.groups), describe) };
-  });
-}
+export const describeGroupsApi = brokerApi(describeGroups, {
+  refusal: ({ groups }, error) => ({ groups: eachGroup(groups, error) }),
+  localRule: {
+    check: ({ groups }, user) => user.needs(GroupPermission.DESCRIBE, groups),
+    filter: ({ groups }, { access, asker }) => ({
+      groups: groups.map((group) => ({
+        ...group,
+        authorizedOperations: access.operations(asker, ResourceType.GROUP, group.groupId),
+      })),
+    }),
+  },
+  serve: (broker) =>
+    function* (request, context) {
+      const describe = async (groupId: string): Promise<DescribedGroup> => {
+        if (!broker.access.allows(context, GroupPermission.DESCRIBE, groupId)) {
+          return { ...refusal, groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
+        }
+        const asked = {
+          type: "describeGroups",
+          context: groupRequestContext(context),
+          groupIds: [groupId],
+        } as const;
+        const response = await broker.groups.ask<{ groups: readonly DescribedGroup[] }>(
+          groupId,
+          asked,
+          (errorCode) => ({ groups: [{ ...refusal, groupId, errorCode }] }),
+        );
+        const group = response.groups[0]!;
+        if (!request.includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
+        const authorizedOperations = broker.access.operations(context, ResourceType.GROUP, groupId);
+        return { ...group, authorizedOperations };
+      };
+      return { groups: yield* mapInGroups(eachOnce(request.groups), describe) };
+    },
+});

@@ -4,11 +4,17 @@ import type { ListedGroup } from "../../coordinator/group/types.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { listGroups } from "../../../common/protocol/messages/16_list_groups.ts";
 import { ClusterPermission, GroupPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function listGroupsHandler(broker: BrokerContext): Handler {
-  return handler(listGroups, async ({ statesFilter, typesFilter }, context) => {
+export const listGroupsApi = brokerApi(listGroups, {
+  localRule: {
+    filter: ({ groups }, user) => ({
+      groups: groups.filter(({ groupId }) =>
+        user.has(ClusterPermission.DESCRIBE) || user.has(GroupPermission.DESCRIBE, groupId)
+      ),
+    }),
+  },
+  serve: (broker) => async ({ statesFilter, typesFilter }, context) => {
     const { access } = broker;
     const maySeeAll = access.has(context, ClusterPermission.DESCRIBE);
     const groups: ListedGroup[] = [];
@@ -26,5 +32,5 @@ export function listGroupsHandler(broker: BrokerContext): Handler {
       );
     }
     return { errorCode: ErrorCode.NONE, groups };
-  });
-}
+  },
+});

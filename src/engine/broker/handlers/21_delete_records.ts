@@ -5,51 +5,67 @@
  * raised it, the controller is awaited only briefly.
  */
 
+import { isInternalTopic } from "../../../common/core/topic_names.ts";
 import { begin, waitFor } from "../../../common/core/work/steps.ts";
 import { isStaleMirrorWrite } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { deleteRecords, type DeleteRecordsResponse } from "../../../common/protocol/messages/21_delete_records.ts";
+import {
+  deleteRecords,
+  type DeleteRecordsResponse,
+} from "../../../common/protocol/messages/21_delete_records.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { succeededPartitions } from "../../server/access/audit_log.ts";
+import { onTopics } from "../../server/access/local_rules.ts";
+import { eachPartition } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
-import { isInternalTopic } from "../../../common/core/topic_names.ts";
 import { trimPartition } from "../replica/trim.ts";
+import { brokerApi } from "./declaration.ts";
 
 type PartitionResponse = DeleteRecordsResponse["topics"][number]["partitions"][number];
 
 const HIGH_WATERMARK = -1;
 
-export function deleteRecordsHandler(broker: BrokerContext): Handler {
-  return handler(deleteRecords, function* (request, context) {
-    const { timeoutMs } = request;
-    const places = request.topics.flatMap((topic) => {
-      const mayDelete = broker.access.allows(context, TopicPermission.DELETE, topic.name) &&
-        !isStaleMirrorWrite(broker.metadata.image, { clientId: context.clientId, topic: topic.name });
-      // As in Kafka, the last entry for a partition wins.
-      const asked = [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()];
-      return asked.map(({ partitionIndex, offset }) => ({ topic, mayDelete, partitionIndex, offset }));
-    });
-    const deletions = yield* begin(
-      places,
-      async ({ topic, mayDelete, partitionIndex, offset }) =>
-        mayDelete
-          ? await deleteBelow(broker, topic.name, { partitionIndex, offset, timeoutMs })
-          : { partitionIndex, lowWatermark: -1, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED },
-    );
-    const responses = yield* waitFor(deletions);
-    const byTopic = Map.groupBy(responses, (_, index) => places[index]!.topic);
-    const topics = request.topics.map((topic) => ({
-      name: topic.name,
-      partitions: byTopic.get(topic) ?? [],
-    }));
-    // Saves the new log start offsets before responding, so that deleted records do not reappear after a crash.
-    const deleted = places.filter((_, at) => responses[at]!.errorCode === ErrorCode.NONE)
-      .map(({ topic, partitionIndex }) => ({ topic: topic.name, index: partitionIndex }));
-    if (deleted.length === 0) return { topics };
-    if (yield* waitFor(broker.replicas.saveLogStartOffsets(deleted))) return { topics };
-    return { topics: topics.map(({ name, partitions }) => ({ name, partitions: partitions.map(notSaved) })) };
-  });
-}
+export const deleteRecordsApi = brokerApi(deleteRecords, {
+  refusal: ({ topics }, error) => ({ topics: eachPartition(topics, error) }),
+  audit: {
+    deletesData: true,
+    isRoutineOfBrokers: true,
+    resources: (_, { topics }, before) => succeededPartitions(topics, before),
+  },
+  localRule: { check: onTopics(TopicPermission.DELETE) },
+  serve: (broker) =>
+    function* (request, context) {
+      const { timeoutMs } = request;
+      const places = request.topics.flatMap((topic) => {
+        const mayDelete = broker.access.allows(context, TopicPermission.DELETE, topic.name) &&
+          !isStaleMirrorWrite(broker.metadata.image, { clientId: context.clientId, topic: topic.name });
+        // As in Kafka, the last entry for a partition wins.
+        const asked = [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()];
+        return asked.map(({ partitionIndex, offset }) => ({ topic, mayDelete, partitionIndex, offset }));
+      });
+      const deletions = yield* begin(
+        places,
+        async ({ topic, mayDelete, partitionIndex, offset }) =>
+          mayDelete
+            ? await deleteBelow(broker, topic.name, { partitionIndex, offset, timeoutMs })
+            : { partitionIndex, lowWatermark: -1, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED },
+      );
+      const responses = yield* waitFor(deletions);
+      const byTopic = Map.groupBy(responses, (_, index) => places[index]!.topic);
+      const topics = request.topics.map((topic) => ({
+        name: topic.name,
+        partitions: byTopic.get(topic) ?? [],
+      }));
+      // Saves the new log start offsets before responding, so that deleted records do not reappear after a crash.
+      const deleted = places.filter((_, at) => responses[at]!.errorCode === ErrorCode.NONE)
+        .map(({ topic, partitionIndex }) => ({ topic: topic.name, index: partitionIndex }));
+      if (deleted.length === 0) return { topics };
+      if (yield* waitFor(broker.replicas.saveLogStartOffsets(deleted))) return { topics };
+      return {
+        topics: topics.map(({ name, partitions }) => ({ name, partitions: partitions.map(notSaved) })),
+      };
+    },
+});
 
 /**
  * Turns a successful result into KAFKA_STORAGE_ERROR. Called when the log start offset could not be saved. The error is

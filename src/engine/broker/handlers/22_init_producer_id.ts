@@ -7,20 +7,51 @@
  * Version 6 (two-phase commit, KIP-939) is not supported; Kafka itself marks it as unstable.
  */
 
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { initProducerId } from "../../../common/protocol/messages/22_init_producer_id.ts";
-import { ClusterPermission, TopicPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
-import { fencedErrorCode } from "../transactions/errors.ts";
 import { truncated } from "../../../common/core/event_log.ts";
 import { formatAddress } from "../../../common/platform/network/address.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { initProducerId } from "../../../common/protocol/messages/22_init_producer_id.ts";
+import {
+  ClusterPermission,
+  REST_TRANSACTION_PREFIX,
+  TopicPermission,
+  TransactionPermission,
+} from "../../../common/security/acl/permissions.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
+import { inTransaction } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import type { BrokerContext } from "../context.ts";
+import { COORDINATOR_ERRORS } from "../faults/injected_errors.ts";
+import { fencedErrorCode } from "../transactions/errors.ts";
+import { brokerApi } from "./declaration.ts";
 
 /** The first version whose clients know PRODUCER_FENCED (KIP-588). */
 const FIRST_FENCED_VERSION = 4;
 
-export function initProducerIdHandler(broker: BrokerContext): Handler {
-  return handler(initProducerId, async (request, context) => {
+export const initProducerIdApi = brokerApi(initProducerId, {
+  versions: { min: 0, max: 5 },
+  audit: {
+    // A new producer aborts the open transaction of its transactional id, and fences the previous producer.
+    isChange: ({ transactionalId, producerId = -1 }) =>
+      !!transactionalId && producerId === -1 && !transactionalId.startsWith(REST_TRANSACTION_PREFIX),
+    resources: ({ transactionalId }, response) => succeeded([response], () => transactionalId),
+  },
+  localRule: { applies: ({ transactionalId }) => transactionalId !== null, check: inTransaction },
+  faults: {
+    servedBy: "transaction coordinator",
+    access: "read",
+    selectors: ["transactionalId"],
+    requestErrors: [
+      ...COORDINATOR_ERRORS,
+      "CONCURRENT_TRANSACTIONS",
+      "INVALID_PRODUCER_EPOCH",
+      "INVALID_TRANSACTION_TIMEOUT",
+      "PRODUCER_FENCED",
+      "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
+      "CLUSTER_AUTHORIZATION_FAILED",
+    ],
+  },
+  serve: (broker) => async (request, context) => {
     const refuse = (errorCode: number) => ({ errorCode, producerId: -1, producerEpoch: -1 });
     const { transactionalId, transactionTimeoutMs: timeoutMs, producerId, producerEpoch } = request;
     const problem = authorizationError(broker, transactionalId, context);
@@ -43,8 +74,8 @@ export function initProducerIdHandler(broker: BrokerContext): Handler {
       ...response,
       errorCode: fencedErrorCode(response.errorCode, context.apiVersion >= FIRST_FENCED_VERSION),
     };
-  }, { versions: { min: 0, max: 5 } });
-}
+  },
+});
 
 /**
  * Returns an authorization error code, or null if the client may get a producer id. For an idempotent producer, WRITE

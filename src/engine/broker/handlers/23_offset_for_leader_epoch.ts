@@ -11,27 +11,37 @@ import {
   type OffsetForLeaderEpochResponse,
 } from "../../../common/protocol/messages/23_offset_for_leader_epoch.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
 type Asked = OffsetForLeaderEpochRequest["topics"][number]["partitions"][number];
 type PartitionResponse = OffsetForLeaderEpochResponse["topics"][number]["partitions"][number];
 
-export function offsetForLeaderEpochHandler(broker: BrokerContext): Handler {
-  const { access } = broker;
-  return handler(offsetForLeaderEpoch, function* (request, context) {
-    const topics: OffsetForLeaderEpochResponse["topics"][number][] = [];
-    for (const { topic, partitions } of request.topics) {
-      const maySee = access.has(context, ClusterPermission.CLUSTER_ACTION) ||
-        access.allows(context, TopicPermission.DESCRIBE, topic);
-      const responseFor = (asked: Asked) =>
-        maySee ? handlePartition(broker, topic, asked) : refuse(asked, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-      topics.push({ topic, partitions: yield* mapSteps(partitions, responseFor) });
-      yield;
-    }
-    return { topics };
-  });
-}
+export const offsetForLeaderEpochApi = brokerApi(offsetForLeaderEpoch, {
+  refusal: ({ topics }, error) => ({
+    topics: topics.map(({ topic, partitions }) => ({
+      topic,
+      partitions: partitions.map(({ partition }) => ({ partition, ...error })),
+    })),
+  }),
+  serve(broker) {
+    const { access } = broker;
+    return function* (request, context) {
+      const topics: OffsetForLeaderEpochResponse["topics"][number][] = [];
+      for (const { topic, partitions } of request.topics) {
+        const maySee = access.has(context, ClusterPermission.CLUSTER_ACTION) ||
+          access.allows(context, TopicPermission.DESCRIBE, topic);
+        const responseFor = (asked: Asked) =>
+          maySee
+            ? handlePartition(broker, topic, asked)
+            : refuse(asked, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+        topics.push({ topic, partitions: yield* mapSteps(partitions, responseFor) });
+        yield;
+      }
+      return { topics };
+    };
+  },
+});
 
 function handlePartition({ replicas }: BrokerContext, topic: string, asked: Asked): PartitionResponse {
   const partition = replicas.leaderOf(topic, asked.partition);

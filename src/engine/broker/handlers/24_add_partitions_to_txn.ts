@@ -3,18 +3,23 @@
  * verifies or adds partitions for several transactions at once (KIP-890).
  */
 
+import { isInternalTopic } from "../../../common/core/topic_names.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   addPartitionsToTxn,
   type AddPartitionsToTxnRequest,
   type AddPartitionsToTxnResponse,
 } from "../../../common/protocol/messages/24_add_partitions_to_txn.ts";
-import { ClusterPermission, TopicPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import {
+  ClusterPermission,
+  TopicPermission,
+  TransactionPermission,
+} from "../../../common/security/acl/permissions.ts";
 import type { BrokerContext } from "../context.ts";
-import { isInternalTopic } from "../../../common/core/topic_names.ts";
+import { type Injection, TOPIC_ERRORS, TRANSACTION_ERRORS } from "../faults/injected_errors.ts";
 import { addPartitions, resultOf } from "../transactions/add_partitions.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
+import { brokerApi } from "./declaration.ts";
 
 const FIRST_BROKER_VERSION = 4;
 /** The first version whose clients know PRODUCER_FENCED (KIP-588). */
@@ -22,9 +27,37 @@ const FIRST_FENCED_VERSION = 2;
 /** At this `transaction.version` and above, brokers add partitions to a transaction on behalf of the client. */
 const ADDED_BY_BROKERS = 2;
 
-export function addPartitionsToTxnHandler(broker: BrokerContext): Handler {
-  const isBroker = broker.access.onCluster(ClusterPermission.CLUSTER_ACTION);
-  return handler(addPartitionsToTxn, async (request, context) => {
+export const addPartitionsToTxnApi = brokerApi(addPartitionsToTxn, {
+  overlap: "same",
+  needs({ access }) {
+    const isBroker = access.onCluster(ClusterPermission.CLUSTER_ACTION);
+    return (context) => context.apiVersion >= FIRST_BROKER_VERSION ? isBroker(context) : null;
+  },
+  refusal: ({ v3AndBelowTopics }, error) => ({
+    ...error,
+    resultsByTopicV3AndBelow: v3AndBelowTopics.map(({ name, partitions }) => ({
+      name,
+      resultsByPartition: partitions.map((partitionIndex) => ({
+        partitionIndex,
+        partitionErrorCode: error.errorCode,
+      })),
+    })),
+  }),
+  localRule: {
+    applies: ({ transactions }) => transactions.length === 0,
+    check: (request, user) =>
+      user.needs(TransactionPermission.WRITE, [request.v3AndBelowTransactionalId]) ||
+      user.needsOnTopics(TopicPermission.WRITE, request.v3AndBelowTopics),
+  },
+  faults: {
+    servedBy: "transaction coordinator",
+    access: "write",
+    selectors: ["transactionalId", "topic"],
+    requestErrors: TRANSACTION_ERRORS,
+    partitionErrors: TOPIC_ERRORS,
+    inject: withFailedTopics,
+  },
+  serve: (broker) => async (request, context) => {
     const { apiVersion } = context;
     if (apiVersion >= FIRST_BROKER_VERSION) return await addPartitionsOfBroker(broker, request);
     const transaction = {
@@ -60,11 +93,8 @@ export function addPartitionsToTxnHandler(broker: BrokerContext): Handler {
         })),
       })),
     };
-  }, {
-    overlap: "same",
-    needs: (context) => context.apiVersion >= FIRST_BROKER_VERSION ? isBroker(context) : null,
-  });
-}
+  },
+});
 
 /**
  * Handles an AddPartitionsToTxn request from a broker that has received transactional records. If that broker is also
@@ -76,4 +106,17 @@ export async function addPartitionsOfBroker(
 ): Promise<AddPartitionsToTxnResponse> {
   const results = transactions.map((one) => addPartitions(broker, one, ADDED_BY_BROKERS));
   return { resultsByTransaction: await Promise.all(results) };
+}
+
+/** Responds with injected errors. The coordinator adds either all partitions or none. */
+function withFailedTopics({ v3AndBelowTopics }: AddPartitionsToTxnRequest, { errorOf }: Injection): unknown {
+  return {
+    resultsByTopicV3AndBelow: v3AndBelowTopics.map(({ name, partitions }) => ({
+      name,
+      resultsByPartition: partitions.map((partitionIndex) => ({
+        partitionIndex,
+        partitionErrorCode: errorOf({ topic: name }) || ErrorCode.OPERATION_NOT_ATTEMPTED,
+      })),
+    })),
+  };
 }

@@ -6,17 +6,27 @@
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { addOffsetsToTxn } from "../../../common/protocol/messages/25_add_offsets_to_txn.ts";
 import { GroupPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { asMember, inTransaction } from "../../server/access/local_rules.ts";
+import { TRANSACTION_ERRORS } from "../faults/injected_errors.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
+import { brokerApi } from "./declaration.ts";
 
 /** The first version whose clients know PRODUCER_FENCED (KIP-588). */
 const FIRST_FENCED_VERSION = 2;
 /** How long a request waits for `__consumer_offsets`. It waits longer than others, because kafkajs does not retry it. */
 const CREATION_TIMEOUT_MS = 10_000;
 
-export function addOffsetsToTxnHandler(broker: BrokerContext): Handler {
-  return handler(addOffsetsToTxn, async (request, context) => {
+export const addOffsetsToTxnApi = brokerApi(addOffsetsToTxn, {
+  localRule: {
+    check: (request, user) => inTransaction(request, user) || asMember(request, user),
+  },
+  faults: {
+    servedBy: "transaction coordinator",
+    access: "read",
+    selectors: ["transactionalId", "group"],
+    requestErrors: [...TRANSACTION_ERRORS, "GROUP_AUTHORIZATION_FAILED", "TRANSACTION_ABORTABLE"],
+  },
+  serve: (broker) => async (request, context) => {
     const { transactionalId, producerId, producerEpoch, groupId } = request;
     if (!broker.access.allows(context, TransactionPermission.WRITE, transactionalId)) {
       return { errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
@@ -40,5 +50,5 @@ export function addOffsetsToTxnHandler(broker: BrokerContext): Handler {
       transactionVersion: 0,
     });
     return { errorCode: fencedErrorCode(errorCode, context.apiVersion >= FIRST_FENCED_VERSION) };
-  });
-}
+  },
+});

@@ -9,16 +9,24 @@ import { EPOCH_PER_TRANSACTION } from "../../coordinator/transaction/transitions
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { endTxn } from "../../../common/protocol/messages/26_end_txn.ts";
 import { TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { inTransaction } from "../../server/access/local_rules.ts";
+import { TRANSACTION_ERRORS } from "../faults/injected_errors.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
+import { brokerApi } from "./declaration.ts";
 
 /** The first version whose clients know PRODUCER_FENCED (KIP-588). */
 const FIRST_FENCED_VERSION = 2;
 const FIRST_EPOCH_VERSION = 5;
 
-export function endTxnHandler(broker: BrokerContext): Handler {
-  return handler(endTxn, async (request, context) => {
+export const endTxnApi = brokerApi(endTxn, {
+  localRule: { check: inTransaction },
+  faults: {
+    servedBy: "transaction coordinator",
+    access: "read",
+    selectors: ["transactionalId"],
+    requestErrors: [...TRANSACTION_ERRORS, "TRANSACTION_ABORTABLE"],
+  },
+  serve: (broker) => async (request, context) => {
     const { apiVersion } = context;
     const { transactionalId, producerId, producerEpoch, committed } = request;
     if (!broker.access.allows(context, TransactionPermission.WRITE, transactionalId)) {
@@ -36,5 +44,5 @@ export function endTxnHandler(broker: BrokerContext): Handler {
       ...response,
       errorCode: fencedErrorCode(response.errorCode, apiVersion >= FIRST_FENCED_VERSION),
     };
-  });
-}
+  },
+});

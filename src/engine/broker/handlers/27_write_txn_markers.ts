@@ -4,8 +4,9 @@
  * so that a leader can detect a late marker of an earlier transaction (KIP-1228).
  */
 
-import { begin, type Steps } from "../../../common/core/work/steps.ts";
 import { OFFSETS_TOPIC } from "../../../common/core/topic_names.ts";
+import { begin, type Steps } from "../../../common/core/work/steps.ts";
+import { within } from "../../../common/platform/time/within.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   writeTxnMarkers as api,
@@ -14,24 +15,37 @@ import {
 } from "../../../common/protocol/messages/27_write_txn_markers.ts";
 import { txnMarkerBatch } from "../../../common/records/txn_marker.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, isFromNode } from "../../server/handlers.ts";
-import { appendErrorCode } from "../produce/append_errors.ts";
+import { succeededPartitions } from "../../server/access/audit_log.ts";
+import { needsOnCluster } from "../../server/access/local_rules.ts";
+import { isFromNode } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { within } from "../../../common/platform/time/within.ts";
+import { appendErrorCode } from "../produce/append_errors.ts";
 import type { Partition } from "../replica/partition.ts";
+import { brokerApi } from "./declaration.ts";
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
 
-export function writeTxnMarkersHandler(broker: BrokerContext): Handler {
-  return handler(
-    api,
-    (request, { connection }) => writeTxnMarkers(broker, request, { isCoordinator: isFromNode(connection) }),
-    {
-      overlap: "same",
-      needs: broker.access.onCluster(ClusterPermission.CLUSTER_ACTION, ClusterPermission.ALTER),
-    },
-  );
-}
+export const writeTxnMarkersApi = brokerApi(api, {
+  overlap: "same",
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION, ClusterPermission.ALTER),
+  refusal: ({ markers }, error) => ({
+    markers: markers.map(({ producerId, topics }) => ({
+      producerId,
+      topics: topics.map(({ name, partitionIndexes }) => ({
+        name,
+        partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...error })),
+      })),
+    })),
+  }),
+  audit: {
+    isRoutineOfBrokers: true,
+    resources: (_, { markers }, before) =>
+      markers.flatMap(({ topics }) => succeededPartitions(topics, before)),
+  },
+  localRule: { check: needsOnCluster(ClusterPermission.ALTER) },
+  serve: (broker) => (request, { connection }) =>
+    writeTxnMarkers(broker, request, { isCoordinator: isFromNode(connection) }),
+});
 
 /** Writes markers to partitions of this broker; a coordinator on the same broker calls it directly. */
 export function* writeTxnMarkers(

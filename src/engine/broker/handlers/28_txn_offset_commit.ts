@@ -6,7 +6,7 @@
  * - v6+: topics are identified by id (KIP-1319).
  */
 
-import { appendErrorToResponse } from "../../coordinator/append_error.ts";
+import { appendErrorToResponse } from "../../coordinator/in_flight.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   txnOffsetCommit,
@@ -14,12 +14,20 @@ import {
   type TxnOffsetCommitResponse,
 } from "../../../common/protocol/messages/28_txn_offset_commit.ts";
 import { GroupPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { inTransaction, onOffsets } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import { eachPartition } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
+import {
+  COMMITTED_PARTITION_ERRORS,
+  GROUP_ERRORS,
+  withoutFailedPartitions,
+} from "../faults/injected_errors.ts";
 import type { GroupRunner } from "../groups/group_runner.ts";
-import { groupRequestContext } from "../groups/request_context.ts";
+import { groupRequestContext } from "../groups/member_request.ts";
 import { merge, refuseTopic, splitTopics } from "../groups/requested_topics.ts";
-import { admission } from "../transactions/admission.ts";
+import { admission } from "../transactions/produce_gate.ts";
+import { brokerApi } from "./declaration.ts";
 
 type Topics = TxnOffsetCommitRequest["topics"];
 
@@ -30,8 +38,33 @@ const FIRST_TOPIC_ID_VERSION = 6;
 /** The first version whose clients know COORDINATOR_LOAD_IN_PROGRESS. */
 const FIRST_LOADING_VERSION = 2;
 
-export function txnOffsetCommitHandler(broker: BrokerContext): Handler {
-  return handler(txnOffsetCommit, async (request, context) => {
+export const txnOffsetCommitApi = brokerApi(txnOffsetCommit, {
+  refusal: ({ topics }, error) => ({ topics: eachPartition(topics, error) }),
+  localRule: {
+    check: (request, user) => inTransaction(request, user) || onOffsets(GroupPermission.READ)(request, user),
+  },
+  faults: {
+    servedBy: "group coordinator",
+    access: "read",
+    selectors: ["transactionalId", "group", "topic", "partition"],
+    requestErrors: [
+      ...GROUP_ERRORS,
+      "ILLEGAL_GENERATION",
+      "UNKNOWN_MEMBER_ID",
+      "FENCED_INSTANCE_ID",
+      "STALE_MEMBER_EPOCH",
+      "GROUP_ID_NOT_FOUND",
+      "INVALID_PRODUCER_EPOCH",
+      "INVALID_PRODUCER_ID_MAPPING",
+      "INVALID_TXN_STATE",
+      "PRODUCER_FENCED",
+      "TRANSACTION_ABORTABLE",
+      "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
+    ],
+    partitionErrors: COMMITTED_PARTITION_ERRORS,
+    inject: withoutFailedPartitions,
+  },
+  serve: (broker) => async (request, context) => {
     const { access } = broker;
     if (!access.allows(context, TransactionPermission.WRITE, request.transactionalId)) {
       return refuse(request.topics, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context);
@@ -44,8 +77,8 @@ export function txnOffsetCommitHandler(broker: BrokerContext): Handler {
     if (known.length === 0) return { topics: refused };
     const { topics } = await commit(broker, { ...request, topics: known }, context);
     return { topics: refused.length === 0 ? topics : merge(topics, refused) };
-  });
-}
+  },
+});
 
 async function commit(
   broker: BrokerContext,

@@ -7,42 +7,52 @@
  * The file also has {@link applyBrokerConfigs}, which the metadata publisher calls when configs change.
  */
 
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { brokerConfigs, ConfigResourceType } from "../../../common/metadata/image.ts";
-import { describeConfigs } from "../../../common/protocol/messages/32_describe_configs.ts";
-import { describeConfigsOf } from "../../server/shared_apis/describe_configs.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
 import { isValidTopicName } from "../../../common/core/topic_names.ts";
 import { describedConfigs } from "../../../common/metadata/described_configs.ts";
+import { brokerConfigs, ConfigResourceType } from "../../../common/metadata/image.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { describeConfigs } from "../../../common/protocol/messages/32_describe_configs.ts";
+import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
+import { configsError } from "../../server/access/config_access.ts";
+import { eachResource } from "../../server/refusals.ts";
+import { describeConfigsOf } from "../../server/shared_apis/describe_configs.ts";
+import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
 const CLUSTER_REFUSAL = {
   errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   errorMessage: "Cluster authorization failed.",
 };
 
-export function describeConfigsHandler(broker: BrokerContext): Handler {
-  const { access, nodeId, config, logger, metadata } = broker;
-  const source = {
-    access,
-    nodeId,
-    config,
-    logger,
-    isTopicName: isValidTopicName,
-    hasTopic: (name: string) => metadata.topic(name) !== undefined,
-    ...describedConfigs(() => metadata.image),
-  };
-  return handler(describeConfigs, function* (request, context) {
-    const { resources, isOptional } = request;
-    const isQuietRefusal = isOptional && resources.length === 1 &&
-      resources[0]!.resourceType === ConfigResourceType.BROKER &&
-      !access.has(context, ClusterPermission.DESCRIBE_CONFIGS);
-    if (!isQuietRefusal) return yield* describeConfigsOf(source, request, context);
-    const { resourceType, resourceName } = resources[0]!;
-    return { results: [{ resourceType, resourceName, configs: [], ...CLUSTER_REFUSAL }] };
-  });
-}
+export const describeConfigsApi = brokerApi(describeConfigs, {
+  refusal: ({ resources }, error) => ({ results: eachResource(resources, error) }),
+  localRule: {
+    check: ({ resources }, { access, asker }) =>
+      resources.map((resource) => configsError(access, asker, { ...resource, operation: "DESCRIBE_CONFIGS" }))
+        .find((error) => error !== null)?.errorCode ?? ErrorCode.NONE,
+  },
+  serve(broker) {
+    const { access, nodeId, config, logger, metadata } = broker;
+    const source = {
+      access,
+      nodeId,
+      config,
+      logger,
+      isTopicName: isValidTopicName,
+      hasTopic: (name: string) => metadata.topic(name) !== undefined,
+      ...describedConfigs(() => metadata.image),
+    };
+    return function* (request, context) {
+      const { resources, isOptional } = request;
+      const isQuietRefusal = isOptional && resources.length === 1 &&
+        resources[0]!.resourceType === ConfigResourceType.BROKER &&
+        !access.has(context, ClusterPermission.DESCRIBE_CONFIGS);
+      if (!isQuietRefusal) return yield* describeConfigsOf(source, request, context);
+      const { resourceType, resourceName } = resources[0]!;
+      return { results: [{ resourceType, resourceName, configs: [], ...CLUSTER_REFUSAL }] };
+    };
+  },
+});
 
 /** Applies the cluster-wide and per-broker dynamic configs from the metadata image to this broker's config. */
 export function applyBrokerConfigs(

@@ -11,12 +11,21 @@ import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { alterReplicaLogDirs } from "../../../common/protocol/messages/34_alter_replica_log_dirs.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { succeededPartitions } from "../../server/access/audit_log.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function alterReplicaLogDirsHandler(broker: BrokerContext): Handler {
-  return handler(alterReplicaLogDirs, async ({ dirs, acceptedLosses }) => {
+export const alterReplicaLogDirsApi = brokerApi(alterReplicaLogDirs, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  refusal: ({ dirs }, error) => ({
+    results: dirs.flatMap(({ topics }) => topics).map(({ name, partitions }) => ({
+      topicName: name,
+      partitions: partitions.map((partitionIndex) => ({ partitionIndex, ...error })),
+    })),
+  }),
+  audit: { resources: (_, { results }, before) => succeededPartitions(results, before) },
+  serve: (broker) => async ({ dirs, acceptedLosses }) => {
     const results = new Map<string, { partitionIndex: number; errorCode: number }[]>();
     const forEach = async (
       topics: typeof acceptedLosses,
@@ -35,8 +44,8 @@ export function alterReplicaLogDirsHandler(broker: BrokerContext): Handler {
     }
     await forEach(acceptedLosses, (name, index) => acceptLoss(broker, name, index));
     return { results: [...results].map(([topicName, partitions]) => ({ topicName, partitions })) };
-  }, { needs: broker.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});
 
 async function acceptLoss(
   { replicas, corruptReplicas, logger }: BrokerContext,

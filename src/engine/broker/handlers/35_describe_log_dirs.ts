@@ -20,82 +20,90 @@ import {
   describeLogDirs,
   type DescribeLogDirsRequest,
 } from "../../../common/protocol/messages/35_describe_log_dirs.ts";
-import { ClusterPermission, GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import {
+  ClusterPermission,
+  GroupPermission,
+  TopicPermission,
+} from "../../../common/security/acl/permissions.ts";
+import { needsOnCluster } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { isCordoned } from "../replica/log_configs.ts";
 import type { FutureReplica } from "../disks/log_moves.ts";
-import type { Partition } from "../replica/partition.ts";
 import { reportedMissing } from "../repair/corrupt_replicas.ts";
+import { isCordoned } from "../replica/log_configs.ts";
+import type { Partition } from "../replica/partition.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function describeLogDirsHandler(broker: BrokerContext): Handler {
-  return handler(describeLogDirs, function* (request, context) {
-    if (!broker.access[request.isOptional ? "has" : "allows"](context, ClusterPermission.DESCRIBE)) {
-      return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, results: [] };
-    }
-    const findings = request.wantsFindings ? yield* outcomeOf(visibleFindings(broker, context)) : [];
-    const byDirectory = new Map(
-      broker.replicas.directories.map((path) => [path, new Map<string, Described[]>()]),
-    );
-    const note = (directory: string, { topic }: Partition, one: Described) => {
-      const topics = byDirectory.get(directory);
-      if (topics !== undefined) addTo(topics, topic, one);
-    };
-    const futures = new Map(broker.logMoves.futures().map((future) => [future.log.name, future]));
-    // Looks up the log directory of every replica first, because a replica may be removed from this broker while the
-    // response is being built.
-    const places = wantedPartitions(broker, request)
-      .map((partition) => ({ partition, directory: broker.replicas.directoryOf(partition) }));
-    const deletionOf = plannedDeletions(broker, request);
-    for (const { partition, directory } of places) {
-      const deletion = yield* deletionOf(partition);
-      const one = request.storage
-        ? {
-          ...describe(partition),
-          ...storageOf(partition),
-          ...remoteOf(partition),
-          bytesPerSecond: broker.rates.of(partition),
-        }
-        : describe(partition);
-      note(directory, partition, deletion === null ? one : { ...one, deletion });
-      const future = futures.get(partition.log.name);
-      if (future !== undefined) note(future.directory, partition, describeFuture(partition.index, future));
-      yield;
-    }
-    const unopened = unopenedByDirectory(broker, request);
-    // Listing a directory for its strays may take a whole time slice.
-    if (request.strays) yield broker.platform.timers.yield();
-    const slow = broker.slowDirectories();
-    return {
-      errorCode: ErrorCode.NONE,
-      results: yield* mapSteps([...byDirectory], ([directory, topics]) => {
-        const { disk } = broker.platform;
-        const logDir = absolutePathOn(disk, directory);
-        if (broker.replicas.logs.failedDirectories.includes(directory)) {
-          return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir, topics: [] };
-        }
-        const space = disk.space(directory);
-        return {
-          errorCode: ErrorCode.NONE,
-          logDir,
-          topics: [...topics].map(([name, partitions]) => ({ name, partitions })),
-          totalBytes: space.totalBytes,
-          usableBytes: space.freeBytes,
-          isCordoned: isCordoned(broker.config, directory, disk),
-          isSlow: slow.includes(directory),
-          isSaturated: broker.replicas.logs.directories.some(({ path, writeBack }) =>
-            path === directory && writeBack.isSaturated
-          ),
-          unopened: unopened.get(directory) ?? [],
-          ...(request.strays && { strays: straysIn(broker, directory) }),
-        };
-      }),
-      clockMs: request.storage ? Math.round(broker.platform.clock.wallMs()) : 0,
-      build: request.storage ? BUILD : "",
-      findings,
-    };
-  });
-}
+export const describeLogDirsApi = brokerApi(describeLogDirs, {
+  localRule: { check: needsOnCluster(ClusterPermission.DESCRIBE) },
+  serve: (broker) =>
+    function* (request, context) {
+      if (!broker.access[request.isOptional ? "has" : "allows"](context, ClusterPermission.DESCRIBE)) {
+        return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, results: [] };
+      }
+      const findings = request.wantsFindings ? yield* outcomeOf(visibleFindings(broker, context)) : [];
+      const byDirectory = new Map(
+        broker.replicas.directories.map((path) => [path, new Map<string, Described[]>()]),
+      );
+      const note = (directory: string, { topic }: Partition, one: Described) => {
+        const topics = byDirectory.get(directory);
+        if (topics !== undefined) addTo(topics, topic, one);
+      };
+      const futures = new Map(broker.logMoves.futures().map((future) => [future.log.name, future]));
+      // Looks up the log directory of every replica first, because a replica may be removed from this broker while the
+      // response is being built.
+      const places = wantedPartitions(broker, request)
+        .map((partition) => ({ partition, directory: broker.replicas.directoryOf(partition) }));
+      const deletionOf = plannedDeletions(broker, request);
+      for (const { partition, directory } of places) {
+        const deletion = yield* deletionOf(partition);
+        const one = request.storage
+          ? {
+            ...describe(partition),
+            ...storageOf(partition),
+            ...remoteOf(partition),
+            bytesPerSecond: broker.rates.of(partition),
+          }
+          : describe(partition);
+        note(directory, partition, deletion === null ? one : { ...one, deletion });
+        const future = futures.get(partition.log.name);
+        if (future !== undefined) note(future.directory, partition, describeFuture(partition.index, future));
+        yield;
+      }
+      const unopened = unopenedByDirectory(broker, request);
+      // Listing a directory for its strays may take a whole time slice.
+      if (request.strays) yield broker.platform.timers.yield();
+      const slow = broker.slowDirectories();
+      return {
+        errorCode: ErrorCode.NONE,
+        results: yield* mapSteps([...byDirectory], ([directory, topics]) => {
+          const { disk } = broker.platform;
+          const logDir = absolutePathOn(disk, directory);
+          if (broker.replicas.logs.failedDirectories.includes(directory)) {
+            return { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir, topics: [] };
+          }
+          const space = disk.space(directory);
+          return {
+            errorCode: ErrorCode.NONE,
+            logDir,
+            topics: [...topics].map(([name, partitions]) => ({ name, partitions })),
+            totalBytes: space.totalBytes,
+            usableBytes: space.freeBytes,
+            isCordoned: isCordoned(broker.config, directory, disk),
+            isSlow: slow.includes(directory),
+            isSaturated: broker.replicas.logs.directories.some(({ path, writeBack }) =>
+              path === directory && writeBack.isSaturated
+            ),
+            unopened: unopened.get(directory) ?? [],
+            ...(request.strays && { strays: straysIn(broker, directory) }),
+          };
+        }),
+        clockMs: request.storage ? Math.round(broker.platform.clock.wallMs()) : 0,
+        build: request.storage ? BUILD : "",
+        findings,
+      };
+    },
+});
 
 /** Returns a function that measures what the request's `cuts` and `diskLimit` would delete from a replica. */
 function plannedDeletions({ replicas }: BrokerContext, { cuts, diskLimit }: DescribeLogDirsRequest) {

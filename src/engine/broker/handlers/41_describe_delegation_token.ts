@@ -6,11 +6,10 @@ import { describeDelegationToken } from "../../../common/protocol/messages/41_de
 import { TokenPermission, UserPermission } from "../../../common/security/acl/permissions.ts";
 import { mayHaveTokens, parsePrincipal, tokenHmac } from "../../../common/security/delegation_tokens.ts";
 import { principalText } from "../../../common/security/principal.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function describeDelegationTokenHandler({ metadata, config, access }: BrokerContext): Handler {
-  return handler(describeDelegationToken, ({ owners }, context) => {
+export const describeDelegationTokenApi = brokerApi(describeDelegationToken, {
+  serve: ({ metadata, config, access }) => ({ owners }, context) => {
     const { principal } = context.connection;
     if (!mayHaveTokens(principal)) {
       return { errorCode: ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, tokens: [] };
@@ -26,8 +25,8 @@ export function describeDelegationTokenHandler({ metadata, config, access }: Bro
         access.has(context, UserPermission.DESCRIBE_TOKENS, token.owner);
     });
     return { errorCode: ErrorCode.NONE, tokens: tokens.map((token) => shown(token, secret)) };
-  });
-}
+  },
+});
 
 /** The owner, requester and renewers of a token. */
 function principalsOf({ owner, requester, renewers }: DelegationTokenRecord): readonly string[] {

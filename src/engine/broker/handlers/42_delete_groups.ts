@@ -4,23 +4,31 @@ import { mapInGroups } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { deleteGroups } from "../../../common/protocol/messages/42_delete_groups.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
+import { eachGroup } from "../../server/refusals.ts";
 import { deleteGroup } from "../groups/delete_group.ts";
-import { redrivenTopicOf } from "../groups/redrive_offsets.ts";
+import { redrivenTopicOf } from "../groups/group_coordinator.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function deleteGroupsHandler(broker: BrokerContext): Handler {
-  return handler(deleteGroups, function* (request, context) {
-    const remove = (groupId: string) => {
-      if (!broker.access.allows(context, GroupPermission.DELETE, groupId)) {
-        return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
-      }
-      const topic = redrivenTopicOf(broker.metadata.image, groupId);
-      if (topic === null) return deleteGroup(broker, groupId);
-      const errorMessage =
-        `without its offsets, a redrive would repeat finished jobs; delete topic "${topic}" first`;
-      return { groupId, errorCode: ErrorCode.POLICY_VIOLATION, errorMessage };
-    };
-    return { results: yield* mapInGroups([...new Set(request.groupsNames)], remove) };
-  });
-}
+export const deleteGroupsApi = brokerApi(deleteGroups, {
+  refusal: ({ groupsNames }, error) => ({ results: eachGroup(groupsNames, error) }),
+  audit: {
+    deletesData: true,
+    resources: (_, { results }) => succeeded(results, ({ groupId }) => groupId),
+  },
+  localRule: { check: ({ groupsNames }, user) => user.needs(GroupPermission.DELETE, groupsNames) },
+  serve: (broker) =>
+    function* (request, context) {
+      const remove = (groupId: string) => {
+        if (!broker.access.allows(context, GroupPermission.DELETE, groupId)) {
+          return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
+        }
+        const topic = redrivenTopicOf(broker.metadata.image, groupId);
+        if (topic === null) return deleteGroup(broker, groupId);
+        const errorMessage =
+          `without its offsets, a redrive would repeat finished jobs; delete topic "${topic}" first`;
+        return { groupId, errorCode: ErrorCode.POLICY_VIOLATION, errorMessage };
+      };
+      return { results: yield* mapInGroups([...new Set(request.groupsNames)], remove) };
+    },
+});

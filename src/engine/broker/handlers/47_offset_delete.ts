@@ -7,12 +7,20 @@ import {
   type OffsetDeleteResponse,
 } from "../../../common/protocol/messages/47_offset_delete.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { succeededOffsets } from "../../server/access/audit_log.ts";
+import { onOffsets } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { redrivenTopicOf } from "../groups/redrive_offsets.ts";
+import { redrivenTopicOf } from "../groups/group_coordinator.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function offsetDeleteHandler(broker: BrokerContext): Handler {
-  return handler(offsetDelete, async (request, context) => {
+export const offsetDeleteApi = brokerApi(offsetDelete, {
+  audit: {
+    deletesData: true,
+    resources: ({ groupId }, { topics }, before) => succeededOffsets(groupId, topics, before),
+  },
+  localRule: { check: onOffsets(GroupPermission.DELETE) },
+  serve: (broker) => async (request, context) => {
     const { access } = broker;
     const refuse = (errorCode: number): OffsetDeleteResponse => ({ errorCode, topics: [] });
     if (!access.allows(context, GroupPermission.DELETE, request.groupId)) {
@@ -27,15 +35,15 @@ export function offsetDeleteHandler(broker: BrokerContext): Handler {
     return response.errorCode === ErrorCode.NONE
       ? { ...response, topics: [...response.topics, ...refused] }
       : response;
-  });
-}
+  },
+});
 
 /**
  * Splits the requested partitions into `known` (they exist and the client may read them) and `refused` (error results
  * for the rest).
  */
 function splitTopics(broker: BrokerContext, { topics }: OffsetDeleteRequest, context: RequestContext) {
-  const known: OffsetDeleteRequest["topics"] = [];
+  const known: OffsetDeleteRequest["topics"][number][] = [];
   const refused: OffsetDeleteResponse["topics"][number][] = [];
   for (const { name, partitions } of topics) {
     const mayRead = broker.access.allows(context, TopicPermission.READ, name);

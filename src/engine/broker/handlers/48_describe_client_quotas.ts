@@ -1,6 +1,5 @@
 /** DescribeClientQuotas (48): the limits of users, client ids and addresses that match a filter (KIP-546, KIP-612). */
 
-import type { QuotaEntity, QuotaUse } from "../../../common/security/quota/limits.ts";
 import { DEFAULT_SLOTS, inMapOrder, javaHash } from "../../../common/core/bytes/java_hash.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
@@ -9,15 +8,16 @@ import {
 } from "../../../common/protocol/messages/48_describe_client_quotas.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { ENTITY_TYPES } from "../../../common/security/quota/entities.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { QuotaEntity, QuotaUse } from "../../../common/security/quota/limits.ts";
+import { brokerApi } from "./declaration.ts";
 
 type Component = DescribeClientQuotasRequest["components"][number];
 
 const MatchType = { EXACT: 0, DEFAULT: 1, SPECIFIED: 2 } as const;
 
-export function describeClientQuotasHandler({ access, metadata, quotas }: BrokerContext): Handler {
-  return handler(describeClientQuotas, ({ components, strict, wantsUse }) => {
+export const describeClientQuotasApi = brokerApi(describeClientQuotas, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.DESCRIBE_CONFIGS),
+  serve: ({ metadata, quotas }) => ({ components, strict, wantsUse }) => {
     const problem = problemOf(components);
     if (problem !== null) return { ...problem, entries: null };
     const found = ordered([...metadata.image.clientQuotas.values()], components)
@@ -28,8 +28,8 @@ export function describeClientQuotasHandler({ access, metadata, quotas }: Broker
       entries: found.map(({ entity, limits }) => ({ entity, values: valuesOf(limits) })),
       uses: wantsUse ? usesOf(found, quotas.uses()) : null,
     };
-  }, { needs: access.onCluster(ClusterPermission.DESCRIBE_CONFIGS) });
-}
+  },
+});
 
 function usesOf(entities: readonly QuotaEntity[], uses: readonly QuotaUse[]) {
   const bySource = Map.groupBy(uses, ({ source }) => source);

@@ -7,15 +7,19 @@
  */
 
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { fetchSnapshot, type FetchSnapshotResponse } from "../../../common/protocol/messages/59_fetch_snapshot.ts";
+import {
+  fetchSnapshot,
+  type FetchSnapshotResponse,
+} from "../../../common/protocol/messages/59_fetch_snapshot.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
 type PartitionResponse = FetchSnapshotResponse["topics"][number]["partitions"][number];
 
-export function fetchSnapshotHandler({ replicas, access }: BrokerContext): Handler {
-  return handler(fetchSnapshot, ({ topics }) => ({
+export const fetchSnapshotApi = brokerApi(fetchSnapshot, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  isOwn: true,
+  serve: ({ replicas }) => ({ topics }) => ({
     errorCode: ErrorCode.NONE,
     topics: topics.map(({ name, partitions }) => ({
       name,
@@ -35,5 +39,5 @@ export function fetchSnapshotHandler({ replicas, access }: BrokerContext): Handl
         },
       ),
     })),
-  }), { needs: access.onCluster(ClusterPermission.CLUSTER_ACTION), isOwn: true });
-}
+  }),
+});

@@ -4,19 +4,20 @@
  */
 
 import type { NodeId } from "../../../common/core/ids.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { describeCluster } from "../../../common/protocol/messages/60_describe_cluster.ts";
 import { MEMORY_HOST } from "../../../common/platform/network/compose_networks.ts";
 import type { Address } from "../../../common/platform/network/network.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { describeCluster } from "../../../common/protocol/messages/60_describe_cluster.ts";
 import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access/access.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import { brokerAddress } from "../broker_address.ts";
+import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
 const BROKERS = 1;
 
-export function describeClusterHandler(broker: BrokerContext): Handler {
-  return handler(describeCluster, (request, context) => {
+export const describeClusterApi = brokerApi(describeCluster, {
+  serve: (broker) => (request, context) => {
     const { image } = broker.metadata;
     if (context.apiVersion >= 1 && request.endpointType !== BROKERS) {
       return {
@@ -43,8 +44,8 @@ export function describeClusterHandler(broker: BrokerContext): Handler {
         return { brokerId: id, host, port, rack, isFenced: fenced, machine: request.machines ? machine : "" };
       }),
     };
-  });
-}
+  },
+});
 
 /**
  * Returns the address to report for a broker.

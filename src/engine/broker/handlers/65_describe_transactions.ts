@@ -8,18 +8,30 @@ import {
   type DescribeTransactionsResponse,
 } from "../../../common/protocol/messages/65_describe_transactions.ts";
 import { TopicPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { withVisibleTopics } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
 type TransactionResponse = DescribeTransactionsResponse["transactionStates"][number];
 
-export function describeTransactionsHandler(broker: BrokerContext): Handler {
-  return handler(describeTransactions, function* ({ transactionalIds }, context) {
-    return {
-      transactionStates: yield* mapSteps(eachOnce(transactionalIds), (id) => describe(broker, id, context)),
-    };
-  });
-}
+export const describeTransactionsApi = brokerApi(describeTransactions, {
+  refusal: ({ transactionalIds }, error) => ({
+    transactionStates: transactionalIds.map((transactionalId) => ({ transactionalId, ...error })),
+  }),
+  localRule: {
+    check: ({ transactionalIds }, user) => user.needs(TransactionPermission.DESCRIBE, transactionalIds),
+    filter: ({ transactionStates }, user) => ({
+      transactionStates: withVisibleTopics(transactionStates, user),
+    }),
+  },
+  serve: (broker) =>
+    function* ({ transactionalIds }, context) {
+      return {
+        transactionStates: yield* mapSteps(eachOnce(transactionalIds), (id) => describe(broker, id, context)),
+      };
+    },
+});
 
 function describe(
   broker: BrokerContext,

@@ -5,6 +5,7 @@
  */
 
 import type { TransactionSummary } from "../../coordinator/transaction/transaction_shard.ts";
+import { matcherOf } from "../../../common/core/text/patterns.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   listTransactions,
@@ -12,12 +13,17 @@ import {
 } from "../../../common/protocol/messages/66_list_transactions.ts";
 import { transactionStateNames } from "../../../common/protocol/records/transaction_states.ts";
 import { TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
-import { matcherOf } from "../../../common/core/text/patterns.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function listTransactionsHandler(broker: BrokerContext): Handler {
-  return handler(listTransactions, async (request, context) => {
+export const listTransactionsApi = brokerApi(listTransactions, {
+  localRule: {
+    filter: ({ transactionStates }, user) => ({
+      transactionStates: transactionStates.filter((one) =>
+        user.has(TransactionPermission.DESCRIBE, one.transactionalId)
+      ),
+    }),
+  },
+  serve: (broker) => async (request, context) => {
     const nothing = { unknownStateFilters: [], transactionStates: [] };
     const pattern = request.transactionalIdPattern ?? "";
     const matches = pattern === "" ? () => true : await matcherOf(pattern);
@@ -38,8 +44,8 @@ export function listTransactionsHandler(broker: BrokerContext): Handler {
       }));
     const unknownStateFilters = request.stateFilters.filter((name) => !transactionStateNames.includes(name));
     return { errorCode: ErrorCode.NONE, unknownStateFilters, transactionStates };
-  });
-}
+  },
+});
 
 function filterOf(
   { stateFilters, producerIdFilters, durationFilter }: ListTransactionsRequest,

@@ -5,6 +5,7 @@
 
 import { AWAY_EPOCH } from "../../coordinator/group/assigned/member.ts";
 import { heartbeatError } from "../../coordinator/group/consumer/heartbeat.ts";
+import type { Later } from "../../../common/core/work/later.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
@@ -13,28 +14,40 @@ import {
   type ConsumerGroupHeartbeatResponse,
 } from "../../../common/protocol/messages/68_consumer_group_heartbeat.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { groupRequestContext } from "../groups/request_context.ts";
+import { HEARTBEAT_ERRORS, STATIC_MEMBER_ERRORS } from "../faults/injected_errors.ts";
+import { groupRequestContext, isBlank } from "../groups/member_request.ts";
 import { matchTopics } from "../groups/topic_patterns.ts";
-import { isBlank } from "../groups/member_request.ts";
+import { brokerApi } from "./declaration.ts";
 
 const LEAVING_EPOCH = -1;
 /** From this version on, members generate their own ids (KIP-1082). */
 const OWN_ID_FROM = 1;
 
-export function consumerGroupHeartbeatHandler(broker: BrokerContext): Handler {
-  return handler(consumerGroupHeartbeat, (request, context) => {
+export const consumerGroupHeartbeatApi = brokerApi(consumerGroupHeartbeat, {
+  faults: {
+    servedBy: "group coordinator",
+    access: "read",
+    selectors: ["group"],
+    requestErrors: [
+      ...HEARTBEAT_ERRORS,
+      ...STATIC_MEMBER_ERRORS,
+      "UNSUPPORTED_ASSIGNOR",
+      "INVALID_REGULAR_EXPRESSION",
+    ],
+  },
+  serve: (broker) => (request, context) => {
     const refusal = heartbeatRefusal(broker, request, context);
     return refusal ?? heartbeat(broker, request, context);
-  });
-}
+  },
+});
 
 function* heartbeat(
   broker: BrokerContext,
   request: ConsumerGroupHeartbeatRequest,
   context: RequestContext,
-): Steps<ConsumerGroupHeartbeatResponse | Promise<ConsumerGroupHeartbeatResponse>> {
+): Steps<ConsumerGroupHeartbeatResponse | Later<ConsumerGroupHeartbeatResponse>> {
   const { groupId } = request;
   const { topicsVersion } = broker.groups;
   const runner = request.memberEpoch < 0 ? undefined : broker.groups.shards.shardOf(groupId);

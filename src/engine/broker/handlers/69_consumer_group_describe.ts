@@ -12,22 +12,36 @@ import { consumerGroupDescribe } from "../../../common/protocol/messages/69_cons
 import { withoutRepeatedSubscriptions } from "../../../common/protocol/repeated_subscriptions.ts";
 import { ResourceType } from "../../../common/security/acl/names.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { describingGroups } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import { eachGroup } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function consumerGroupDescribeHandler(broker: BrokerContext): Handler {
-  return handler(consumerGroupDescribe, function* (request, context) {
-    const { groupIds, includeAuthorizedOperations, omitsRepeats } = request;
-    const describeWithPermissions = async (groupId: string) => {
-      const found = await describe(broker, groupId, context);
-      const group = omitsRepeats ? withoutRepeatedSubscriptions(found) : found;
-      if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
-      const authorizedOperations = broker.access.operations(context, ResourceType.GROUP, groupId);
-      return { ...group, authorizedOperations };
-    };
-    return { groups: yield* mapInGroups(eachOnce(groupIds), describeWithPermissions) };
-  });
-}
+export const consumerGroupDescribeApi = brokerApi(consumerGroupDescribe, {
+  refusal: ({ groupIds }, error) => ({ groups: eachGroup(groupIds, error) }),
+  localRule: {
+    check: describingGroups,
+    checkResponse({ groups }, user) {
+      const assignments = groups.flatMap(({ members }) => members).flatMap((
+        one,
+      ) => [one.assignment, one.targetAssignment]);
+      return user.needsOnTopics(TopicPermission.DESCRIBE, assignments.flatMap((one) => one.topicPartitions));
+    },
+  },
+  serve: (broker) =>
+    function* (request, context) {
+      const { groupIds, includeAuthorizedOperations, omitsRepeats } = request;
+      const describeWithPermissions = async (groupId: string) => {
+        const found = await describe(broker, groupId, context);
+        const group = omitsRepeats ? withoutRepeatedSubscriptions(found) : found;
+        if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
+        const authorizedOperations = broker.access.operations(context, ResourceType.GROUP, groupId);
+        return { ...group, authorizedOperations };
+      };
+      return { groups: yield* mapInGroups(eachOnce(groupIds), describeWithPermissions) };
+    },
+});
 
 async function describe(
   broker: BrokerContext,

@@ -4,14 +4,10 @@
  */
 
 import { getTelemetrySubscriptions } from "../../../common/protocol/messages/71_get_telemetry_subscriptions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function getTelemetrySubscriptionsHandler({ telemetry }: BrokerContext): Handler {
-  return handler(
-    getTelemetrySubscriptions,
-    async ({ clientInstanceId }, context) =>
-      await (await telemetry.receiver()).subscribe(clientInstanceId, context),
-    { isOffered: () => telemetry.hasSubscriptions },
-  );
-}
+export const getTelemetrySubscriptionsApi = brokerApi(getTelemetrySubscriptions, {
+  isOffered: ({ telemetry }) => telemetry.hasSubscriptions,
+  serve: ({ telemetry }) => async ({ clientInstanceId }, context) =>
+    await (await telemetry.receiver()).subscribe(clientInstanceId, context),
+});

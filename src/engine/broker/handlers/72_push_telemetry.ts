@@ -2,12 +2,13 @@
 
 import { waitFor } from "../../../common/core/work/steps.ts";
 import { pushTelemetry } from "../../../common/protocol/messages/72_push_telemetry.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function pushTelemetryHandler({ telemetry }: BrokerContext): Handler {
-  return handler(pushTelemetry, function* (request, context) {
-    const receiver = yield* waitFor(telemetry.receiver());
-    return { errorCode: yield* receiver.push(request, context) };
-  }, { isOffered: () => telemetry.hasSubscriptions });
-}
+export const pushTelemetryApi = brokerApi(pushTelemetry, {
+  isOffered: ({ telemetry }) => telemetry.hasSubscriptions,
+  serve: ({ telemetry }) =>
+    function* (request, context) {
+      const receiver = yield* waitFor(telemetry.receiver());
+      return { errorCode: yield* receiver.push(request, context) };
+    },
+});

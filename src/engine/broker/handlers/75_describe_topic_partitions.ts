@@ -1,8 +1,9 @@
 /** DescribeTopicPartitions (75): partitions of topics with their eligible leaders, page by page (KIP-966). */
 
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { isInternalTopic, isValidTopicName } from "../../../common/core/topic_names.ts";
 import type { TopicImage } from "../../../common/metadata/image.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   describeTopicPartitions,
   type DescribeTopicPartitionsRequest,
@@ -10,15 +11,16 @@ import {
 } from "../../../common/protocol/messages/75_describe_topic_partitions.ts";
 import { ResourceType } from "../../../common/security/acl/names.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { eachTopic } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
-import { isInternalTopic, isValidTopicName } from "../../../common/core/topic_names.ts";
+import { brokerApi } from "./declaration.ts";
 
 type Cursor = NonNullable<DescribeTopicPartitionsResponse["nextCursor"]>;
 type Topic = DescribeTopicPartitionsResponse["topics"][number];
 
-export function describeTopicPartitionsHandler(broker: BrokerContext): Handler {
-  return handler(describeTopicPartitions, (request, context) => {
+export const describeTopicPartitionsApi = brokerApi(describeTopicPartitions, {
+  refusal: ({ topics }, error) => ({ topics: eachTopic(topics, error) }),
+  serve: (broker) => (request, context) => {
     const { access } = broker;
     const { image } = broker.metadata;
     if (!isCursorValid(request)) return refuseAll(request);
@@ -62,8 +64,8 @@ export function describeTopicPartitionsHandler(broker: BrokerContext): Handler {
       }
     }
     return respond(null);
-  });
-}
+  },
+});
 
 /** A request with a cursor must list the cursor's topic, unless it requests all topics. */
 function isCursorValid({ cursor, topics }: DescribeTopicPartitionsRequest): boolean {

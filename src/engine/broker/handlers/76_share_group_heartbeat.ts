@@ -2,20 +2,27 @@
 
 import { heartbeatError } from "../../coordinator/group/consumer/heartbeat.ts";
 import type { ShareHeartbeatResponse } from "../../coordinator/group/share/types.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import {
   shareGroupHeartbeat,
   type ShareGroupHeartbeatRequest,
 } from "../../../common/protocol/messages/76_share_group_heartbeat.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { groupRequestContext } from "../groups/request_context.ts";
+import { HEARTBEAT_ERRORS } from "../faults/injected_errors.ts";
+import { groupRequestContext } from "../groups/member_request.ts";
 import { checkMember, failure } from "../shares/share_requests.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function shareGroupHeartbeatHandler(broker: BrokerContext): Handler {
-  return handler(shareGroupHeartbeat, async (request, context) => {
+export const shareGroupHeartbeatApi = brokerApi(shareGroupHeartbeat, {
+  faults: {
+    servedBy: "group coordinator",
+    access: "read",
+    selectors: ["group"],
+    requestErrors: HEARTBEAT_ERRORS,
+  },
+  serve: (broker) => async (request, context) => {
     const refusal = checkMember(broker, request, context) ?? checkHeartbeat(broker, request, context);
     if (refusal !== null) return { ...heartbeatError(refusal.errorCode), ...refusal };
     const { groupId } = request;
@@ -32,8 +39,8 @@ export function shareGroupHeartbeatHandler(broker: BrokerContext): Handler {
       void broker.shares.changeStates(groupId, "initialize", { ...response.initialize, takesOver: true });
     }
     return response;
-  });
-}
+  },
+});
 
 /**
  * Validates the topic permissions and the fields of a share group heartbeat. The error messages are the same as

@@ -9,24 +9,39 @@ import { shareGroupDescribe } from "../../../common/protocol/messages/77_share_g
 import { withoutRepeatedSubscriptions } from "../../../common/protocol/repeated_subscriptions.ts";
 import { ResourceType } from "../../../common/security/acl/names.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { describingGroups } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import { eachGroup } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function shareGroupDescribeHandler(broker: BrokerContext): Handler {
-  return handler(shareGroupDescribe, function* (request, context) {
-    const { groupIds, includeAuthorizedOperations, omitsRepeats } = request;
-    const describeWithPermissions = async (groupId: string) => {
-      const found = await describe(broker, groupId, context);
-      const group = omitsRepeats ? withoutRepeatedSubscriptions(found) : found;
-      if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
-      return {
-        ...group,
-        authorizedOperations: broker.access.operations(context, ResourceType.GROUP, groupId),
+export const shareGroupDescribeApi = brokerApi(shareGroupDescribe, {
+  refusal: ({ groupIds }, error) => ({ groups: eachGroup(groupIds, error) }),
+  localRule: {
+    check: describingGroups,
+    checkResponse({ groups }, user) {
+      const members = groups.flatMap(({ members }) => members);
+      return user.needsOnTopics(
+        TopicPermission.DESCRIBE,
+        members.flatMap((one) => one.assignment.topicPartitions),
+      );
+    },
+  },
+  serve: (broker) =>
+    function* (request, context) {
+      const { groupIds, includeAuthorizedOperations, omitsRepeats } = request;
+      const describeWithPermissions = async (groupId: string) => {
+        const found = await describe(broker, groupId, context);
+        const group = omitsRepeats ? withoutRepeatedSubscriptions(found) : found;
+        if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
+        return {
+          ...group,
+          authorizedOperations: broker.access.operations(context, ResourceType.GROUP, groupId),
+        };
       };
-    };
-    return { groups: yield* mapInGroups(eachOnce(groupIds), describeWithPermissions) };
-  });
-}
+      return { groups: yield* mapInGroups(eachOnce(groupIds), describeWithPermissions) };
+    },
+});
 
 async function describe(
   { shares, access, groups }: BrokerContext,

@@ -10,25 +10,35 @@
  * written and replicated.
  */
 
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { Later, type Receiver } from "../../../common/core/work/later.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import {
   shareFetch,
   type ShareFetchRequest,
   type ShareFetchResponse,
 } from "../../../common/protocol/messages/78_share_fetch.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
+import { inHandler, LEADER_ERRORS, SHARE_SESSION_ERRORS } from "../faults/injected_errors.ts";
 import { COPIED_BYTES } from "../fetch/readers.ts";
-import { type LedShare, NO_ERROR } from "../shares/led_share.ts";
+import { NO_ERROR } from "../shares/led_share.ts";
 import {
   type AcknowledgeResult,
+  type Acknowledging,
   CLOSE_EPOCH,
   OPEN_EPOCH,
   partitionKey,
   type SessionPartition,
 } from "../shares/sessions.ts";
-import { Fetched, type FetchLimits, ShareFetch } from "../shares/share_fetch.ts";
+import {
+  Fetched,
+  type FetchingRequest,
+  type FetchLimits,
+  NOTHING_FETCHED,
+  ShareFetch,
+  type Source,
+} from "../shares/share_fetch.ts";
 import {
   acknowledge,
   checkMember,
@@ -37,9 +47,11 @@ import {
   failure,
   hasAcknowledgements,
   type InSession,
+  NO_LEADER,
   type RequestedPartition,
   sessionResponse,
 } from "../shares/share_requests.ts";
+import { brokerApi } from "./declaration.ts";
 
 const RECORD_LIMIT_MODE = 1;
 /**
@@ -54,12 +66,19 @@ interface Asked extends InSession {
   readonly request: ShareFetchRequest;
 }
 
-interface FetchResult extends RequestedPartition {
-  readonly fetched: Fetched;
-}
+const NONE: readonly never[] = [];
 
-export function shareFetchHandler(broker: BrokerContext): Handler {
-  return handler(shareFetch, async (request, context) => {
+export const shareFetchApi = brokerApi(shareFetch, {
+  faults: {
+    servedBy: "leader",
+    access: "read",
+    selectors: ["group", "topic", "partition"],
+    requestErrors: [...SHARE_SESSION_ERRORS, "SHARE_SESSION_LIMIT_REACHED"],
+    partitionErrors: [...LEADER_ERRORS, "UNKNOWN_TOPIC_ID", "CORRUPT_MESSAGE", "UNKNOWN_SERVER_ERROR"],
+    // A failed partition ends the wait for records.
+    inject: (request, injection) => inHandler({ ...request, maxWaitMs: 0 }, injection),
+  },
+  serve: (broker) => (request, context) => {
     const { sessions } = broker.shares;
     const refusal = checkMember(broker, request, context) ?? checkRequest(request);
     if (refusal !== null) return refused(refusal);
@@ -69,7 +88,7 @@ export function shareFetchHandler(broker: BrokerContext): Handler {
       : sessions.advance(groupId!, memberId!, epoch);
     // Delays the error response when the session limit is reached, because the client would otherwise retry
     // immediately.
-    if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED) await pause(broker, request, context);
+    if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED) return refuseLater(broker, request, context);
     if (typeof session === "number") return refused(failure(session));
     session.followsLocks = request.followsLocks;
     const asked = { request, context, session };
@@ -78,19 +97,9 @@ export function shareFetchHandler(broker: BrokerContext): Handler {
       const message = `a share session may name at most ${MAX_UNKNOWN_PARTITIONS} unknown partitions`;
       return refused(failure(ErrorCode.INVALID_REQUEST, message));
     }
-    const own = hasAcknowledgements(request) ? acknowledge(broker, request, asked) : [];
-    const fetched = epoch === CLOSE_EPOCH || request.isRenewAck ? [] : await fetch(broker, asked);
-    const mayPostpone = request.isSluiceWorker && fetched.some((one) => one.fetched.byteLength > 0);
-    const nowMs = broker.platform.clock.monotonicMs();
-    const acknowledged = await confirm(session, own, {
-      mayPostpone,
-      nowMs,
-      epoch: request.wantsStoredEpoch ? epoch : undefined,
-    });
-    if (epoch === CLOSE_EPOCH) sessions.close(session);
-    return respond(broker, asked, { acknowledged, fetched });
-  });
-}
+    return new RunningRequest(broker, asked);
+  },
+});
 
 function refused(error: RequestError): ShareFetchResponse {
   return { ...error, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
@@ -106,15 +115,16 @@ function checkRequest(request: ShareFetchRequest): RequestError | null {
     : null;
 }
 
-/** Waits for the request's maximum wait time, or until its connection closes. */
-function pause(
+/** Refuses a new session after the request's maximum wait time, or when its connection closes. */
+function refuseLater(
   { platform }: BrokerContext,
   request: ShareFetchRequest,
   context: RequestContext,
-): Promise<void> {
+): Promise<ShareFetchResponse> {
+  const response = refused(failure(ErrorCode.SHARE_SESSION_LIMIT_REACHED));
   return new Promise((resolve) => {
-    const timer = platform.timers.after(waitMsOf(request), () => (unwatch(), resolve()));
-    const unwatch = context.connection.onClose(() => (timer.cancel(), resolve()));
+    const timer = platform.timers.after(waitMsOf(request), () => (unwatch(), resolve(response)));
+    const unwatch = context.connection.onClose(() => (timer.cancel(), resolve(response)));
   });
 }
 
@@ -131,61 +141,139 @@ function updateSession({ metadata }: BrokerContext, { request, session: { partit
   for (const { topicId, partitions: named } of request.topics) {
     for (const { partitionIndex: index } of named) {
       const key = partitionKey(topicId, index);
-      if (!partitions.has(key)) partitions.set(key, { topicId, index, isOwed: true });
+      if (!partitions.has(key)) partitions.set(key, { key, topicId, index, isOwed: true });
     }
   }
   const hasGrown = partitions.size > before;
   for (const { topicId, partitions: forgotten } of request.forgottenTopicsData) {
     for (const index of forgotten) partitions.delete(partitionKey(topicId, index));
   }
-  const isUnknown = ({ topicId, index }: RequestedPartition) =>
-    metadata.topicById(topicId)?.partitions[index] === undefined;
-  return !hasGrown || [...partitions.values()].filter(isUnknown).length <= MAX_UNKNOWN_PARTITIONS;
+  return !hasGrown || countUnknown(metadata, partitions.values()) <= MAX_UNKNOWN_PARTITIONS;
 }
 
-/**
- * Acquires records from the session's partitions. A partition is in the result if it has records, an error or a count
- * of deleted records. It is also included if it is new in the session, or if its previous result was an error.
- */
-async function fetch(broker: BrokerContext, asked: Asked): Promise<FetchResult[]> {
-  const { request, context, session } = asked;
-  const limits = limitsOf(broker, asked);
-  const results: FetchResult[] = [];
-  const add = (partition: SessionPartition, fetched: Fetched) => {
+function countUnknown(metadata: BrokerContext["metadata"], partitions: Iterable<RequestedPartition>): number {
+  return [...partitions].filter(({ topicId, index }) => !metadata.topicById(topicId)?.partitions[index])
+    .length;
+}
+
+/** A request of an open session. It acknowledges, waits for records, and then confirms the acknowledgements. */
+class RunningRequest extends Later<ShareFetchResponse> implements Receiver<void>, FetchingRequest {
+  readonly sources: Source[] = [];
+  readonly #broker: BrokerContext;
+  readonly #asked: Asked;
+  readonly #acknowledging: readonly Acknowledging[];
+  readonly #entries: Entry[] = [];
+  #fetch: ShareFetch | null = null;
+  #bytes = 0;
+
+  constructor(broker: BrokerContext, asked: Asked) {
+    super();
+    const { request } = asked;
+    this.#broker = broker;
+    this.#asked = asked;
+    this.#acknowledging = hasAcknowledgements(request) ? acknowledge(broker, request, asked) : NONE;
+    if (request.shareSessionEpoch !== CLOSE_EPOCH && !request.isRenewAck) this.#startFetch();
+    if (this.#fetch === null) this.#confirm();
+  }
+
+  #startFetch(): void {
+    const broker = this.#broker;
+    const { context, session } = this.#asked;
+    const limits = limitsOf(broker, this.#asked);
+    for (const partition of session.partitions.values()) {
+      const found = checkPlace(broker, partition, context) ||
+        broker.replicas.leaderById(partition.topicId, partition.index);
+      if (typeof found === "number") this.#add(partition, new Fetched(failure(found)), 0);
+      else if (limits.maxRecords > 0 && limits.maxBytes > 0) {
+        this.sources.push({ partition, share: session.group.use(found), fetched: null });
+      }
+    }
+    if (this.sources.length === 0) return;
+    session.fetch?.finish();
+    const fetch = new ShareFetch(broker, this, limits);
+    this.#fetch = session.fetch = context.wait = fetch;
+    if (context.connection.hasEnded === true) fetch.finish();
+    fetch.deliverTo(this);
+  }
+
+  mayRead(topic: string): boolean {
+    const { access } = this.#broker;
+    const { context, session } = this.#asked;
+    return access.allows(context, GroupPermission.READ, session.group.groupId) &&
+      access.allows(context, TopicPermission.READ, topic);
+  }
+
+  /** Called when the fetch has ended. */
+  onValue(): void {
+    try {
+      this.#takeFetched();
+      this.#confirm();
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  onError(error: unknown): void {
+    this.fail(error);
+  }
+
+  #takeFetched(): void {
+    const { request, context, session } = this.#asked;
+    for (const { partition, share, fetched } of this.sources) {
+      if (fetched === null) continue;
+      const deletedRecords = request.isSluiceWorker ? share.untoldDeleted : 0;
+      share.untoldDeleted -= deletedRecords;
+      this.#add(partition, fetched, deletedRecords);
+      // A partition that has given records comes last in the next request, so that it cannot starve the others.
+      const { key } = partition;
+      if (fetched.byteLength > 0 && session.partitions.delete(key)) session.partitions.set(key, partition);
+    }
+    if (session.fetch === this.#fetch) session.fetch = null;
+    context.connection.unsent?.reserve(context, this.#bytes);
+  }
+
+  /**
+   * A partition is in the response if it has records, an error or a count of deleted records. It is also included if it
+   * is new in the session, or if its previous result was an error.
+   */
+  #add(partition: SessionPartition, fetched: Fetched, deletedRecords: number): void {
     const isFailed = fetched.error !== NO_ERROR;
-    if (isFailed || fetched.byteLength > 0 || fetched.deletedRecords > 0 || partition.isOwed) {
-      results.push({ topicId: partition.topicId, index: partition.index, fetched });
+    if (isFailed || fetched.byteLength > 0 || deletedRecords > 0 || partition.isOwed) {
+      this.#entries.push(entryOf(partition, fetched, deletedRecords));
     }
     partition.isOwed = isFailed;
-  };
-  const shares = new Map<LedShare, SessionPartition>();
-  for (const partition of session.partitions.values()) {
-    const found = checkPlace(broker, partition, context) ||
-      broker.replicas.leaderById(partition.topicId, partition.index);
-    if (typeof found === "number") add(partition, new Fetched(failure(found)));
-    else if (limits.maxRecords > 0 && limits.maxBytes > 0) shares.set(session.group.use(found), partition);
+    this.#bytes += fetched.byteLength;
   }
-  if (shares.size === 0) return results;
-  session.fetch?.finish();
-  const running = session.fetch = new ShareFetch(broker, [...shares.keys()], limits);
-  const unwatch = context.connection.onClose(() => running.finish());
-  for (const [share, fetched] of await running.result.finally(unwatch)) {
-    const partition = shares.get(share)!;
-    if (request.isSluiceWorker) {
-      fetched.deletedRecords = share.untoldDeleted;
-      share.untoldDeleted = 0;
+
+  #confirm(): void {
+    if (this.#acknowledging.length + this.#asked.session.postponed.length === 0) this.#respond();
+    else void this.#respondWhenConfirmed();
+  }
+
+  async #respondWhenConfirmed(): Promise<void> {
+    const { request, session } = this.#asked;
+    try {
+      const results = await confirm(session, this.#acknowledging, {
+        mayPostpone: request.isSluiceWorker && this.#bytes > 0,
+        nowMs: this.#broker.platform.clock.monotonicMs(),
+        epoch: request.wantsStoredEpoch ? request.shareSessionEpoch : undefined,
+      });
+      addAcknowledged(this.#entries, results);
+      this.#respond();
+    } catch (error) {
+      this.fail(error);
     }
-    add(partition, fetched);
-    // A partition that has given records comes last in the next request, so that it cannot starve the others.
-    const key = partitionKey(partition.topicId, partition.index);
-    if (fetched.byteLength > 0 && session.partitions.delete(key)) session.partitions.set(key, partition);
   }
-  if (session.fetch === running) session.fetch = null;
-  context.connection.unsent?.reserve(
-    context,
-    results.reduce((sum, { fetched }) => sum + fetched.byteLength, 0),
-  );
-  return results;
+
+  #respond(): void {
+    const { request, session } = this.#asked;
+    if (request.shareSessionEpoch === CLOSE_EPOCH) this.#broker.shares.sessions.close(session);
+    this.complete({
+      ...sessionResponse(this.#broker, this.#entries, this.#asked),
+      knowsSluiceWorkers: request.isSluiceWorker,
+      handsLocksOver: request.followsLocks,
+    });
+  }
 }
 
 function limitsOf({ config, quotas }: BrokerContext, { request, context, session }: Asked): FetchLimits {
@@ -207,37 +295,38 @@ function limitsOf({ config, quotas }: BrokerContext, { request, context, session
   };
 }
 
-function respond(
-  broker: BrokerContext,
-  asked: Asked,
-  results: { readonly acknowledged: readonly AcknowledgeResult[]; readonly fetched: readonly FetchResult[] },
-): ShareFetchResponse {
-  const merged = new Map<string, FetchResult & AcknowledgeResult>();
-  for (const { topicId, index, fetched } of results.fetched) {
-    merged.set(partitionKey(topicId, index), { topicId, index, fetched, error: NO_ERROR });
-  }
-  for (const { topicId, index, error, storedEpoch } of results.acknowledged) {
-    const key = partitionKey(topicId, index);
-    merged.set(key, {
-      topicId,
-      index,
-      error,
-      storedEpoch,
-      fetched: merged.get(key)?.fetched ?? new Fetched(),
-    });
-  }
-  const responses = Array.from(merged.values(), ({ topicId, index, fetched, error, storedEpoch = 0 }) => ({
+/** A partition in the response. */
+type Entry = ReturnType<typeof entryOf>;
+
+/**
+ * `deletedRecords` is the number of unfinished records that retention or compaction has deleted since a worker was last
+ * told.
+ */
+function entryOf({ topicId, index }: RequestedPartition, fetched: Fetched, deletedRecords: number) {
+  return {
     topicId,
-    index,
+    partitionIndex: index,
     errorCode: fetched.error.errorCode,
     errorMessage: fetched.error.errorMessage,
-    acknowledgeErrorCode: error.errorCode,
-    acknowledgeErrorMessage: error.errorMessage,
-    storedEpoch,
+    acknowledgeErrorCode: NO_ERROR.errorCode,
+    acknowledgeErrorMessage: NO_ERROR.errorMessage,
+    currentLeader: NO_LEADER,
+    storedEpoch: 0,
     records: fetched,
     acquiredRecords: fetched.acquired,
-    deletedRecords: fetched.deletedRecords,
-  }));
-  const { isSluiceWorker: knowsSluiceWorkers, followsLocks: handsLocksOver } = asked.request;
-  return { ...sessionResponse(broker, responses, asked), knowsSluiceWorkers, handsLocksOver };
+    deletedRecords,
+  };
+}
+
+/** Writes the results of acknowledgements into the entries of their partitions, and adds the missing entries. */
+function addAcknowledged(entries: Entry[], results: readonly AcknowledgeResult[]): void {
+  const fetched = new Map(entries.map((entry) => [partitionKey(entry.topicId, entry.partitionIndex), entry]));
+  for (const result of results) {
+    const found = fetched.get(partitionKey(result.topicId, result.index));
+    const entry = found ?? entryOf(result, NOTHING_FETCHED, 0);
+    if (found === undefined) entries.push(entry);
+    entry.acknowledgeErrorCode = result.error.errorCode;
+    entry.acknowledgeErrorMessage = result.error.errorMessage;
+    entry.storedEpoch = result.storedEpoch ?? 0;
+  }
 }

@@ -4,8 +4,7 @@
  */
 
 import { shareAcknowledge } from "../../../common/protocol/messages/79_share_acknowledge.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { inHandler, LEADER_ERRORS, SHARE_SESSION_ERRORS } from "../faults/injected_errors.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import { CLOSE_EPOCH } from "../shares/sessions.ts";
 import {
@@ -13,13 +12,23 @@ import {
   checkMember,
   confirm,
   hasAcknowledgements,
+  NO_LEADER,
   sessionResponse,
 } from "../shares/share_requests.ts";
+import { brokerApi } from "./declaration.ts";
 
 const NOTHING = { responses: [], nodeEndpoints: [] };
 
-export function shareAcknowledgeHandler(broker: BrokerContext): Handler {
-  return handler(shareAcknowledge, async (request, context) => {
+export const shareAcknowledgeApi = brokerApi(shareAcknowledge, {
+  faults: {
+    servedBy: "leader",
+    access: "read",
+    selectors: ["group", "topic", "partition"],
+    requestErrors: SHARE_SESSION_ERRORS,
+    partitionErrors: [...LEADER_ERRORS, "UNKNOWN_TOPIC_ID", "INVALID_RECORD_STATE", "UNKNOWN_SERVER_ERROR"],
+    inject: inHandler,
+  },
+  serve: (broker) => async (request, context) => {
     const { sessions } = broker.shares;
     const refusal = checkMember(broker, request, context);
     if (refusal !== null) return { ...refusal, ...NOTHING };
@@ -33,10 +42,11 @@ export function shareAcknowledgeHandler(broker: BrokerContext): Handler {
     if (request.shareSessionEpoch === CLOSE_EPOCH) sessions.close(session);
     const responses = results.map(({ topicId, index, error, storedEpoch = 0 }) => ({
       topicId,
-      index,
+      partitionIndex: index,
+      currentLeader: NO_LEADER,
       storedEpoch,
       ...error,
     }));
     return sessionResponse(broker, responses, { session, context });
-  });
-}
+  },
+});

@@ -14,36 +14,37 @@ import { stateError, type StateOperation } from "../../coordinator/share/state_r
 import { begin } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
 import { stateApis } from "../shares/state_client.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function shareGroupStateHandlers(broker: BrokerContext): Handler[] {
-  return Object.entries(stateApis).map(([type, api]) =>
-    handler(api, function* ({ groupId, topics }, context) {
-      const isAllowed = broker.access.allows(context, ClusterPermission.CLUSTER_ACTION);
-      const isEmpty = groupId === "" || topics.some(({ partitions }) => partitions.length === 0);
-      if (isAllowed && isEmpty) return { results: [] };
-      const places = topics.flatMap(({ topicId, partitions }) =>
-        partitions.map((fields) => ({ topicId, fields }))
-      );
-      const asked = yield* begin(places, async ({ topicId, fields: { partition, ...fields } }) => ({
-        partition,
-        ...isAllowed
-          ? await broker.shares.coordinator.ask({ groupId, topicId, partition }, operationOf(type, fields))
-          : stateError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."),
-      }));
-      return asked.then((responses) => {
-        let at = 0;
-        const results = topics.map(({ topicId, partitions: { length } }) => ({
-          topicId,
-          partitions: responses.slice(at, at += length),
+export const shareGroupStateApis = Object.entries(stateApis).map(([type, api]) =>
+  brokerApi(api, {
+    overlap: "same",
+    serve: (broker) =>
+      function* ({ groupId, topics }, context) {
+        const isAllowed = broker.access.allows(context, ClusterPermission.CLUSTER_ACTION);
+        const isEmpty = groupId === "" || topics.some(({ partitions }) => partitions.length === 0);
+        if (isAllowed && isEmpty) return { results: [] };
+        const places = topics.flatMap(({ topicId, partitions }) =>
+          partitions.map((fields) => ({ topicId, fields }))
+        );
+        const asked = yield* begin(places, async ({ topicId, fields: { partition, ...fields } }) => ({
+          partition,
+          ...isAllowed
+            ? await broker.shares.coordinator.ask({ groupId, topicId, partition }, operationOf(type, fields))
+            : stateError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."),
         }));
-        return { results };
-      });
-    }, { overlap: "same" })
-  );
-}
+        return asked.then((responses) => {
+          let at = 0;
+          const results = topics.map(({ topicId, partitions: { length } }) => ({
+            topicId,
+            partitions: responses.slice(at, at += length),
+          }));
+          return { results };
+        });
+      },
+  })
+);
 
 /**
  * Converts one partition of a request to an operation of the share coordinator. A `summary` operation gets none of the

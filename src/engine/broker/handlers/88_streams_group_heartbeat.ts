@@ -13,14 +13,27 @@ import {
   type StreamsGroupHeartbeatRequest,
 } from "../../../common/protocol/messages/88_streams_group_heartbeat.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { groupRequestContext } from "../groups/request_context.ts";
-import { createInternalTopics, withCreationFailures } from "../groups/streams_topics.ts";
-import { heartbeatRefusal, servesStreams, topicsRefusal } from "../groups/streams_requests.ts";
+import { HEARTBEAT_ERRORS, STATIC_MEMBER_ERRORS } from "../faults/injected_errors.ts";
+import { groupRequestContext } from "../groups/member_request.ts";
+import {
+  createInternalTopics,
+  heartbeatRefusal,
+  servesStreams,
+  topicsRefusal,
+  withCreationFailures,
+} from "../groups/streams_requests.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function streamsGroupHeartbeatHandler(broker: BrokerContext): Handler {
-  return handler(streamsGroupHeartbeat, async (request, context) => {
+export const streamsGroupHeartbeatApi = brokerApi(streamsGroupHeartbeat, {
+  faults: {
+    servedBy: "group coordinator",
+    access: "read",
+    selectors: ["group"],
+    requestErrors: [...HEARTBEAT_ERRORS, ...STATIC_MEMBER_ERRORS, "STREAMS_INVALID_TOPOLOGY"],
+  },
+  serve: (broker) => async (request, context) => {
     const refusal = refusalOf(broker, request, context);
     if (refusal !== null) return streamsHeartbeatError(refusal.errorCode, refusal.errorMessage);
     const { missingTopics = [], ...response } = await broker.groups.ask<StreamsHeartbeatResponse>(
@@ -36,8 +49,8 @@ export function streamsGroupHeartbeatHandler(broker: BrokerContext): Handler {
         : one
     );
     return { ...response, status };
-  });
-}
+  },
+});
 
 function refusalOf(
   broker: BrokerContext,

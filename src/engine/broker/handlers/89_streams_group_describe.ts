@@ -12,29 +12,41 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { streamsGroupDescribe } from "../../../common/protocol/messages/89_streams_group_describe.ts";
 import { ResourceType } from "../../../common/security/acl/names.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { describingGroups } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import { eachGroup } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
-import { servesStreams } from "../groups/streams_requests.ts";
-import { withCreationFailures } from "../groups/streams_topics.ts";
+import { servesStreams, withCreationFailures } from "../groups/streams_requests.ts";
+import { brokerApi } from "./declaration.ts";
 
 /** The `topologyDescriptionStatus` of a group without a stored description. */
 const NOT_STORED = 1;
 
-export function streamsGroupDescribeHandler(broker: BrokerContext): Handler {
-  return handler(streamsGroupDescribe, function* (request, context) {
-    const describeAsAsked = async (groupId: string) => {
-      const group = await describe(broker, groupId, context);
-      if (group.errorCode !== ErrorCode.NONE) return group;
-      return {
-        ...group,
-        ...request.includeTopologyDescription && { topologyDescriptionStatus: NOT_STORED },
-        ...request.includeAuthorizedOperations &&
-          { authorizedOperations: broker.access.operations(context, ResourceType.GROUP, groupId) },
+export const streamsGroupDescribeApi = brokerApi(streamsGroupDescribe, {
+  refusal: ({ groupIds }, error) => ({ groups: eachGroup(groupIds, error) }),
+  localRule: {
+    check: describingGroups,
+    checkResponse: ({ groups }, user) =>
+      user.needs(
+        TopicPermission.DESCRIBE,
+        groups.flatMap(({ topology }) => topicsOf(topology?.subtopologies ?? [])),
+      ),
+  },
+  serve: (broker) =>
+    function* (request, context) {
+      const describeAsAsked = async (groupId: string) => {
+        const group = await describe(broker, groupId, context);
+        if (group.errorCode !== ErrorCode.NONE) return group;
+        return {
+          ...group,
+          ...request.includeTopologyDescription && { topologyDescriptionStatus: NOT_STORED },
+          ...request.includeAuthorizedOperations &&
+            { authorizedOperations: broker.access.operations(context, ResourceType.GROUP, groupId) },
+        };
       };
-    };
-    return { groups: yield* mapInGroups(eachOnce(request.groupIds), describeAsAsked) };
-  });
-}
+      return { groups: yield* mapInGroups(eachOnce(request.groupIds), describeAsAsked) };
+    },
+});
 
 async function describe(
   broker: BrokerContext,

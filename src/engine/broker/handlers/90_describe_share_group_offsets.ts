@@ -5,10 +5,10 @@
  */
 
 import { hasKnownProgress, shareLag } from "../../coordinator/share/lag.ts";
-import type { Uuid } from "../../../common/core/ids.ts";
-import { eachOnce } from "../../../common/core/collections/lists.ts";
-import { mapInGroups, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
+import { eachOnce } from "../../../common/core/collections/lists.ts";
+import type { Uuid } from "../../../common/core/ids.ts";
+import { mapInGroups, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   describeShareGroupOffsets,
@@ -16,23 +16,32 @@ import {
   type DescribeShareGroupOffsetsResponse,
 } from "../../../common/protocol/messages/90_describe_share_group_offsets.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
+import { readingOffsets, withVisibleTopics } from "../../server/access/local_rules.ts";
+import type { RequestContext } from "../../server/handlers.ts";
+import { eachGroup } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
 import { LATEST } from "../shares/leader_calls.ts";
+import { brokerApi } from "./declaration.ts";
 
 type AskedGroup = DescribeShareGroupOffsetsRequest["groups"][number];
 type Group = DescribeShareGroupOffsetsResponse["groups"][number];
 type Offsets = Group["topics"][number]["partitions"][number];
 
-export function describeShareGroupOffsetsHandler(broker: BrokerContext): Handler {
-  return handler(describeShareGroupOffsets, function* (request, context) {
-    const groups: Group[] = [];
-    for (const group of eachOnce(request.groups, JSON.stringify)) {
-      groups.push(yield* describe(broker, group, context));
-    }
-    return { groups };
-  });
-}
+export const describeShareGroupOffsetsApi = brokerApi(describeShareGroupOffsets, {
+  refusal: ({ groups }, error) => ({ groups: eachGroup(groups.map(({ groupId }) => groupId), error) }),
+  localRule: {
+    check: ({ groups }, user) => readingOffsets(groups, user),
+    filter: ({ groups }, user) => ({ groups: withVisibleTopics(groups, user) }),
+  },
+  serve: (broker) =>
+    function* (request, context) {
+      const groups: Group[] = [];
+      for (const group of eachOnce(request.groups, JSON.stringify)) {
+        groups.push(yield* describe(broker, group, context));
+      }
+      return { groups };
+    },
+});
 
 function* describe(
   broker: BrokerContext,

@@ -8,14 +8,20 @@ import { isStaleMirrorWrite } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { alterShareGroupOffsets } from "../../../common/protocol/messages/91_alter_share_group_offsets.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { succeededOffsets } from "../../server/access/audit_log.ts";
+import { onOffsets } from "../../server/access/local_rules.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import { partitionKey } from "../shares/sessions.ts";
 import { checkOffsetsChange, failure, topicToChange, UNKNOWN_PARTITION } from "../shares/share_requests.ts";
+import { brokerApi } from "./declaration.ts";
 
-export function alterShareGroupOffsetsHandler(broker: BrokerContext): Handler {
-  return handler(alterShareGroupOffsets, async ({ groupId, topics }, context) => {
+export const alterShareGroupOffsetsApi = brokerApi(alterShareGroupOffsets, {
+  audit: {
+    isRoutineOfBrokers: true,
+    resources: ({ groupId }, { responses }, before) => succeededOffsets(groupId, responses, before),
+  },
+  localRule: { check: onOffsets(GroupPermission.READ) },
+  serve: (broker) => async ({ groupId, topics }, context) => {
     const refusal = checkOffsetsChange(broker, { groupId, permission: GroupPermission.READ }, context);
     if (refusal !== null) return { ...refusal, responses: [] };
     const checked = topics.map(({ topicName, partitions }) => {
@@ -58,5 +64,5 @@ export function alterShareGroupOffsetsHandler(broker: BrokerContext): Handler {
       })),
     }));
     return { errorCode, responses };
-  });
-}
+  },
+});

@@ -3,21 +3,28 @@
  * members.
  */
 
-import { eachOnce } from "../../../common/core/collections/lists.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
+import { eachOnce } from "../../../common/core/collections/lists.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { deleteShareGroupOffsets } from "../../../common/protocol/messages/92_delete_share_group_offsets.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { BrokerContext } from "../context.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
+import { onOffsets } from "../../server/access/local_rules.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import { checkOffsetsChange, failure, topicToChange } from "../shares/share_requests.ts";
+import { brokerApi } from "./declaration.ts";
 
 /** The error that is returned if the group has no offsets for a topic. The message is the same as Kafka's. */
 const NO_STATE = failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete.");
 
-export function deleteShareGroupOffsetsHandler(broker: BrokerContext): Handler {
-  return handler(deleteShareGroupOffsets, async ({ groupId, topics }, context) => {
+export const deleteShareGroupOffsetsApi = brokerApi(deleteShareGroupOffsets, {
+  audit: {
+    deletesData: true,
+    resources: ({ groupId }, { responses }) =>
+      succeeded(responses ?? [], ({ topicName }) => `${topicName} of ${groupId}`),
+  },
+  localRule: { check: onOffsets(GroupPermission.DELETE) },
+  serve: (broker) => async ({ groupId, topics }, context) => {
     const refusal = checkOffsetsChange(broker, { groupId, permission: GroupPermission.DELETE }, context);
     if (refusal !== null) return { ...refusal, responses: [] };
     const checked = eachOnce(topics.map(({ topicName }) => topicName))
@@ -41,5 +48,5 @@ export function deleteShareGroupOffsetsHandler(broker: BrokerContext): Handler {
       };
     });
     return { errorCode, responses };
-  });
-}
+  },
+});

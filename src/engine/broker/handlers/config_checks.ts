@@ -14,6 +14,7 @@ import { alterConfigs } from "../../../common/protocol/messages/33_alter_configs
 import { incrementalAlterConfigs } from "../../../common/protocol/messages/44_incremental_alter_configs.ts";
 import type { Api } from "../../../common/protocol/schema.ts";
 import { configsError } from "../../server/access/config_access.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import {
   type AlteredResource,
   type AlterRequest,
@@ -22,7 +23,6 @@ import {
   withVerdicts,
 } from "../../server/shared_apis/config_verdicts.ts";
 import { loggersVerdict } from "../../server/shared_apis/loggers.ts";
-import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 
 const BROKER = 4;
@@ -50,7 +50,10 @@ export async function checkedConfigs(
       await configRefusal(broker, resource, context);
     if (verdict === null) continue;
     verdicts.set(resource, verdict);
-    const log = broker.audit.begin(context, incrementalAlterConfigs, { ...request, resources: [resource] });
+    const log = broker.audit.begin(context, broker.apis.get(incrementalAlterConfigs), {
+      ...request,
+      resources: [resource],
+    });
     log?.({ responses: [verdict] });
   }
   return await withVerdicts(request, verdicts, ask);

@@ -7,13 +7,11 @@ import { messageOf } from "../../../common/core/errors.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { forwardedApis } from "../../../common/protocol/messages/forwarded.ts";
-import { refusalOf } from "../../../common/protocol/refusals.ts";
 import type { Api, Decoded, Encodable } from "../../../common/protocol/schema.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { forwardToController } from "../controller_link/forwarding.ts";
+import { forwardToController, joined, partsOf, withinReach } from "../controller_link/forwarding.ts";
 import { checkedConfigs, configsRequest } from "./config_checks.ts";
-import { joined, partsOf, withinReach } from "../controller_link/request_parts.ts";
 
 /** The error for topics above the limit of one request. The message is the same as the controller's. */
 const TOO_MANY = {
@@ -54,12 +52,14 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
         }
         responses.push(await askController(broker, api, part, context));
       }
-      if (beyond !== null) responses.push(refusalOf(api, beyond, TOO_MANY) as Encodable<A["response"]>);
+      if (beyond !== null) {
+        responses.push(broker.apis.refusalOf(api, beyond, TOO_MANY) as Encodable<A["response"]>);
+      }
       // Waits until this broker has applied the change, because the client's next request may ask this broker for the
       // new data.
       await broker.metadata.whenCaughtUp();
       return joined(responses as object[]) as Encodable<A["response"]>;
-    });
+    }, { refusal: broker.apis.get(api).refusal });
   return forwardedApis.map(forward);
 }
 
@@ -75,6 +75,6 @@ export async function askController<A extends Api>(
     const errorMessage = messageOf(error);
     // The client gets the error, and the node warns by itself if the controller stays away.
     broker.logger.debug("the controller did not respond", { api: api.name, reason: errorMessage });
-    return refusalOf(api, request, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage });
+    return broker.apis.refusalOf(api, request, { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage });
   }
 }

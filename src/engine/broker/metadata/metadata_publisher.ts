@@ -12,6 +12,7 @@ import type { NodeId } from "../../../common/core/ids.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import type { MetadataCache } from "./metadata_cache.ts";
+import type { KeptTopics } from "../replica/kept_topics.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import { applyBrokerConfigs } from "../handlers/32_describe_configs.ts";
 import { applyReplicationDefaults } from "../../../common/metadata/described_configs.ts";
@@ -22,6 +23,7 @@ interface PublisherContext {
   readonly config: BrokerConfig;
   readonly metadata: MetadataCache;
   readonly replicas: ReplicaManager;
+  readonly keptTopics: Pick<KeptTopics, "keep">;
 }
 
 export interface PublisherOptions {
@@ -97,6 +99,6 @@ export class MetadataPublisher {
     const places = replicaPlaces([...image.brokers.values()], context.config.values);
     context.config.setAlone(places <= 1 && image.controllers.size <= 1);
     applyReplicationDefaults(context.config, image);
-    return context.replicas.apply(image, change);
+    return context.replicas.apply(image, change, (topic) => context.keptTopics.keep(topic));
   }
 }

@@ -9,7 +9,8 @@ const JMX = "kafka.server:type=ShareGroupMetrics,name=";
 
 export const shareMetrics: Metrics<BrokerView> = [
   gauge("sluice_share_group_lag_records", {
-    help: "Unfinished records of a share group, in the partitions whose state this broker stores.",
+    help:
+      "An upper bound of the unfinished records of a share group, in the partitions whose state this broker stores.",
     read: lagsByGroup,
     labels: ["group"],
   }),

@@ -9,16 +9,18 @@ import { isInternalTopic } from "../../../common/core/topic_names.ts";
 import type { AppendRefused, SoundRecords } from "../../log/append/append_result.ts";
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import type { ProduceRequest } from "../../../common/protocol/messages/00_produce.ts";
 import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
 import { BatchCursor, verifyBatch } from "../../../common/records/batch.ts";
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import type { Access } from "../../server/access/access.ts";
 import type { AuditLog } from "../../server/access/audit_log.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { DiskGuard } from "../disks/disk_guard.ts";
 import type { SchemaChecks } from "./schema_checks.ts";
 import type { Partition } from "../replica/partition.ts";
-import type { Attempt, PartitionData } from "./produced_batches.ts";
+import type { LongBatches } from "./long_batches.ts";
 import { mayWriteApplications, signedBatch } from "./application_records.ts";
 import { inTopicCodec, type ReadyBatch } from "./recompression.ts";
 import { type SchemaRules, schemaRulesOf } from "./schema_rules.ts";
@@ -44,10 +46,24 @@ const FIRST_ZSTD_VERSION = 7;
 const ZSTD = 4;
 const FROM_PRODUCER = { fromProducer: true };
 
+export type PartitionData = ProduceRequest["topicData"][number]["partitionData"][number];
+
+/** For each partition of a Produce request: the verification guard for its append, or an error code. */
+export type Admissions = ReadonlyMap<PartitionData, VerificationGuard | number>;
+
+/** The request that a batch belongs to. */
+export interface AdmittedRequest {
+  readonly request: ProduceRequest;
+  readonly context: RequestContext;
+  /** The transaction coordinator's verification result for each partition of a transactional request. */
+  readonly admissions: Admissions | undefined;
+  readonly longBatches: LongBatches;
+}
+
 /** A batch that is about to be appended to a partition that this broker leads. */
 export interface Offer {
   readonly broker: AdmissionParts;
-  readonly attempt: Attempt;
+  readonly attempt: AdmittedRequest;
   readonly partition: Partition;
   /** The partition's entry in the Produce request, which contains the batch. */
   readonly data: PartitionData;
@@ -97,6 +113,7 @@ export function admissionOf(topic: string, config: TopicConfig): Admission {
   const steps = [
     ...topic === APPLICATIONS_TOPIC ? [signApplication] : [],
     ...isInternalTopic(topic) ? [refuseInternal] : [],
+    ...config["restore.running"] ? [refuseRestoring] : [],
     checkForm,
     ...rechecks,
     ...rules === null ? [] : [(offer: Offer) => checkSchemas(offer, rules)],
@@ -149,6 +166,13 @@ function refuseInternal({ partition: { topic } }: Offer): Verdict {
   return refuse(
     ErrorCode.INVALID_TOPIC_EXCEPTION,
     `"${topic}" is an internal topic that only the broker can write`,
+  );
+}
+
+function refuseRestoring({ partition: { topic } }: Offer): Verdict {
+  return refuse(
+    ErrorCode.POLICY_VIOLATION,
+    `"${topic}" is read-only until its restore or undelete has finished`,
   );
 }
 

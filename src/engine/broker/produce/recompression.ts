@@ -4,7 +4,12 @@ import type { TopicConfig } from "../../../common/config/table.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
 import type { AppendRefused, SoundRecords } from "../../log/append/append_result.ts";
 import { NEEDS_SLICES } from "../../log/append/sent_records.ts";
-import { BATCH_HEADER_BYTES, BatchCursor, type BatchView, verifyBatch } from "../../../common/records/batch.ts";
+import {
+  BATCH_HEADER_BYTES,
+  BatchCursor,
+  type BatchView,
+  verifyBatch,
+} from "../../../common/records/batch.ts";
 import {
   compressAtOnceBytes,
   compressionId,

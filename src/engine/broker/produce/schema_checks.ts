@@ -12,7 +12,12 @@ import { MAX_NAMED, refuseNamed } from "../../log/append/sent_records.ts";
 import { BatchCursor } from "../../../common/records/batch.ts";
 import { discard } from "../../../common/records/compression/codec.ts";
 import { decompressInSlices } from "../../../common/records/compression/in_slices.ts";
-import { compressionOf, type KafkaRecord, MAX_DECOMPRESSED_BYTES, recordsOf } from "../../../common/records/record.ts";
+import {
+  compressionOf,
+  type KafkaRecord,
+  MAX_DECOMPRESSED_BYTES,
+  recordsOf,
+} from "../../../common/records/record.ts";
 import type { RegisteredSchemas } from "../../../common/schemas/registered.ts";
 import { type SchemaData, schemaDataOf } from "../../../common/schemas/wire_format.ts";
 import type { PartRule, SchemaRules } from "./schema_rules.ts";

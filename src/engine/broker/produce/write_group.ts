@@ -10,7 +10,7 @@
  */
 
 import { messageOf } from "../../../common/core/errors.ts";
-import { refused } from "../../log/append/append_check.ts";
+import { refused } from "../../log/append/log_appender.ts";
 import type { AppendRefused, AppendResult } from "../../log/append/append_result.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { Offer } from "./admission.ts";

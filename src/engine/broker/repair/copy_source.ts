@@ -5,19 +5,15 @@
  */
 
 import type { NodeId } from "../../../common/core/ids.ts";
+import { mayLose } from "../../log/corruption/health.ts";
+import type { RepairBatches } from "../../log/corruption/log_repair.ts";
 import type { OffsetRange } from "../../log/offset_range.ts";
-import type { RepairBatches } from "../../log/corruption/segment_repair.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
 import { BatchCursor, type BatchView } from "../../../common/records/batch.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import type { Partition } from "../replica/partition.ts";
-import {
-  commonEnd,
-  historyOf,
-  type OtherReplicas,
-  type ReplicaResponse,
-  showsLoss,
-  sourceOf,
-} from "./other_replicas.ts";
+import { commonEnd, historyOf, type ReplicaResponse } from "./log_comparison.ts";
+import { type OtherReplicas, showsLoss, sourceOf } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
 
 const STORE = "remote storage";
@@ -79,7 +75,8 @@ export async function findCopy(
     return await fromStore(partition, { ...range, to });
   }
   const isRemoteChecked = log.config.tier === null || tier?.isReconciled === true;
-  const isLost = haveAllResponded && isRemoteChecked && !isDeposed || log.integrity.mayLose({ ...range, to });
+  const isLost = haveAllResponded && isRemoteChecked && !isDeposed ||
+    mayLose(log.integrity.health, { ...range, to });
   return { kind: isLost ? "lost" : "unknown", to };
 }
 
@@ -130,13 +127,13 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Repa
     // attempt reads the object again.
     if (!(error instanceof StoreError)) throw error;
   }
-  return { kind: log.integrity.mayLose({ ...range, to }) ? "lost" : "unknown", to };
+  return { kind: mayLose(log.integrity.health, { ...range, to }) ? "lost" : "unknown", to };
 }
 
 /**
  * Returns the copy of the first offsets of `range` in another replica's response; "lost" if that replica has lost them.
  */
-export function copyIn(partition: Partition, response: ReplicaResponse, range: OffsetRange): RepairBatches {
+function copyIn(partition: Partition, response: ReplicaResponse, range: OffsetRange): RepairBatches {
   const held = holdingOf(partition, response, range);
   const origin = `broker ${response.id}`;
   const source = sourceOf(partition, response);
@@ -184,4 +181,50 @@ function holdingOf(
   return end > from
     ? { kind: "batches", to: end, batches: response.batches.subarray(0, bytes) }
     : { kind: "nothing", to };
+}
+
+// Copies a compacted log again, if it may hold keys that the leader has deleted or lack values that the leader has.
+// This is the last resort: compaction waits for all replicas, so that they can continue each other's logs.
+//
+// The replica gives up no record before it has the leader's. It first fetches the leader's newer records as usual, and
+// then replaces its old segments one by one, oldest first. The progress is saved on disk. The repair loop in
+// corrupt_replicas.ts calls this module.
+
+/**
+ * Whether a copy of `range` from another replica may bring deleted keys back:
+ * - The corrupt part held tombstones or markers, and the other replica has dropped them already.
+ * - The other replica still has records whose tombstones or markers this one has dropped.
+ */
+export function mayReviveKeys(log: PartitionLog, range: OffsetRange, other: ReplicaResponse): boolean {
+  const { deletionsEnd: theirs = 0, compactedTo: cleanTo = theirs } = other;
+  const { deletionsEnd, compactedTo } = log.compaction;
+  const isApplied = range.to <= log.firstDirtyOffset || range.from <= log.logStartOffset;
+  const lacksDeletions = !isApplied && theirs > Math.max(range.from, compactedTo);
+  const hasDeletedRecords = Math.max(range.from, cleanTo) < deletionsEnd;
+  return log.mayBeCompacted && (lacksDeletions || hasDeletedRecords);
+}
+
+/**
+ * Replaces stale segments as far as the leader can supply them now. Returns false if the leader has lost records that
+ * these segments hold. True does not mean that all are replaced.
+ */
+export async function copyStaleSegments(
+  others: Pick<OtherReplicas, "ask">,
+  partition: Partition,
+): Promise<boolean> {
+  const { log } = partition;
+  let hasOnlyCopy = false;
+  await log.repair.replaceStale(async (range) => {
+    const { leader } = partition.state;
+    const unknown = { kind: "unknown", to: range.to } as const;
+    if (leader === partition.localId) return unknown;
+    const response = await others.ask(partition, leader, { offset: range.from, maxBytes: REPAIR_BYTES });
+    if (response === null) return unknown;
+    // The records that have replaced the old ones must be here first.
+    if (log.logEndOffset < Math.max(response.compactedTo ?? 0, response.deletionsEnd ?? 0)) return unknown;
+    const copy = copyIn(partition, response, range);
+    hasOnlyCopy = copy.kind === "lost" && !log.integrity.hasGivenUp({ from: range.from, to: copy.to });
+    return hasOnlyCopy ? unknown : copy;
+  });
+  return !hasOnlyCopy;
 }

@@ -18,7 +18,7 @@ import { Gate } from "../../../common/core/work/gate.ts";
 import { LimitedRuns } from "../../../common/core/work/limited_runs.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
-import { isReported, isUnreadable } from "../../log/corruption/integrity.ts";
+import { isReported, isUnreadable } from "../../log/corruption/health.ts";
 import type { OffsetRange } from "../../log/offset_range.ts";
 import type { LogManager } from "../../log/log_manager.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
@@ -28,11 +28,9 @@ import { DiskError } from "../../../common/platform/disk.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
 import { backoffMs } from "../../../common/platform/time/backoff.ts";
 import type { Partition } from "../replica/partition.ts";
-import { findCopy } from "./copy_source.ts";
-import { checkEnd } from "./end_check.ts";
+import { copyStaleSegments, findCopy, mayReviveKeys } from "./copy_source.ts";
+import { checkEnd, takeOver } from "./end_check.ts";
 import type { OtherReplicas } from "./other_replicas.ts";
-import { copyStaleSegments, mayReviveKeys } from "./stale_segments.ts";
-import { takeOver } from "./take_over.ts";
 
 export interface CorruptReplicasParts extends Pick<Platform, "clock" | "timers" | "random"> {
   readonly logger: Logger;

@@ -11,22 +11,24 @@
  */
 
 import type { NodeId } from "../../../common/core/ids.ts";
+import type { Logger } from "../../../common/core/logger.ts";
 import { rangeText } from "../../log/offset_range.ts";
 import { keepRecords } from "../../log/recovery/cut_records.ts";
+import type { Clock } from "../../../common/platform/platform.ts";
 import { batches as batchesIn, BatchView } from "../../../common/records/batch.ts";
 import type { Partition } from "../replica/partition.ts";
-import { findFork } from "./fork.ts";
-import { withinFormerHistory } from "./former_history.ts";
 import {
   commonEnd,
   historyOf,
   lastEpochOf,
-  type OtherReplicas,
+  planEndCopy,
+  planEndCut,
   type ReplicaResponse,
-  sourceOf,
-} from "./other_replicas.ts";
+  sharedStart,
+  withinFormerHistory,
+} from "./log_comparison.ts";
+import { findFork, type OtherReplicas, sourceOf } from "./other_replicas.ts";
 import { REPAIR_BYTES } from "./repair_reads.ts";
-import { RECOVERING } from "../replication/leader_state.ts";
 
 type Others = Pick<OtherReplicas, "of" | "ask">;
 
@@ -55,7 +57,7 @@ export async function checkEnd(others: Others, partition: Partition): Promise<re
  * Asks the replicas `ids` for their log end offsets, and copies the records that the local log lacks. `compared` lists
  * the replicas that responded and from which nothing is left to copy. Throws DiskError.
  */
-export async function copyEnds(
+async function copyEnds(
   others: Pick<Others, "ask">,
   partition: Partition,
   ids: readonly NodeId[],
@@ -71,7 +73,7 @@ export async function copyEnds(
   responses.sort((a, b) => lastEpochOf(b) - lastEpochOf(a) || b.logEndOffset - a.logEndOffset);
   const compared: NodeId[] = [];
   for (const response of responses) {
-    let isDone = continuationOf(partition, response) === null;
+    let isDone = planEndCopy(partition, response).action === "keep";
     if (!isDone) {
       await partition.role.pause(async () => void (isDone = await takeEnd(others, partition, response)));
     }
@@ -87,12 +89,7 @@ export async function copyEnds(
  */
 async function takeStart(partition: Partition, responses: readonly ReplicaResponse[]): Promise<void> {
   const { log, role } = partition;
-  const own = historyOf(partition);
-  // A replica that has missed an unclean election has deleted other records at these offsets. An empty log may have no
-  // epochs to show that.
-  const isSameHistory = (other: ReplicaResponse) =>
-    (other.epochs.at(-1)?.epoch ?? Infinity) >= lastEpochOf(own) || commonEnd(own, other) > 0;
-  const start = Math.max(...responses.filter(isSameHistory).map(({ logStartOffset }) => logStartOffset));
+  const start = sharedStart(historyOf(partition), responses);
   if (start <= log.logStartOffset || log.config.tier !== null) return;
   await role.pause(async () => {
     if (!role.checksRestoredReplica || log.isBusy) return;
@@ -102,75 +99,6 @@ async function takeStart(partition: Partition, responses: readonly ReplicaRespon
     const message = `deleted ${deleted} from an older copy of the log, as another replica has done`;
     log.context.report({ kind: "repaired", log: log.name, message });
   });
-}
-
-/**
- * Returns the offset from which the local replica must copy records from the replica `other`, or null if there is
- * nothing to copy.
- */
-function continuationOf(partition: Partition, other: ReplicaResponse): number | null {
-  const own = historyOf(partition);
-  const { logStartOffset, logEndOffset } = partition.log;
-  const ownEpoch = lastEpochOf(own);
-  const otherEpoch = lastEpochOf(other);
-  if (otherEpoch < Math.max(ownEpoch, deletedEpochOf(partition)) || otherEpoch > partition.leaderEpoch) {
-    return null;
-  }
-  const later = laterHistoryStart(partition, other);
-  if (later < logStartOffset && !partition.role.repeatsEndCheck) return later;
-  const common = commonEnd(own, other);
-  const isComparable = ownEpoch >= 0 && logStartOffset < logEndOffset && other.logStartOffset < logEndOffset;
-  if (!isComparable || common >= logEndOffset) return other.logEndOffset > logEndOffset ? logEndOffset : null;
-  // When this check runs a second time, the local replica is already the leader. Clients may have read its committed
-  // records, so these records must not be replaced.
-  if (partition.role.repeatsEndCheck && common < partition.log.highWatermark) return null;
-  // If the other replica has a later leader epoch, its records replace the local records from the offset where the logs
-  // diverge, unless the local ones may have been committed after that epoch.
-  if (otherEpoch === ownEpoch || wasLeftBehind(partition, other, common)) return null;
-  if (common > 0) return common;
-  // Logs that share no record have diverged at or before the later of their starts.
-  const start = Math.max(logStartOffset, other.logStartOffset);
-  return start < other.logEndOffset ? start : null;
-}
-
-/**
- * Whether the partition has continued without the other replica, whose records from `offset` on were not committed. A
- * leader can commit inherited records without writing one of its own, so the epochs of the records do not show that.
- */
-function wasLeftBehind({ log, role, state }: Partition, other: ReplicaResponse, offset: number): boolean {
-  // No leader has come between the other replica's records and this one.
-  if (lastEpochOf(other) >= state.leaderEpoch - 1) return false;
-  const mayLackRecords = state.leaderRecoveryState === RECOVERING || role.checksRestoredReplica ||
-    log.isShort;
-  const wasInSync = [...state.isr, ...state.elr, ...state.lastKnownElr, role.predecessor?.id].includes(
-    other.id,
-  );
-  return !mayLackRecords && !wasInSync && other.highWatermark <= offset;
-}
-
-/**
- * Returns the offset of the other replica's first record that is newer than all records that the local log has deleted,
- * or Infinity. If it is below the local log start offset, that start belongs to a history that was given up.
- */
-function laterHistoryStart({ log, role }: Partition, other: ReplicaResponse): number {
-  const { epochs, logStartOffset, logEndOffset } = log;
-  // An empty restored replica without epochs cannot show which records it has deleted, so all of the other replica's
-  // count.
-  if (epochs.earliestEpoch < 0 && !(role.checksRestoredReplica && logStartOffset === logEndOffset)) {
-    return Infinity;
-  }
-  const first = other.epochs.find(({ epoch }) => epoch > epochs.earliestEpoch);
-  const offset = Math.max(first?.startOffset ?? Infinity, other.logStartOffset);
-  return offset < other.logEndOffset ? offset : Infinity;
-}
-
-/**
- * Returns the leader epoch of the last deleted records, if deletion has emptied the log. Otherwise, or if that epoch is
- * unknown, returns -1.
- */
-function deletedEpochOf({ log: { logStartOffset, logEndOffset, epochs }, leaderEpoch }: Partition): number {
-  const isEmptied = logStartOffset > 0 && logStartOffset === logEndOffset;
-  return isEmptied && epochs.latestEpoch < leaderEpoch ? epochs.latestEpoch : -1;
 }
 
 /**
@@ -184,37 +112,30 @@ async function takeEnd(
 ): Promise<boolean> {
   const { log } = partition;
   const isWanted = () => partition.role.awaitsEndCheck && !log.isBusy;
-  const from = continuationOf(partition, first);
-  if (from === null || !isWanted()) return from === null;
-  const isRepair = partition.role.predecessor === null || from < log.logEndOffset;
-  // After a stop of the whole cluster, the last leader often has records that it had not yet replicated.
-  const wasWhole = from === log.logEndOffset && !log.isShort && !partition.role.checksRestoredReplica;
-  if (isRepair) {
-    if (from > log.logStartOffset && from > first.logStartOffset) {
-      const found = await findFork(others, partition, { id: first.id, endOffset: from });
-      if (found === null || !isWanted()) return false;
-      // The other replica's records continue another log. It gives them up when it follows.
-      if (found.isForked) return true;
-    }
-    log.repair.onEndReplaced();
+  const plan = planEndCopy(partition, first);
+  if (plan.action === "keep") return true;
+  if (!isWanted()) return false;
+  const { from, kind } = plan;
+  if (plan.mayBeForked) {
+    const found = await findFork(others, partition, { id: first.id, endOffset: from });
+    if (found === null || !isWanted()) return false;
+    // The other replica's records continue another log. It gives them up when it follows.
+    if (found.isForked) return true;
   }
+  if (kind !== "handover") log.repair.onEndReplaced();
   const kept = await keepRecords(log, { from, to: log.highWatermark });
   if (kept !== null) {
     const message = `broker ${first.id} has other records in place of the committed ${kept}`;
     log.context.report({ kind: "damaged", log: log.name, message });
   }
   if (!isWanted()) return false;
-  const isDeletedThere = from < log.logEndOffset && from === first.logStartOffset &&
-    from > log.logStartOffset;
-  if (isDeletedThere || from < log.logStartOffset) {
-    // One of the replicas has deleted the records before `from`. Local ones may be uncommitted, so none is kept.
+  const cut = planEndCut(log, { other: first, from });
+  if (cut === "restart") {
     log.repair.onEndReplaced({ isGivenUp: true });
     await log.truncateFullyAndStartAt(from, log.producers.encodeBefore(from));
-  } else if (
-    Math.max(from, log.compaction.compactedTo) < (first.deletionsEnd ?? 0) && from > log.logStartOffset
-  ) {
-    // Tombstones or markers after `from` are gone, so the whole log is copied. It must not lead before that is done.
+  } else if (cut === "copy all") {
     // The local log may have the last copy of some records, so the other replica must first repair its gaps from it.
+    // The replica must not lead before the copy is complete.
     const isCovered = await coversLocalRecords(others, partition, { other: first, to: from });
     if (!isCovered || !isWanted()) return false;
     const expectedEnd = Math.max(log.integrity.expectedEnd, from);
@@ -225,18 +146,18 @@ async function takeEnd(
     const offset: number = Math.max(log.logEndOffset, response.logStartOffset);
     response = await others.ask(partition, first.id, { offset, maxBytes: REPAIR_BYTES });
     response &&= withinFormerHistory(log, response);
-    if (response === null || !isWanted() || continuationOf(partition, response) !== log.logEndOffset) {
-      return false;
-    }
+    if (response === null || !isWanted()) return false;
+    const next = planEndCopy(partition, response);
+    if (next.action === "keep" || next.from !== log.logEndOffset) return false;
     if (!await takeResponse(partition, response, offset)) return false;
     // While this replica led without these records, followers may have joined the ISR. They must fetch them first.
     if (!partition.role.repeatsEndCheck) {
       log.highWatermark = Math.max(log.highWatermark, response.highWatermark);
     }
   }
-  if (!isRepair) return true;
+  if (kind === "handover") return true;
   const message = `copied ${rangeText({ from, to: log.logEndOffset })} from broker ${first.id}`;
-  log.context.report({ kind: wasWhole ? "extended" : "repaired", log: log.name, message });
+  log.context.report({ kind, log: log.name, message });
   return await log.flush();
 }
 
@@ -291,4 +212,57 @@ async function takeResponse(
   else if (offset < response.logEndOffset) return false;
   log.raiseLogStartOffset(logStartOffset);
   return true;
+}
+
+// The new leader's half of a planned change of leader: it copies the records that the old leader acknowledged with
+// acks=1 and that no follower had fetched yet. Kafka loses these records. The repair loop in corrupt_replicas.ts calls
+// {@link takeOver} until the handover ends.
+
+/**
+ * Makes one attempt to copy the end of the predecessor's log. The partition begins to lead when that has succeeded,
+ * when the predecessor is gone, or when the time for a handover is over. Throws DiskError.
+ */
+export async function takeOver(
+  { others, isAlive, clock, logger }: {
+    readonly others: Pick<Others, "ask">;
+    readonly isAlive: (id: NodeId) => boolean;
+    readonly clock: Clock;
+    readonly logger: Logger;
+  },
+  partition: Partition,
+): Promise<void> {
+  const { role: { predecessor }, state, localId, log } = partition;
+  if (predecessor === null) return;
+  const { id, untilMs } = predecessor;
+  const endBefore = log.logEndOffset;
+  // A stopping leader is fenced during the handover, and still responds. So it is asked once more after that.
+  const wasAlive = isAlive(id);
+  const { responses: [response], compared } = await copyEnds(others, partition, [id]);
+  if (compared.length === 0 && wasAlive && clock.monotonicMs() < untilMs) return;
+  // A predecessor that never began its epoch may lack the last records of the leader before it.
+  if (response?.epochs.at(-1)?.epoch !== state.leaderEpoch - 1) {
+    await copyEnds(others, partition, state.isr.filter((one) => one !== id && one !== localId));
+  }
+  if (partition.role.predecessor !== predecessor) return;
+  if (compared.length === 0) {
+    // As after a failover, only the predecessor knows whether it had any. After a clean stop, it warns and keeps them.
+    logger.info("began to lead without the last records of the previous leader, if it had any", {
+      partition: log.name,
+      previous: id,
+      offset: log.logEndOffset,
+    });
+  } else if (log.logEndOffset !== endBefore) {
+    // Tells the predecessor that it may stop, or delete its log.
+    void others.ask(partition, id, { offset: log.logEndOffset, maxBytes: 0 });
+  }
+  if (response !== undefined && !log.isBusy) {
+    // If the predecessor stops, too few replicas may remain in sync to commit its last records again.
+    const committed = Math.min(
+      response.highWatermark,
+      commonEnd(historyOf(partition), response),
+      partition.localEndOffset,
+    );
+    partition.onLeaderHighWatermark(committed);
+  }
+  partition.role.onTookOver();
 }

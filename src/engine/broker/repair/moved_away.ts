@@ -10,7 +10,8 @@ import type { Clock, Random, Timers } from "../../../common/platform/platform.ts
 import { Retries } from "../../../common/platform/time/retries.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Partition } from "../replica/partition.ts";
-import { commonEnd, historyOf, type OtherReplicas, type ReplicaResponse } from "./other_replicas.ts";
+import { commonEnd, historyOf, type ReplicaResponse } from "./log_comparison.ts";
+import type { OtherReplicas } from "./other_replicas.ts";
 import { findOwnRecords } from "./restored_records.ts";
 
 export interface MovedAwayParts {

@@ -1,24 +1,20 @@
-/**
- * Fetches records from the other replicas of a partition for a repair, and compares their leader epochs with those of
- * the local log.
- */
+/** Fetches records and leader epochs from the other replicas of a partition, for a repair or a comparison of logs. */
 
 import { messageOf } from "../../../common/core/errors.ts";
 import { NO_NODE, type NodeId } from "../../../common/core/ids.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import type { BatchSource } from "../../log/compaction/compaction_bounds.ts";
-import type { EpochEntry } from "../../log/files/leader_epoch_cache.ts";
-import type { OffsetRange } from "../../log/offset_range.ts";
 import { isPlaceholder } from "../../log/corruption/placeholder.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Timers } from "../../../common/platform/platform.ts";
 import { within } from "../../../common/platform/time/within.ts";
 import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
 import { fetch } from "../../../common/protocol/messages/01_fetch.ts";
-import { BatchCursor, type BatchView, verifyBatch } from "../../../common/records/batch.ts";
+import { BatchCursor, BatchView, verifyBatch } from "../../../common/records/batch.ts";
+import type { Peers } from "../peers.ts";
 import type { Partition } from "../replica/partition.ts";
 import { HANDOVER_MS } from "../replica/role.ts";
-import type { Peers } from "../peers.ts";
+import { hasOtherRecords, type ReplicaResponse } from "./log_comparison.ts";
 
 /**
  * Kafka's special replica id for debugging. A Fetch with this id may also read from followers, up to their high
@@ -32,37 +28,7 @@ const DEBUGGING_REPLICA_ID = -2;
 const PROBE_TIMEOUT_MS = 2_000;
 const COPY_TIMEOUT_MS = 15_000;
 
-/** The leader epoch history of a replica's log, and the log end offset. */
-export interface History {
-  readonly epochs: readonly EpochEntry[];
-  readonly logEndOffset: number;
-}
-
-/** Another replica's response to a repair fetch. */
-export interface ReplicaResponse extends History {
-  readonly id: NodeId;
-  readonly logStartOffset: number;
-  readonly highWatermark: number;
-  /**
-   * The end of the offset range that the replica lacks, starting at the requested offset. -1 if the replica has the
-   * requested offset.
-   */
-  readonly missingTo: number;
-  /** Compaction may have removed tombstones and transaction markers below this offset; 0 by default. */
-  readonly deletionsEnd?: number;
-  /** The offset up to which the log is compacted. Kafka and earlier releases do not report it. */
-  readonly compactedTo?: number | undefined;
-  /** Whether an operator has accepted the loss of the requested offset; false by default. */
-  readonly isLossAccepted?: boolean;
-  /** Whether the replica lacks records whose loss nobody has accepted; false by default. */
-  readonly lacksRecords?: boolean;
-  /** For a replica that was moved away: the offsets whose loss was accepted; none by default. */
-  readonly acceptedLosses?: readonly OffsetRange[];
-  /** Whole batches with valid checksums. */
-  readonly batches: Uint8Array;
-}
-
-export interface OtherReplicasParts {
+interface OtherReplicasParts {
   readonly peers: Pick<Peers, "send">;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -177,36 +143,39 @@ export function showsLoss(
   return isPlaceholder(batch, { needsMark: log.mayBeCompacted && !isKnown });
 }
 
-/** The epoch of the last record; -1 when unknown. */
-export function lastEpochOf({ epochs, logEndOffset }: History): number {
-  return epochs.findLast(({ startOffset }) => startOffset < logEndOffset)?.epoch ?? -1;
-}
-
-/**
- * Returns the offset up to which two logs are identical, or 0 if they share no record. The rule is from KIP-101: two
- * logs that have the same leader epoch at an offset are identical up to and including that offset.
- */
-export function commonEnd(one: History, other: History): number {
-  const spans = ({ epochs, logEndOffset }: History) =>
-    epochs.map(({ epoch, startOffset }, index) => ({
-      epoch,
-      from: startOffset,
-      to: Math.min(epochs[index + 1]?.startOffset ?? Infinity, logEndOffset),
-    }));
-  const others = new Map(spans(other).map((span) => [span.epoch, span]));
-  for (const { epoch, from, to } of spans(one).toReversed()) {
-    const same = others.get(epoch);
-    if (same !== undefined && Math.max(from, same.from) < Math.min(to, same.to)) return Math.min(to, same.to);
-  }
-  return 0;
-}
-
-export function historyOf({ log: { epochs, logEndOffset } }: Partition): History {
-  return { epochs: epochs.entries, logEndOffset };
-}
-
 /** Describes the replica that has sent batches to `partition`. */
 export function sourceOf({ leaderEpoch }: Partition, response: ReplicaResponse): BatchSource {
   const { highWatermark, compactedTo = 0, deletionsEnd = 0 } = response;
   return { highWatermark, leaderEpoch, bounds: { compactedTo, deletionsEnd } };
+}
+
+interface Comparison {
+  /** Whether the other replica has other records in the place of the last local batch. */
+  readonly isForked: boolean;
+  /** The other replica's response. */
+  readonly other: ReplicaResponse;
+}
+
+/** Compares the local log below `endOffset` with that of broker `id`. Returns null if that broker does not respond. */
+export async function findFork(
+  others: Pick<OtherReplicas, "ask">,
+  partition: Partition,
+  { id, endOffset }: { readonly id: NodeId; readonly endOffset: number },
+): Promise<Comparison | null> {
+  const other = await others.ask(partition, id, { offset: endOffset - 1, maxBytes: 1 });
+  if (other === null) return null;
+  const last = await batchAt(partition.log, endOffset - 1);
+  return { isForked: last !== null && hasOtherRecords(other, last), other };
+}
+
+/** Reads the batch at `offset`, or the first one after it. Returns null if there is none, or if it is corrupt. */
+export async function batchAt(log: PartitionLog, offset: number): Promise<BatchView | null> {
+  if (log.isBusy) return null;
+  const first = log.read(offset, 1, { upTo: log.logEndOffset, minOneBatch: true });
+  const read = first.kind === "cold" ? await first.load() : first;
+  // The read itself reports corruption and disk errors.
+  if (read.kind !== "records" || read.records.byteLength === 0) return null;
+  const bytes = new Uint8Array(read.records.byteLength);
+  read.records.writeTo(bytes);
+  return new BatchView(bytes);
 }

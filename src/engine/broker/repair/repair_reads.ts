@@ -11,7 +11,7 @@
  */
 
 import type { NodeId } from "../../../common/core/ids.ts";
-import { isReported } from "../../log/corruption/integrity.ts";
+import { isReported } from "../../log/corruption/health.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { FetchRequest, FetchResponse } from "../../../common/protocol/messages/01_fetch.ts";
 import { NO_RECORDS } from "../../log/read/log_read.ts";

@@ -12,8 +12,7 @@ import { isPlaceholder } from "../../log/corruption/placeholder.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Partition } from "../replica/partition.ts";
 import { findRestored, holdersOf } from "./copy_source.ts";
-import { batchAt } from "./fork.ts";
-import type { OtherReplicas } from "./other_replicas.ts";
+import { batchAt, type OtherReplicas } from "./other_replicas.ts";
 
 export class RestoredRecords {
   readonly #others: Pick<OtherReplicas, "of" | "ask">;

@@ -37,6 +37,7 @@ function translate(topic: TopicConfig): LogConfig {
     maxCompactionLagMs: topic["max.compaction.lag.ms"],
     deleteRetentionMs: topic["delete.retention.ms"],
     ...retentionOf(topic),
+    restoredMs: topic["restore.running"] ? Infinity : topic["restore.time.ms"],
     retentionDiskPercent: percentOrNull(topic["retention.disk.percent"]),
     keepsDeadLetters: keepsDeadLetters((name) => String(topic[name])),
     fileDeleteDelayMs: topic["file.delete.delay.ms"],

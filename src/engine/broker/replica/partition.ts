@@ -276,11 +276,15 @@ export class Partition {
   }
 
   /**
-   * Appends batches of a mirror's source with their own offsets, as a follower does. They get this leader's epoch in
+   * Appends batches of a mirror's source or a backup with their own offsets, as a follower does. They get this leader's epoch in
    * place, which their checksums do not cover.
    */
   appendMirrored(records: Uint8Array): AppendResult {
-    assert(this.#settings.mirror !== undefined, "a promoted topic takes nothing from its mirror");
+    const { mirror, isRestoring } = this.#settings;
+    assert(
+      mirror !== undefined || isRestoring === true,
+      "a topic that producers write takes no batches with offsets",
+    );
     this.#beforeAppend();
     const batch = new BatchCursor(records);
     while (batch.next()) setPartitionLeaderEpoch(records, batch.at, this.leaderEpoch);
@@ -296,10 +300,9 @@ export class Partition {
   }
 
   #beforeAppend(): void {
-    assert(
-      this.isLeader,
-      () => `cannot append to ${this.topic}-${this.index}: this broker is not the leader`,
-    );
+    if (!this.isLeader) {
+      assert(false, `cannot append to ${this.topic}-${this.index}: this broker is not the leader`);
+    }
     this.#leading?.onAppend(this.log.logEndOffset);
   }
 
@@ -358,11 +361,11 @@ export class Partition {
     if (!this.isLeader) return waiter.settle(false);
     this.#waiters.add(waiter);
     // Starts a flush. The request waits for the high watermark, which advances only after the flush.
-    if (this.acksNeedFlush) {
-      void this.flushed(waiter.offset).then((durable) => {
-        if (!durable) this.#waiters.onLost();
-      });
-    }
+    if (this.acksNeedFlush) void this.#flushForWaiters(waiter.offset);
+  }
+
+  async #flushForWaiters(endOffset: number): Promise<void> {
+    if (!await this.flushed(endOffset)) this.#waiters.onLost();
   }
 
   /** How long a producer must wait before it writes more, because the disk of a replica in sync is behind. */

@@ -29,6 +29,8 @@ export interface PartitionSettings {
   readonly throttled: ThrottledSides;
   /** Set until a mirrored topic is promoted. Only its mirror may append to it. */
   readonly mirror?: MirroredTopicImage | undefined;
+  /** Whether a backup is being restored into the topic. */
+  readonly isRestoring?: boolean;
 }
 
 /** The services that all partitions of a broker share. */

@@ -29,7 +29,11 @@ import {
   type TopicImage,
 } from "../../../common/metadata/image.ts";
 import { directoryOf, isDirectoryOnline } from "../../../common/metadata/directories.ts";
-import { isMirrorResource, type MirroredTopicImage, readOnlyTopic } from "../../../common/metadata/mirrors.ts";
+import {
+  isMirrorResource,
+  type MirroredTopicImage,
+  readOnlyTopic,
+} from "../../../common/metadata/mirrors.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Logger } from "../../../common/core/logger.ts";
@@ -317,10 +321,17 @@ export class ReplicaManager {
   /**
    * Updates logs and roles to match `image`, one partition per step. `change` is the difference from the previous
    * image. The caller may do other work between the steps. {@link close} cancels the remaining steps.
+   * `keep` is called before a topic is dropped, and returns the id under which its logs stay on the disk, if they do.
    */
-  *apply(image: MetadataImage, change: MetadataChange): Generator<void> {
+  *apply(
+    image: MetadataImage,
+    change: MetadataChange,
+    keep: (topic: TopicChange) => string | undefined = () => undefined,
+  ): Generator<void> {
     // One change may delete a topic and create it again under the same name, so old logs are removed first.
-    for (const topic of change.topics.values()) if (topic.after === null) yield* this.#drop(topic);
+    for (const topic of change.topics.values()) {
+      if (topic.after === null) yield* this.#drop(topic, keep(topic));
+    }
     // A replica must know that its mirrored topic has become writable before a later change makes it the leader.
     if (change.configs.some(isMirrorResource)) this.#refreshMirrors(image);
     for (const topic of change.topics.values()) {
@@ -632,7 +643,7 @@ export class ReplicaManager {
     return hosted;
   }
 
-  *#drop(change: TopicChange): Generator<void> {
+  *#drop(change: TopicChange, keptAs: string | undefined): Generator<void> {
     const hosted = this.#byId.get(change.id);
     if (hosted === undefined) return;
     this.#byId.delete(change.id);
@@ -640,12 +651,12 @@ export class ReplicaManager {
     for (const index of [...hosted.leaving.keys()]) this.#endLeaving(hosted, index);
     for (const index of [...hosted.partitions.keys(), ...hosted.unopened.keys()]) {
       if (this.isClosed) return;
-      this.#dropPartition(hosted, index);
+      this.#dropPartition(hosted, index, keptAs);
       yield;
     }
   }
 
-  #dropPartition(hosted: HostedTopic, index: number): void {
+  #dropPartition(hosted: HostedTopic, index: number, keptAs?: string): void {
     const partition = hosted.partitions[index];
     const isOutdated = hosted.unopened.has(index) &&
       this.logs.awaitedDirectory(hosted.name, index) !== undefined;
@@ -656,12 +667,12 @@ export class ReplicaManager {
       partition.close();
       this.events.onGone(partition);
     }
-    if (partition !== undefined || isUnchecked || isOutdated) this.#deleteLog(hosted.name, index);
+    if (partition !== undefined || isUnchecked || isOutdated) this.#deleteLog(hosted.name, index, keptAs);
   }
 
-  #deleteLog(topic: string, partition: number): void {
+  #deleteLog(topic: string, partition: number, keptAs?: string): void {
     try {
-      this.logs.delete(topic, partition);
+      this.logs.delete(topic, partition, { keptAs });
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#parts.logger.error("could not delete a partition", { topic, partition, reason: error.message });
@@ -703,6 +714,7 @@ export class ReplicaManager {
       minInSyncReplicas: config["min.insync.replicas"],
       admission: mirror === undefined ? admission : READ_ONLY_MIRROR,
       mirror,
+      isRestoring: mirror === undefined && config["restore.running"],
       throttled: throttledSides(config, index, this.#parts.nodeId),
     };
   }

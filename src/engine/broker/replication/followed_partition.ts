@@ -9,7 +9,7 @@ import { isPlaceholder, placeholderFor } from "../../log/corruption/placeholder.
 import type { fetch } from "../../../common/protocol/messages/01_fetch.ts";
 import type { Decoded } from "../../../common/protocol/schema.ts";
 import { BatchView } from "../../../common/records/batch.ts";
-import { hasUnprovenStart } from "../replica/unproven_start.ts";
+import { hasUnprovenStart } from "../repair/log_comparison.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
 import type { WarningLimiter } from "../../../common/core/warning_limiter.ts";

@@ -9,9 +9,11 @@
 
 import { ClientConnection, type ClientConnectionOptions } from "../../../client/connection/connection.ts";
 import { assert, InvariantError } from "../../../common/core/assert.ts";
+import { Deque } from "../../../common/core/collections/deque.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
 import type { Logger } from "../../../common/core/logger.ts";
+import { soon, type SoonTask } from "../../../common/core/work/later.ts";
 import { type Address, isTimeout } from "../../../common/platform/network/network.ts";
 import { Repeater } from "../../../common/platform/time/repeater.ts";
 import { forward } from "../../../common/protocol/own/forward.ts";
@@ -44,13 +46,15 @@ interface Flow {
   /** The log end offset after the last forwarded records. */
   endOffset: number;
   isFlushing: boolean;
+  /** Whether the next request reports the bounds of the flow's log. */
+  isChanged: boolean;
 }
 
 /** After a flow or the link has ended, this many fetches with records come before the next attempt. */
 const FETCHES_BETWEEN = 10;
 const MIN_PING_MS = 50;
 
-export class ForwardLink {
+export class ForwardLink implements SoonTask {
   readonly #parts: ForwardLinkParts;
   readonly #flows = new Map<number, Flow>();
   readonly #byPartition = new Map<FollowedPartition, Flow>();
@@ -61,9 +65,9 @@ export class ForwardLink {
   /** The epoch that this broker had when it connected. */
   #brokerEpoch = -1;
   /** The flows that the next request reports as begun, changed and ended. */
-  #begun: Encodable<typeof forward.request>["begun"][number][] = [];
-  readonly #changed = new Set<Flow>();
-  #ended: number[] = [];
+  readonly #begun: Encodable<typeof forward.request>["begun"][number][] = [];
+  readonly #changed = new Deque<Flow>();
+  readonly #ended: number[] = [];
   #isSendScheduled = false;
   readonly #pings: Repeater;
   /** The current pause between two pings. */
@@ -92,7 +96,7 @@ export class ForwardLink {
     }
     assert(!this.#byPartition.has(followed), "a partition is fetched or forwarded, never both");
     const { topicId, index, log: { logEndOffset: offset } } = partition;
-    const flow = { id: ++this.#lastId, followed, endOffset: offset, isFlushing: false };
+    const flow = { id: ++this.#lastId, followed, endOffset: offset, isFlushing: false, isChanged: false };
     this.#flows.set(flow.id, flow);
     this.#byPartition.set(followed, flow);
     this.#begun.push({
@@ -111,8 +115,12 @@ export class ForwardLink {
   /** Reports the bounds of a partition's log to the leader, if the partition is forwarded. */
   tell(followed: FollowedPartition): void {
     const flow = this.#byPartition.get(followed);
-    if (flow === undefined) return;
-    this.#changed.add(flow);
+    if (flow !== undefined) this.#report(flow);
+  }
+
+  #report(flow: Flow): void {
+    if (!flow.isChanged) this.#changed.pushLast(flow);
+    flow.isChanged = true;
     this.#sendSoon();
   }
 
@@ -122,7 +130,7 @@ export class ForwardLink {
     if (flow === undefined) return;
     this.#flows.delete(flow.id);
     this.#byPartition.delete(followed);
-    this.#changed.delete(flow);
+    flow.isChanged = false;
     followed.fetchesToWait = FETCHES_BETWEEN;
     this.#ended.push(flow.id);
     this.#sendSoon();
@@ -135,8 +143,7 @@ export class ForwardLink {
     this.#pings.runAfter(null);
     connection?.close();
     for (const flow of [...this.#flows.values()]) this.#giveBack(flow);
-    this.#begun = [];
-    this.#ended = [];
+    this.#begun.length = this.#ended.length = 0;
     this.#lastId = 0;
   }
 
@@ -188,8 +195,12 @@ export class ForwardLink {
 
   #onResponses(responses: readonly ForwardResponse[]): void {
     this.#isFailing = false;
-    for (const run of forwardedRuns(responses, this.#freeBytes)) this.#append(run);
-    for (const { ended } of responses) for (const id of ended) this.#giveBack(this.#find(id));
+    const runs = forwardedRuns(responses, this.#freeBytes);
+    for (let index = 0; index < runs.length; index++) this.#append(runs[index]!);
+    for (let index = 0; index < responses.length; index++) {
+      const { ended } = responses[index]!;
+      if (ended.length > 0) { for (const id of ended) this.#giveBack(this.#find(id)); }
+    }
   }
 
   readonly #freeBytes = (id: number): number => {
@@ -213,7 +224,7 @@ export class ForwardLink {
     else if (log.logEndOffset > flow.endOffset || log.logStartOffset > startBefore) {
       flow.endOffset = log.logEndOffset;
       if (partition.needsFlush) void this.#flush(flow);
-      else this.tell(followed);
+      else if (this.#flows.has(id)) this.#report(flow);
     }
   }
 
@@ -262,29 +273,36 @@ export class ForwardLink {
   #sendSoon(): void {
     if (this.#isSendScheduled) return;
     this.#isSendScheduled = true;
-    void Promise.resolve().then(this.#send);
+    soon(this);
   }
 
-  readonly #send = (): void => {
+  runSoon(): void {
     this.#post(false);
     this.#isSendScheduled = false;
-  };
+  }
 
   #post(isPing: boolean): void {
     const { id: replicaId, epoch: brokerEpoch } = this.#parts.self();
     // The leader must learn a new broker epoch for every partition, also for an idle one (KIP-903).
     if (brokerEpoch !== this.#brokerEpoch) return this.disconnect();
     const progress = [];
-    for (const flow of this.#changed) {
+    while (this.#changed.size > 0) {
+      const flow = this.#changed.takeFirst()!;
+      if (!flow.isChanged) continue;
+      flow.isChanged = false;
       const { localEndOffset: logEndOffset, log } = flow.followed.partition;
       if (log.logEndOffset !== flow.endOffset) this.#giveBack(flow);
       else progress.push({ id: flow.id, logEndOffset, logStartOffset: log.logStartOffset });
     }
-    this.#changed.clear();
-    const request = { replicaId, brokerEpoch, begun: this.#begun, progress, ended: this.#ended, isPing };
-    this.#begun = [];
-    this.#ended = [];
-    this.#connection?.post(forward, request);
+    const begun = takeAll(this.#begun);
+    this.#connection?.post(forward, {
+      replicaId,
+      brokerEpoch,
+      begun,
+      progress,
+      ended: takeAll(this.#ended),
+      isPing,
+    });
   }
 
   /**
@@ -305,4 +323,10 @@ export class ForwardLink {
   #pingPauseMs(): number {
     return Math.max(MIN_PING_MS, waitAfter(this.#quietMs, this.#parts.settings));
   }
+}
+
+const NOTHING: readonly never[] = [];
+
+function takeAll<T>(list: T[]): readonly T[] {
+  return list.length === 0 ? NOTHING : list.splice(0);
 }

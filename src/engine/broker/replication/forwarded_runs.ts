@@ -33,8 +33,10 @@ export function forwardedRuns(
   const runs: ForwardedRun[] = [];
   /** The first run of each flow; null once a second one has begun. */
   const open = responses.length > 1 ? new Map<number, ForwardedRun | null>() : undefined;
-  for (const { flows } of responses) {
-    for (const { id, records, highWatermark, logStartOffset } of flows) {
+  for (let responseAt = 0; responseAt < responses.length; responseAt++) {
+    const { flows } = responses[responseAt]!;
+    for (let at = 0; at < flows.length; at++) {
+      const { id, records, highWatermark, logStartOffset } = flows[at]!;
       let run = open?.get(id);
       if (run === undefined || run === null || !canExtend(run, records, freeBytes(id))) {
         const isFirst = run === undefined;

@@ -10,13 +10,15 @@
  */
 
 import { assert } from "../../../common/core/assert.ts";
+import { Deque } from "../../../common/core/collections/deque.ts";
 import { type NodeId, nodeId, type Uuid } from "../../../common/core/ids.ts";
+import type { SoonTask } from "../../../common/core/work/later.ts";
 import type { RecordsSource } from "../../log/read/log_read.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { forward } from "../../../common/protocol/own/forward.ts";
+import { forward } from "../../../common/protocol/own/forward.ts";
 import type { Decoded } from "../../../common/protocol/schema.ts";
-import type { Handler, Pushes } from "../../server/handlers.ts";
-import type { FetchWaiter } from "../fetch/watch.ts";
+import type { Pushes } from "../../server/handlers.ts";
+import type { FetchWaiter } from "../fetch/waiting_fetches.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { FollowerFetch } from "./follower_progress.ts";
@@ -27,14 +29,13 @@ type Request = Decoded<typeof forward.request>;
 interface ForwarderParts {
   readonly replicas: Pick<ReplicaManager, "findById" | "onHeard" | "quotas" | "counters">;
   readonly pushes: Pushes;
-  /** The handler whose responses are pushed. */
-  readonly handler: Handler;
   /** Whether the follower serves consumers, and so needs each high watermark at once. */
   readonly isEager: boolean;
 }
 
 /** One partition on its way to the follower, in one leader epoch. */
-interface Flow extends FetchWaiter {
+class Flow implements FetchWaiter {
+  readonly isWaiting = false;
   readonly id: number;
   readonly partition: Partition;
   readonly leaderEpoch: number;
@@ -42,6 +43,40 @@ interface Flow extends FetchWaiter {
   readonly maxBytes: number;
   /** The end of the records that were sent. */
   sentOffset: number;
+  /** Whether the flow is queued for the next response. */
+  isDue = false;
+  /** Whether it has a new high watermark, which can wait for records or a ping. */
+  hasMoved = false;
+  /** Whether it is in the forwarder's list for the next ping. */
+  isListed = false;
+  hasEnded = false;
+  readonly #forwarder: Forwarder;
+
+  constructor(
+    forwarder: Forwarder,
+    { id, leaderEpoch, offset, maxBytes }: Request["begun"][number],
+    { partition, replicaId }: Pick<Flow, "partition" | "replicaId">,
+  ) {
+    this.id = id;
+    this.partition = partition;
+    this.leaderEpoch = leaderEpoch;
+    this.replicaId = replicaId;
+    this.maxBytes = maxBytes;
+    this.sentOffset = offset;
+    this.#forwarder = forwarder;
+  }
+
+  onReadable(): void {
+    this.#forwarder.wake(this);
+  }
+
+  onMoved(): void {
+    this.#forwarder.onMoved(this);
+  }
+
+  finish(): void {
+    this.#forwarder.wake(this);
+  }
 }
 
 interface FlowUpdate {
@@ -53,14 +88,15 @@ interface FlowUpdate {
 
 /** A response takes no further partition from this size on, so that its buffer can be reused. */
 const RESPONSE_BYTES = 1024 * 1024;
+const NO_FLOWS: readonly number[] = [];
 
-export class Forwarder {
+export class Forwarder implements SoonTask {
   readonly #parts: ForwarderParts;
   readonly #flows = new Map<number, Flow>();
-  /** The flows for the next response, and those whose new high watermark can wait for records or a ping. */
-  readonly #due = new Set<Flow>();
-  readonly #moved = new Set<Flow>();
-  #ended: number[] = [];
+  /** The flows for the next response, and those to look at for the next ping. Both may include flows that have ended. */
+  readonly #due = new Deque<Flow>();
+  readonly #moved: Flow[] = [];
+  readonly #ended: number[] = [];
   #isSendScheduled = false;
 
   constructor(parts: ForwarderParts) {
@@ -69,50 +105,50 @@ export class Forwarder {
 
   onRequest({ replicaId, brokerEpoch, begun, progress, ended, isPing }: Request): void {
     this.#parts.replicas.onHeard(nodeId(replicaId));
-    for (const wanted of begun) this.#begin(wanted, nodeId(replicaId));
-    for (const { id, logEndOffset, logStartOffset } of progress) {
+    if (begun.length > 0) { for (const wanted of begun) this.#begin(wanted, nodeId(replicaId)); }
+    for (let index = 0; index < progress.length; index++) {
+      const { id, logEndOffset: fetchOffset, logStartOffset } = progress[index]!;
       const flow = this.#flows.get(id);
-      if (flow === undefined) continue;
-      if (!this.#acknowledge(flow, { brokerEpoch, fetchOffset: logEndOffset, logStartOffset })) {
+      if (flow !== undefined && !this.#acknowledge(flow, { brokerEpoch, fetchOffset, logStartOffset })) {
         this.#end(flow);
       }
     }
-    for (const id of ended) this.#remove(this.#flows.get(id));
-    if (!isPing) return;
-    for (const flow of this.#moved) this.#due.add(flow);
+    if (ended.length > 0) { for (const id of ended) this.#remove(this.#flows.get(id)); }
+    if (isPing) this.#onPing();
+  }
+
+  #onPing(): void {
+    for (const flow of this.#moved.splice(0)) {
+      flow.isListed = false;
+      if (flow.hasMoved) this.wake(flow);
+    }
     this.#sendSoon();
+  }
+
+  wake(flow: Flow): void {
+    if (!flow.isDue) this.#due.pushLast(flow);
+    flow.isDue = true;
+    this.#sendSoon();
+  }
+
+  onMoved(flow: Flow): void {
+    if (this.#parts.isEager) return this.wake(flow);
+    if (!flow.isListed) this.#moved.push(flow);
+    flow.hasMoved = flow.isListed = true;
   }
 
   close(): void {
     for (const flow of this.#flows.values()) this.#remove(flow);
   }
 
-  #begin(
-    { id, topicId, partition: index, leaderEpoch, offset, maxBytes }: Request["begun"][number],
-    replicaId: NodeId,
-  ): void {
-    const partition = this.#parts.replicas.findById(topicId as Uuid, index);
-    if (partition === undefined || this.#flows.has(id)) return this.#end({ id });
-    const wake = () => {
-      this.#due.add(flow);
-      this.#sendSoon();
-    };
-    const flow: Flow = {
-      id,
-      partition,
-      leaderEpoch,
-      replicaId,
-      maxBytes,
-      sentOffset: offset,
-      isWaiting: false,
-      onReadable: wake,
-      onMoved: this.#parts.isEager ? wake : () => void this.#moved.add(flow),
-      finish: wake,
-    };
-    this.#flows.set(id, flow);
+  #begin(wanted: Request["begun"][number], replicaId: NodeId): void {
+    const partition = this.#parts.replicas.findById(wanted.topicId as Uuid, wanted.partition);
+    if (partition === undefined || this.#flows.has(wanted.id)) return this.#end(wanted);
+    const flow = new Flow(this, wanted, { partition, replicaId });
+    this.#flows.set(flow.id, flow);
     this.#parts.replicas.counters.forwardedFlows++;
     partition.fetches.replicas.add(flow);
-    wake();
+    this.wake(flow);
   }
 
   /** Whether this broker still leads in the flow's epoch, with the follower in sync and not ahead. */
@@ -136,33 +172,31 @@ export class Forwarder {
   #sendSoon(): void {
     if (this.#isSendScheduled) return;
     this.#isSendScheduled = true;
-    this.#parts.pushes.whenWritten(this.#send);
+    this.#parts.pushes.whenWritten(this);
   }
 
-  readonly #send = (): void => {
+  /** Sends the next response. */
+  runSoon(): void {
     const flows: FlowUpdate[] = [];
     let bytes = 0;
-    const behind: Flow[] = [];
-    for (const flow of this.#due) {
-      if (bytes >= RESPONSE_BYTES) break;
-      this.#due.delete(flow);
-      this.#moved.delete(flow);
+    for (let left = this.#due.size; left > 0 && bytes < RESPONSE_BYTES; left--) {
+      const flow = this.#due.takeFirst()!;
+      flow.isDue = flow.hasMoved = false;
+      if (flow.hasEnded) continue;
       const news = this.#isFlowValid(flow) ? this.#read(flow) : null;
       if (news === null) this.#end(flow);
       else {
         flows.push(news);
         bytes += news.records?.byteLength ?? 0;
-        if (flow.sentOffset < flow.partition.log.logEndOffset) behind.push(flow);
+        // A partition with more records comes last, so that it cannot starve the others.
+        if (flow.sentOffset < flow.partition.log.logEndOffset) this.wake(flow);
       }
     }
-    // A partition with more records comes last, so that it cannot starve the others.
-    for (const flow of behind) this.#due.add(flow);
-    const ended = this.#ended;
-    this.#ended = [];
+    const ended = this.#ended.length === 0 ? NO_FLOWS : this.#ended.splice(0);
     this.#isSendScheduled = false;
-    this.#parts.pushes.push(this.#parts.handler, { flows, ended });
+    this.#parts.pushes.push(forward, { flows, ended });
     if (this.#due.size > 0) this.#sendSoon();
-  };
+  }
 
   /** Reads the next records of a flow. Returns null if they are not at hand in memory. */
   #read(flow: Flow): FlowUpdate | null {
@@ -208,8 +242,7 @@ export class Forwarder {
     this.#flows.delete(flow.id);
     this.#parts.replicas.counters.forwardedFlows--;
     this.#parts.replicas.counters.endedFlows++;
-    this.#due.delete(flow);
-    this.#moved.delete(flow);
+    flow.hasEnded = true;
   }
 }
 

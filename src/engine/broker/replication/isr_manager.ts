@@ -242,7 +242,7 @@ export class IsrManager {
     // the smaller ISR with the old minimum, it could commit records that an eligible leader replica (KIP-966) does not
     // have. Kafka has this bug.
     if (isSmaller) return;
-    // A controller of an earlier release records no log start offset, so no new state would end the proposal.
+    // A controller of Apache Kafka records no log start offset, so no new state would end the proposal.
     if (response.partitionEpoch === state.partitionEpoch) partition.withdrawIsr();
     partition.update({
       ...state,

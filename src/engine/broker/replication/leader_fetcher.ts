@@ -32,7 +32,6 @@ import { type FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { ForwardLink } from "./forward_link.ts";
 import { waitAfter, type WaitSettings } from "./idle_wait.ts";
 import type { LeaderContact } from "./leader_contact.ts";
-import { LogComparisons } from "./log_comparisons.ts";
 import { LogRepairs } from "./log_repairs.ts";
 import type { ReplicationQuotas } from "./replication_quota.ts";
 
@@ -81,7 +80,6 @@ export class LeaderFetcher {
   readonly #parts: LeaderFetcherParts;
   readonly #requests: FetchRequests;
   readonly #repairs: LogRepairs;
-  readonly #comparisons: LogComparisons;
   readonly #link: ForwardLink;
   /** The buffer can be reused, because the records of a response are appended before the next request is sent. */
   readonly #buffer = new ResponseBuffer();
@@ -125,6 +123,7 @@ export class LeaderFetcher {
       leaderId: parts.leaderId,
       localId: parts.self().id,
       logger: parts.logger,
+      others: parts.others,
       backoffMs: parts.settings.backoffMs,
       backoffAfter: (failures) => this.#backoffAfter(failures),
       freeConnection: () => {
@@ -133,11 +132,6 @@ export class LeaderFetcher {
       },
       hold: (followed) => this.#hold(followed),
       resume: (followed, delayMs) => this.#resume(followed, delayMs),
-    });
-    this.#comparisons = new LogComparisons({
-      ...parts,
-      repairs: this.#repairs,
-      hold: (followed) => this.#hold(followed),
       fetch: (followed) => this.#resume(followed, 0, { skipsComparison: true }),
     });
   }
@@ -414,7 +408,7 @@ export class LeaderFetcher {
       return this.#repairs.cut(followed, data);
     }
     if (followed.hasUnprovenStart(data)) return this.#repairs.restart(followed, data);
-    if (followed.needsComparison) return void this.#comparisons.compare(followed, { isAccepted: true });
+    if (followed.needsComparison) return void this.#repairs.compare(followed, { isAccepted: true });
     followed.isFull = !this.#parts.hasRoom(followed.partition);
     if (followed.isFull && data.records !== null && data.records.length > 0) {
       // Drops the records but takes the leader's log start offset, because deleting old records frees space on this
@@ -484,7 +478,7 @@ export class LeaderFetcher {
     if (role.isCutting) return this.#resume(followed, RETRY_MS);
     if (followed.partition.needsFlush) return this.#repairs.flush(followed);
     if (followed.needsComparison && !skipsComparison) {
-      return void this.#comparisons.compare(followed, { isAccepted: false });
+      return void this.#repairs.compare(followed, { isAccepted: false });
     }
     const throttleMs = followed.throttleMs(this.#parts.quotas);
     if (throttleMs > 0) return this.#resume(followed, throttleMs, { skipsComparison });

@@ -77,7 +77,11 @@ export class LeaderState {
   }
 
   follower(id: NodeId): FollowerProgress | undefined {
-    return this.#followers.find((one) => one.id === id);
+    const followers = this.#followers;
+    for (let index = 0; index < followers.length; index++) {
+      if (followers[index]!.id === id) return followers[index];
+    }
+    return undefined;
   }
 
   /**

@@ -6,8 +6,9 @@
  * - It records that compacted batches will follow.
  * - It waits and lets the follower try again.
  *
- * The fetcher calls this class. Committed records that a truncation removes are saved in `.cut` files, except when a
- * compacted log is copied again. Fetching pauses only for the partition that is being repaired.
+ * The fetcher calls this class, and repair/log_comparison.ts decides where the logs diverge. Committed records that a
+ * truncation removes are saved in `.cut` files, except when a compacted log is copied again. Fetching pauses only for
+ * the partition that is being repaired.
  */
 
 import type { ClientConnection } from "../../../client/connection/connection.ts";
@@ -15,12 +16,18 @@ import { messageOf } from "../../../common/core/errors.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import { NODE_GRACE_MS, WarningLimiter } from "../../../common/core/warning_limiter.ts";
-import { cutOffset } from "../../log/divergence.ts";
+import { LimitedRuns } from "../../../common/core/work/limited_runs.ts";
 import { keepRecords } from "../../log/recovery/cut_records.ts";
-import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
+import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
 import { BatchView } from "../../../common/records/batch.ts";
-import type { Comparison } from "../repair/fork.ts";
+import {
+  cutOffset,
+  planFollowing,
+  REPLACEMENTS_LOST,
+  type ReplicaResponse,
+} from "../repair/log_comparison.ts";
+import { findFork, type OtherReplicas } from "../repair/other_replicas.ts";
 import type { FetchedData, FollowedPartition } from "./followed_partition.ts";
 import { leaderOffsets } from "./leader_offsets.ts";
 import { leaderProducers } from "./leader_producers.ts";
@@ -30,6 +37,7 @@ export interface LogRepairsParts {
   readonly leaderId: NodeId;
   readonly localId: NodeId;
   readonly logger: Logger;
+  readonly others: Pick<OtherReplicas, "ask">;
   /** `replica.fetch.backoff.ms` */
   readonly backoffMs: number;
   /** Returns the back-off after a number of failures in a row. */
@@ -40,6 +48,8 @@ export interface LogRepairsParts {
   readonly hold: (followed: FollowedPartition) => void;
   /** Fetches a partition again after a delay in milliseconds. */
   readonly resume: (followed: FollowedPartition, delayMs: number) => void;
+  /** Fetches a partition, whether or not it has been compared. */
+  readonly fetch: (followed: FollowedPartition) => void;
 }
 
 /** The pause before a repair that could not run is tried again. */
@@ -50,10 +60,13 @@ const RETRY_MS = 10;
  */
 const MAX_MISPLACED_FETCHES = 3;
 
-export const REPLACEMENTS_LOST =
-  "an unclean election discarded records whose earlier values were compacted away";
+/** Each response has a whole batch, and the repairs of other partitions share the connection. */
+const CONCURRENT_COMPARISONS = 64;
+/** How often a leader may accept a fetch and not respond to the comparison, before the follower goes on without it. */
+const MAX_FAILED_COMPARISONS = 3;
 
 export class LogRepairs {
+  readonly #comparisons = new LimitedRuns(CONCURRENT_COMPARISONS);
   readonly #parts: LogRepairsParts;
 
   constructor(parts: LogRepairsParts) {
@@ -79,6 +92,49 @@ export class LogRepairs {
       this.#parts.resume(followed, 0)
     );
     return false;
+  }
+
+  /**
+   * Compares the last batch of a follower that is out of sync with the leader's. This comes before the first fetch,
+   * because a fetch can make the leader add the follower to the ISR. `isAccepted` is true if the leader has just found
+   * no divergence in a fetch.
+   */
+  async compare(
+    followed: FollowedPartition,
+    { isAccepted }: { readonly isAccepted: boolean },
+  ): Promise<void> {
+    const { leaderId, logger, others, hold, fetch } = this.#parts;
+    const { partition, partition: { log, log: { truncations, compaction, logEndOffset: endOffset } } } =
+      followed;
+    hold(followed);
+    const found = await this.#comparisons.run(async () =>
+      followed.isActive ? await findFork(others, partition, { id: leaderId, endOffset }) : null
+    );
+    if (!followed.isActive || partition.log !== log || log.truncations !== truncations) {
+      return fetch(followed);
+    }
+    if (found === null) {
+      if (isAccepted && ++followed.failedComparisons === MAX_FAILED_COMPARISONS) {
+        logger.warn(
+          "failed to compare the last batch with the leader's; only their leader epochs are compared",
+          {
+            partition: followed.name,
+            leader: leaderId,
+          },
+        );
+        followed.isCompared = true;
+      }
+      return fetch(followed);
+    }
+    const { other: leader, isForked } = found;
+    const { lastFetchedEpoch } = followed;
+    const plan = planFollowing(log, { leader, isForked, isAccepted, lastFetchedEpoch, compaction });
+    if (plan.action === "restart") return this.#cutFork(followed, leader);
+    if (plan.action === "follow") {
+      if (plan.staleReason !== null) log.repair.markStale(plan.staleReason);
+      followed.isCompared = true;
+    }
+    fetch(followed);
   }
 
   /** Handles the error code that the leader returned for one partition of a Fetch. */
@@ -119,20 +175,17 @@ export class LogRepairs {
     const { logEndOffset: from, highWatermark } = log;
     const epoch = log.epochs.latestEpoch;
     hold(followed);
-    const offset = cutOffset(data.divergingEpoch, log.epochs, from);
-    const isCopiedAgain = data.divergingEpoch.epoch < 0;
-    // A leader of an earlier release repeats its demand until the log is empty.
-    if (isCopiedAgain && log.integrity.stale === null && from > log.logStartOffset) {
+    // A divergence without an epoch asks for a new copy. The leader stops asking once the log is marked as stale.
+    if (data.divergingEpoch.epoch < 0) {
+      if (log.integrity.stale !== null || from <= log.logStartOffset) return resume(followed, backoffMs);
       log.repair.markStale("this replica has missed tombstones or markers, or an unclean election");
       return resume(followed, 0);
     }
-    void this.#cutAt(followed, offset, { ...data, isCopiedAgain }).then((isCut) => {
+    void this.#cutAt(followed, cutOffset(data.divergingEpoch, log.epochs, from), data).then((isCut) => {
       if (!isCut) return resume(followed, backoffMs);
       const to = log.logEndOffset;
       const fields = { partition: followed.name, leader: leaderId, from, to };
-      if (isCopiedAgain) {
-        logger.info("emptied a compacted log, because its leader runs an earlier release", fields);
-      } else if (to < highWatermark) {
+      if (to < highWatermark) {
         // Acknowledged records are lost. The usual cause is an unclean leader election.
         logger.warn("truncated a log below its high watermark", { ...fields, highWatermark });
       } else if (to < from) logger.info("truncated a log to match the leader", fields);
@@ -144,7 +197,7 @@ export class LogRepairs {
   }
 
   /** Empties a log that has other records than the leader's, although their leader epochs agree. */
-  cutFork(followed: FollowedPartition, { other }: Comparison): void {
+  #cutFork(followed: FollowedPartition, other: ReplicaResponse): void {
     const { logger, leaderId, backoffMs, resume } = this.#parts;
     const { logEndOffset } = followed.partition.log;
     void this.#cutAt(followed, other.logStartOffset, other).then((isCut) => {
@@ -290,17 +343,16 @@ export class LogRepairs {
   async #cutAt(
     followed: FollowedPartition,
     offset: number,
-    { logStartOffset: leaderLogStartOffset, isCopiedAgain = false, sharedEnd = offset }: {
+    { logStartOffset: leaderLogStartOffset, sharedEnd = offset }: {
       logStartOffset: number;
       /** How far the log may have matched the leader's. */
       sharedEnd?: number;
-      isCopiedAgain?: boolean;
     },
   ): Promise<boolean> {
     const { partition, partition: { log } } = followed;
     const cut = (truncate: () => Promise<void>) =>
       partition.role.cut(async () => {
-        if (!isCopiedAgain) await this.#keepAcknowledged(followed, Math.max(offset, leaderLogStartOffset));
+        await this.#keepAcknowledged(followed, Math.max(offset, leaderLogStartOffset));
         if (!log.closed) await truncate();
       });
     if (offset > leaderLogStartOffset && offset >= log.logStartOffset) {
@@ -331,7 +383,7 @@ export class LogRepairs {
    * from before a clean stop: unlike a crash, that is not expected to lose records with acks=1.
    */
   async #keepAcknowledged({ name, partition: { log } }: FollowedPartition, offset: number): Promise<void> {
-    const { highWatermark, integrity: { endAtStop } } = log;
+    const { highWatermark, integrity: { health: { endAtStop } } } = log;
     const message = Math.max(offset, log.logStartOffset) < highWatermark
       ? "the leader lacks committed records"
       : "the leader lacks uncommitted records, which may have been acknowledged with acks=1";

@@ -127,7 +127,14 @@ export class Replication {
     const address = peerAddress(this.#parts, id);
     if (address === null || !isAlive(metadata.image, id) || this.fetchers.isConnectedTo(id)) return null;
     const options = { ...this.#connectionTo(id), connectTimeoutMs: patienceMsOf(config) };
-    return await ClientConnection.open(address, options).then((open) => (open.close(), null), messageOf);
+    const epochOf = () => metadata.image.brokers.get(id)?.epoch;
+    const epoch = epochOf();
+    const problem = await ClientConnection.open(address, options).then(
+      (open) => (open.close(), null),
+      messageOf,
+    );
+    // An attempt that a restart has interrupted says nothing about the link to the new process.
+    return epochOf() === epoch ? problem : await this.#connectionProblem(id);
   }
 
   #connectionTo(leaderId: NodeId): ClientConnectionOptions {

@@ -6,9 +6,8 @@
 import { invalidState } from "../../coordinator/share/acknowledgements.ts";
 import type { JobFacts } from "../../coordinator/share/jobs.ts";
 import { outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import { DELIVERED_STATES } from "../../../common/protocol/own/share_jobs.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
 import { type LedShare, NO_ERROR } from "./led_share.ts";
 import type { ShareBatch } from "./share_batch.ts";
 

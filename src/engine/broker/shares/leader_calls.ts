@@ -1,24 +1,23 @@
 /** The requests that share groups send to partition leaders and group coordinators. That may be this broker. */
 
 import type { ShareKey } from "../../coordinator/share/state_requests.ts";
-import { partitionForName } from "../../../common/core/bytes/java_hash.ts";
-import { OFFSETS_TOPIC } from "../../../common/core/topic_names.ts";
 import { ByteReader, ByteWriter } from "../../../common/core/bytes/bytes.ts";
+import { partitionForName } from "../../../common/core/bytes/java_hash.ts";
 import { messageOf } from "../../../common/core/errors.ts";
+import type { NodeId } from "../../../common/core/ids.ts";
+import { OFFSETS_TOPIC } from "../../../common/core/topic_names.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import { outcomeOf } from "../../../common/core/work/steps.ts";
 import type { TopicImage } from "../../../common/metadata/image.ts";
+import type { Platform } from "../../../common/platform/platform.ts";
 import { codecOf } from "../../../common/protocol/codec.ts";
-import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
+import { ErrorCode, errorInfo, type RequestError } from "../../../common/protocol/error_codes.ts";
 import { produce } from "../../../common/protocol/messages/00_produce.ts";
 import { listOffsets } from "../../../common/protocol/messages/02_list_offsets.ts";
 import { shareGroupDescribe } from "../../../common/protocol/messages/77_share_group_describe.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
 import type { Api, Decoded, Encodable, Message } from "../../../common/protocol/schema.ts";
 import { NODE } from "../../../common/security/principal.ts";
 import type { ConnectionInfo, Handler } from "../../server/handlers.ts";
-import type { NodeId } from "../../../common/core/ids.ts";
-import type { Platform } from "../../../common/platform/platform.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Peers } from "../peers.ts";
 

@@ -4,19 +4,23 @@
  * after a planned leader change. A "worker" is a share consumer, and a "job" is a record that it processes.
  */
 
-import type { Moment } from "../../coordinator/shard.ts";
+import { isoDurationMs } from "../../../common/config/changes/rules.ts";
 import type { Refusal } from "../../coordinator/refusal.ts";
+import type { Moment } from "../../coordinator/shard.ts";
 import { invalidState } from "../../coordinator/share/acknowledgements.ts";
 import { type GivenUp, SharePartition } from "../../coordinator/share/share_partition.ts";
-import type { ShareKey, StateResponse } from "../../coordinator/share/state_requests.ts";
-import { isoDurationMs } from "../../../common/config/changes/rules.ts";
+import {
+  type LeaderLog,
+  type ShareKey,
+  stateError,
+  type StateResponse,
+} from "../../coordinator/share/state_requests.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
+import type { Logger } from "../../../common/core/logger.ts";
 import type { Timer } from "../../../common/platform/platform.ts";
 import { Alarm } from "../../../common/platform/time/alarm.ts";
 import { within } from "../../../common/platform/time/within.ts";
-import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
-import type { Logger } from "../../../common/core/logger.ts";
+import { ErrorCode, errorInfo, type RequestError } from "../../../common/protocol/error_codes.ts";
 import type { Partition } from "../replica/partition.ts";
 import { type DeadLetterParts, DeadLetterWriter } from "./dead_letters.ts";
 import { EARLIEST, LATEST } from "./leader_calls.ts";
@@ -24,8 +28,7 @@ import { type GroupLocks, LAST_WRITE_MS } from "./lock_handover.ts";
 import type { ShareConfig } from "./share_config.ts";
 import { ShareReader, type ShareReaderParts } from "./share_reads.ts";
 import { isUnavailable } from "./state_client.ts";
-import { isUninitialized, readState } from "./state_read.ts";
-import { summarizeOffsets } from "./offset_summary.ts";
+import type { Shares } from "./shares.ts";
 
 /** The parts of the broker that a share partition uses. */
 export interface ShareServices extends DeadLetterParts, ShareReaderParts {
@@ -34,8 +37,8 @@ export interface ShareServices extends DeadLetterParts, ShareReaderParts {
 
 /** A fetch that waits for records. */
 export interface ShareWaiter {
-  /** Tries to acquire records; resolves when the attempt is done. Never rejects. */
-  attempt(): Promise<void>;
+  /** Tries to acquire records. Returns a promise, which never rejects, if the attempt is not done at once. */
+  attempt(): Promise<void> | null;
 }
 
 export interface LedShareParts {
@@ -281,7 +284,8 @@ export class LedShare {
       } else if (this.#writing === null) this.#beginLoad();
     }
     this.#alarm.set(Math.max(state.nextDeadlineMs(now), now.monotonicMs + MIN_TICK_MS));
-    this.#wakeWaiters();
+    // The fetches of a group that has caught up are woken by the next record.
+    if (this.#waiters.size > 0 && (state.nextOffset ?? -1) < this.readableEnd) this.#wakeWaiters();
   }
 
   close(error: RequestError): void {
@@ -497,7 +501,8 @@ export class LedShare {
       this.#wake = "running" as "running" | "again";
       for (const waiter of [...this.#waiters]) {
         if (!this.#shouldWakeWaiters()) break;
-        await waiter.attempt();
+        const running = waiter.attempt();
+        if (running !== null) await running;
       }
     }
     this.#wake = "none";
@@ -517,4 +522,80 @@ function clientError({ errorCode, errorMessage }: StateResponse): RequestError {
 /** The worker's own reason is left out, because it may quote the record. */
 function whyGivenUp({ isRejected, count }: GivenUp): string {
   return isRejected ? "a worker rejected them" : `${count} deliveries failed`;
+}
+
+// Describes any number of offsets in one short log line.
+
+const MAX_NAMED_RANGES = 10;
+
+/** Both ends are inclusive. */
+interface Range {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** Joins adjacent ranges, and names only the first ones and the last offset. */
+export function summarizeOffsets(
+  ranges: readonly Range[],
+): { readonly records: number; readonly offsets: string } {
+  const joined: Range[] = [];
+  for (const { first, last } of ranges.toSorted((a, b) => a.first - b.first)) {
+    const isAdjacent = joined.at(-1)?.last === first - 1;
+    joined.push({ first: isAdjacent ? joined.pop()!.first : first, last });
+  }
+  const named = joined.slice(0, MAX_NAMED_RANGES).map(({ first, last }) =>
+    first === last ? first : `${first}-${last}`
+  );
+  const rest = joined.length > MAX_NAMED_RANGES ? ` and more up to ${joined.at(-1)!.last}` : "";
+  return { records: sum(joined.map(({ first, last }) => last - first + 1)), offsets: named.join(",") + rest };
+}
+
+// Reads the stored state of a share partition, for its leader. If the state is missing although a group member is
+// assigned the partition, initializes it again at the log start offset, so all records are redelivered.
+//
+// The group coordinator records which states it has initialized, and never repeats that. A power failure or an unclean
+// election can lose the state while that record survives.
+
+/** How many of the log's latest leader epochs the share coordinator gets, to compare its state with. */
+const MAX_SENT_EPOCHS = 100;
+
+interface Reader {
+  readonly key: ShareKey;
+  readonly partition: Partition;
+  closeIfDeposed(): unknown;
+  warn(message: string, fields: { readonly offset: number }): void;
+}
+
+/** Whether the share coordinator has no state. The leader's requests are otherwise always valid. */
+function isUninitialized({ errorCode }: StateResponse): boolean {
+  return errorCode === ErrorCode.INVALID_REQUEST;
+}
+
+export async function readState(
+  { states, leaders }: Pick<Shares, "states" | "leaders">,
+  reader: Reader,
+  leaderEpoch: number,
+): Promise<StateResponse> {
+  const { key, partition } = reader;
+  const isWanted = () => reader.closeIfDeposed() === null;
+  const read = () => states.ask(key, { type: "read", leaderEpoch, log: leaderLogOf(partition) }, isWanted);
+  const stored = await read();
+  if (!isUninitialized(stored)) return stored;
+  const isAssigned = await leaders.isAssigned(key);
+  if (isAssigned === false) return stored;
+  if (isAssigned === null || !isWanted()) return stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  const startOffset = partition.reportedStartOffset;
+  // The client retries until the remote segments are listed. Storing -1 would apply `share.auto.offset.reset`.
+  if (startOffset < 0) return stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  // Groups use epochs from 1 on, so this replaces no state that the group has made meanwhile.
+  const made = await states.ask(key, { type: "initialize", stateEpoch: 0, startOffset }, isWanted);
+  if (made.errorCode !== ErrorCode.NONE) return made;
+  reader.warn("the state of a share group is lost; the group gets all records of the partition again", {
+    offset: startOffset,
+  });
+  return await read();
+}
+
+function leaderLogOf({ log }: Partition): LeaderLog {
+  return { endOffset: log.logEndOffset, epochs: log.epochs.entries.slice(-MAX_SENT_EPOCHS) };
 }

@@ -7,7 +7,7 @@
  * at the new leader. If a step fails, the locks are gone and the records are delivered again, as after a crash.
  */
 
-import type { HeldLock } from "../../coordinator/share/inherited_locks.ts";
+import type { HeldLock } from "../../coordinator/share/share_partition.ts";
 import { addTo } from "../../../common/core/collections/lists.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { NodeId, Uuid } from "../../../common/core/ids.ts";

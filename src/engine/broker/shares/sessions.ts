@@ -3,11 +3,10 @@
  * broker. The member's records are released when its session ends. A lost connection also ends the session.
  */
 
-import { FairSlots } from "../../../common/core/work/fair_slots.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
+import { FairSlots } from "../../../common/core/work/fair_slots.ts";
 import { configResourceKey, ConfigResourceType, type MetadataImage } from "../../../common/metadata/image.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import type { ConnectionInfo } from "../../server/handlers.ts";
 import type { Partition } from "../replica/partition.ts";
 import { LedShare, type ShareServices } from "./led_share.ts";
@@ -18,6 +17,7 @@ export const OPEN_EPOCH = 0;
 export const CLOSE_EPOCH = -1;
 
 export interface SessionPartition {
+  readonly key: string;
   readonly topicId: Uuid;
   readonly index: number;
   /**

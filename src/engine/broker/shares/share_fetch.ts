@@ -4,23 +4,27 @@
  * records, and leaves the other records out of a large batch if it can.
  */
 
+import type { AcquiredRange, Acquisition, Demand } from "../../coordinator/share/acquisition.ts";
 import type { BytesSource } from "../../../common/core/bytes/byte_writer.ts";
+import { Deadline } from "../../../common/core/collections/deadlines.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
+import { Later } from "../../../common/core/work/later.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
-import type { AcquiredRange, Acquisition, Demand } from "../../coordinator/share/acquisition.ts";
-import type { Platform, Timer } from "../../../common/platform/platform.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
+import type { Timeouts, Waiting } from "../../../common/core/work/timeouts.ts";
+import type { Platform } from "../../../common/platform/platform.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
-import type { Shares } from "./shares.ts";
 import { type LedShare, NO_ERROR, type ShareWaiter } from "./led_share.ts";
+import type { SessionPartition } from "./sessions.ts";
 import type { ShareBatch } from "./share_batch.ts";
+import type { Shares } from "./shares.ts";
 
 interface ShareFetchParts {
   readonly platform: Platform;
   readonly replicas: ReplicaManager;
   readonly shares: Shares;
+  readonly timeouts: Timeouts;
 }
 
 export interface FetchLimits extends Demand {
@@ -29,13 +33,19 @@ export interface FetchLimits extends Demand {
   readonly maxWaitMs: number;
 }
 
+/** The request that a fetch serves. */
+export interface FetchingRequest {
+  /** The partitions of its session that this broker leads. */
+  readonly sources: readonly Source[];
+  /** Whether its client may still read the topic as a member of the group. */
+  mayRead(topic: string): boolean;
+}
+
 /** The result for one partition. */
 export class Fetched implements BytesSource {
   error: RequestError;
   acquired: readonly AcquiredRange[] = [];
   byteLength = 0;
-  /** The number of unfinished records that retention or compaction has deleted since a worker was last told. */
-  deletedRecords = 0;
   readonly #batches: Uint8Array[] = [];
 
   constructor(error = NO_ERROR) {
@@ -56,6 +66,20 @@ export class Fetched implements BytesSource {
   }
 }
 
+/** The result for a partition that has no records to acquire. It is never changed. */
+export const NOTHING_FETCHED = new Fetched();
+
+/** A partition of the session that this broker leads. */
+export interface Source {
+  readonly partition: SessionPartition;
+  readonly share: LedShare;
+  /**
+   * Stays null if nothing can be acquired from the partition now, for example because it is still loading or has reached
+   * its limit of record locks.
+   */
+  fetched: Fetched | null;
+}
+
 /**
  * `FIRST_READ_BYTES` is the size of a read while the record size is still unknown. `MAX_READ_BYTES` is the maximum size
  * of any read.
@@ -63,100 +87,115 @@ export class Fetched implements BytesSource {
 const FIRST_READ_BYTES = 64 * 1024;
 const MAX_READ_BYTES = 1024 * 1024;
 
-export class ShareFetch implements ShareWaiter {
-  /**
-   * Resolves with the result for each partition. A partition is left out if nothing can be acquired from it now, for
-   * example because it is still loading or has reached its limit of record locks.
-   */
-  readonly result: Promise<ReadonlyMap<LedShare, Fetched>>;
+/** Completes when each source has its result. */
+export class ShareFetch extends Later<void> implements ShareWaiter, Waiting {
   readonly #broker: ShareFetchParts;
-  readonly #shares: readonly LedShare[];
+  readonly #request: FetchingRequest;
+  readonly #sources: readonly Source[];
   readonly #limits: FetchLimits;
-  readonly #outcome = Promise.withResolvers<ReadonlyMap<LedShare, Fetched>>();
-  readonly #fetched = new Map<LedShare, Fetched>();
-  #timer: Timer | undefined;
+  readonly #deadline = new Deadline<Waiting>(this);
   #records = 0;
   #bytes = 0;
+  /** The attempt that takes several iterations of the event loop; null if none is running. */
   #running: Promise<void> | null = null;
   #needsAnotherAttempt = false;
   #isOverdue: boolean;
   #isDone = false;
 
-  constructor(broker: ShareFetchParts, shares: readonly LedShare[], limits: FetchLimits) {
+  constructor(broker: ShareFetchParts, request: FetchingRequest, limits: FetchLimits) {
+    super();
     this.#broker = broker;
-    this.#shares = shares;
+    this.#request = request;
+    this.#sources = request.sources;
     this.#limits = limits;
-    this.result = this.#outcome.promise;
     this.#isOverdue = limits.maxWaitMs <= 0;
     void this.attempt();
     if (this.#isDone) return;
-    for (const share of shares) share.addWaiter(this);
-    if (this.#isOverdue) return;
-    this.#timer = broker.platform.timers.after(limits.maxWaitMs, () => {
-      this.#isOverdue = true;
-      void this.attempt();
-    });
+    for (const { share } of this.#sources) share.addWaiter(this);
+    if (!this.#isOverdue) broker.timeouts.start(this.#deadline, limits.maxWaitMs);
   }
 
-  attempt(): Promise<void> {
-    this.#needsAnotherAttempt = true;
-    return this.#running ??= this.#run().finally(() => {
-      this.#running = null;
-      if (this.#needsAnotherAttempt && !this.#isDone) void this.attempt();
-    });
+  attempt(): Promise<void> | null {
+    this.#needsAnotherAttempt = this.#running !== null;
+    if (this.#running !== null || this.#isDone) return this.#running;
+    const isLast = this.#isOverdue;
+    try {
+      const round = runSteps(this.#round(), { loop: this.#broker.platform, what: "ShareFetch" });
+      if (round instanceof Promise) this.#running = this.#awaitRound(round, isLast);
+      else this.#onRound(isLast);
+    } catch (error) {
+      if (this.#leave()) this.fail(error);
+    }
+    return this.#running;
+  }
+
+  onTimeout(): void {
+    this.#isOverdue = true;
+    void this.attempt();
+  }
+
+  onClientEnded(): void {
+    this.finish();
   }
 
   /** Ends the fetch with the records acquired so far. */
   finish(): void {
-    this.#isDone = true;
-    this.#timer?.cancel();
-    for (const share of this.#shares) share.removeWaiter(this);
-    this.#outcome.resolve(this.#fetched);
+    if (this.#leave()) this.complete();
   }
 
-  async #run(): Promise<void> {
-    this.#needsAnotherAttempt = false;
-    if (this.#isDone) return;
+  /** Stops waiting. Returns false if the fetch has ended before. */
+  #leave(): boolean {
+    if (this.#isDone) return false;
+    this.#isDone = true;
+    this.#broker.timeouts.cancel(this.#deadline);
+    for (const { share } of this.#sources) share.removeWaiter(this);
+    return true;
+  }
+
+  async #awaitRound(round: Promise<void>, isLast: boolean): Promise<void> {
     try {
-      const isLast = this.#isOverdue;
-      const round = runSteps(this.#round(), { loop: this.#broker.platform, what: "ShareFetch" });
-      if (round instanceof Promise) await round;
-      const hasError = [...this.#fetched.values()].some(({ error }) => error !== NO_ERROR);
-      if (isLast || hasError || this.#records > 0) this.finish();
+      await round;
+      this.#onRound(isLast);
     } catch (error) {
-      this.#outcome.reject(error);
-      this.finish();
+      if (this.#leave()) this.fail(error);
     }
+    this.#running = null;
+    if (this.#needsAnotherAttempt) void this.attempt();
+  }
+
+  #onRound(isLast: boolean): void {
+    if (isLast || this.#records > 0 || this.#sources.some(hasFailed)) this.finish();
   }
 
   *#round(): Steps<void> {
-    const isEnough = this.#isOverdue || this.#limits.minBytes <= 1 || (yield* this.#hasMinBytes());
-    for (const share of this.#shares) {
+    const { member, batchSize, isStrict, minBytes, maxBytes } = this.#limits;
+    const isEnough = this.#isOverdue || minBytes <= 1 || (yield* this.#hasMinBytes());
+    for (const source of this.#sources) {
       if (this.#isDone) return;
+      const { share } = source;
       const state = share.refreshForFetch();
       const error = share.closeIfDeposed();
-      if (error !== null) this.#resultOf(share).error = error;
-      if (!isEnough || state === null || !share.mayAcquire || state.nextOffset === null) continue;
-      const fetched = this.#resultOf(share);
+      if (error !== null) source.fetched = new Fetched(error);
+      if (!isEnough || state === null || !share.mayAcquire) continue;
+      const { nextOffset } = state;
+      if (nextOffset === null) continue;
+      source.fetched = NOTHING_FETCHED;
       const maxRecords = this.#limits.maxRecords - this.#records;
-      if (maxRecords <= 0 || this.#bytes >= this.#limits.maxBytes) continue;
-      const acquisition = state.acquire({ ...this.#limits, maxRecords });
+      if (nextOffset >= share.readableEnd || maxRecords <= 0 || this.#bytes >= maxBytes) continue;
+      // A permission can be revoked during the wait. The client's next request then gets the refusal.
+      if (!this.#request.mayRead(share.partition.topic)) return this.finish();
+      const acquisition = state.acquire({ member, maxRecords, batchSize, isStrict });
+      const fetched = source.fetched = new Fetched();
       fetched.acquired = acquisition.ranges;
       while (yield* this.#readMore(share, acquisition, fetched)) yield;
       yield;
     }
   }
 
-  #resultOf(share: LedShare): Fetched {
-    const fetched = new Fetched();
-    this.#fetched.set(share, fetched);
-    return fetched;
-  }
-
   /** Returns whether at least `minBytes` can be read, counting from the next offset of each partition. */
   *#hasMinBytes(): Steps<boolean> {
     let missing = this.#limits.minBytes;
-    for (const share of this.#shares) {
+    for (const { share } of this.#sources) {
       const offset = share.refreshForFetch()?.nextOffset ?? Infinity;
       const end = share.readableEnd;
       if (offset >= end) continue;
@@ -244,6 +283,10 @@ export class ShareFetch implements ShareWaiter {
     }
     return this.#bytes < maxBytes;
   }
+}
+
+function hasFailed({ fetched }: Source): boolean {
+  return fetched !== null && fetched.error !== NO_ERROR;
 }
 
 interface Offer {

@@ -3,25 +3,28 @@
  * acknowledgements, waits until they are stored, and builds responses. The error messages are the same as Kafka's.
  */
 
-import type { Uuid } from "../../../common/core/ids.ts";
 import {
   type AcknowledgementBatch,
   isWellFormed,
   rangesOf,
 } from "../../coordinator/share/acknowledgements.ts";
+import type { Uuid } from "../../../common/core/ids.ts";
 import type { TopicImage } from "../../../common/metadata/image.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import type { ShareAcknowledgeRequest } from "../../../common/protocol/messages/79_share_acknowledge.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
-import { GroupPermission, type Permission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import type { RequestContext } from "../../server/handlers.ts";
+import {
+  GroupPermission,
+  type Permission,
+  TopicPermission,
+} from "../../../common/security/acl/permissions.ts";
 import type { Access } from "../../server/access/access.ts";
-import type { ReplicaManager } from "../replica/replica_manager.ts";
-import type { Shares } from "./shares.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { AddressParts } from "../broker_address.ts";
-import { CurrentLeaders } from "../current_leaders.ts";
+import { type CurrentLeader, CurrentLeaders } from "../current_leaders.ts";
+import type { ReplicaManager } from "../replica/replica_manager.ts";
 import { type LedShare, LINGER_MS, NO_ERROR } from "./led_share.ts";
 import { type AcknowledgeResult, type Acknowledging, partitionKey, type ShareSession } from "./sessions.ts";
+import type { Shares } from "./shares.ts";
 
 interface ShareRequestParts extends AddressParts {
   readonly access: Access;
@@ -36,7 +39,7 @@ const POSTPONED_MS = 2 * LINGER_MS;
  * The default value of a response's `currentLeader` field. It is used when the client need not be redirected to another
  * leader.
  */
-const NO_LEADER = { leaderId: 0, leaderEpoch: 0 };
+export const NO_LEADER = { leaderId: 0, leaderEpoch: 0 };
 
 export function failure(errorCode: number, errorMessage: string | null = null): RequestError {
   return { errorCode, errorMessage };
@@ -208,28 +211,36 @@ function count({ shares: { counters } }: ShareRequestParts, batches: readonly Ac
   }
 }
 
+/** What the partitions in the responses to ShareFetch and ShareAcknowledge have in common. */
+export interface ResponseEntry extends RequestError {
+  readonly topicId: Uuid;
+  readonly partitionIndex: number;
+  /** {@link sessionResponse} sets it. */
+  currentLeader: CurrentLeader;
+}
+
 /**
  * Builds the response to a ShareFetch or a ShareAcknowledge. If another broker leads a partition, the partition's entry
  * names that leader.
  */
-export function sessionResponse<Result extends RequestedPartition & RequestError>(
+export function sessionResponse<Entry extends ResponseEntry>(
   broker: ShareRequestParts,
-  results: readonly Result[],
+  entries: readonly Entry[],
   { session, context }: InSession,
 ) {
   const leaders = new CurrentLeaders(broker, context);
-  const responses = Array.from(Map.groupBy(results, ({ topicId }) => topicId), ([topicId, ofTopic]) => ({
-    topicId,
-    partitions: ofTopic.map((result) => ({
-      partitionIndex: result.index,
-      currentLeader: leaders.of({ topic: "", topicId, index: result.index }, result.errorCode) ?? NO_LEADER,
-      ...result,
-    })),
-  }));
+  const topics = new Map<Uuid, { readonly topicId: Uuid; readonly partitions: Entry[] }>();
+  for (const entry of entries) {
+    const { topicId, partitionIndex: index, errorCode } = entry;
+    entry.currentLeader = leaders.of({ topic: "", topicId, index }, errorCode) ?? NO_LEADER;
+    const topic = topics.get(topicId);
+    if (topic === undefined) topics.set(topicId, { topicId, partitions: [entry] });
+    else topic.partitions.push(entry);
+  }
   return {
     errorCode: ErrorCode.NONE,
     acquisitionLockTimeoutMs: session.group.config.lockMs,
-    responses,
+    responses: [...topics.values()],
     nodeEndpoints: leaders.endpoints(),
   };
 }

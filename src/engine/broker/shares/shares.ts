@@ -13,14 +13,15 @@ import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import type { GroupCoordinator } from "../groups/group_coordinator.ts";
 import type { ShareServices } from "./led_share.ts";
 import type { Peers } from "../peers.ts";
-import { drainJobs } from "./drain.ts";
 import { LeaderCalls, type LocalHandlers } from "./leader_calls.ts";
 import { LockHandover } from "./lock_handover.ts";
-import { OpenBatches } from "./open_batches.ts";
 import { ShareSessions } from "./sessions.ts";
 import { shareVersion } from "./share_config.ts";
 import { StateClient } from "./state_client.ts";
 import { StateCoordinator } from "./state_coordinator.ts";
+import type { Logger } from "../../../common/core/logger.ts";
+import type { Platform } from "../../../common/platform/platform.ts";
+import type { ShareBatch } from "./share_batch.ts";
 
 interface SharesParts extends ShareServices {
   readonly nodeId: NodeId;
@@ -151,5 +152,76 @@ export class Shares {
   stop(): void {
     this.states.close();
     this.sessions.closeAll(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
+}
+
+// Delays a broker's shutdown until the running jobs end. A job is a record that a share consumer has acquired. Locks
+// are kept only in memory, and a partition without another in-sync replica has no next leader to take them over
+// (lock_handover.ts). Its jobs would run again after the restart.
+
+/** The rest of the shutdown must fit into the 10 s after which Docker kills a container. */
+const TIMEOUT_MS = 5_000;
+const POLL_MS = 10;
+
+/** Resolves when the draining share partitions have stored the outcomes of all running jobs, or the time is up. */
+async function drainJobs(
+  sessions: ShareSessions,
+  { platform: { clock, timers }, logger }: { readonly platform: Platform; readonly logger: Logger },
+): Promise<void> {
+  const busyShares = () =>
+    [...sessions.groups.values()]
+      .flatMap(({ shares }) => [...shares.values()])
+      .filter((share) => share.isDraining && share.closeIfDeposed() === null && share.isBusy);
+  if (busyShares().length === 0) return;
+  logger.info("waiting for running jobs before the shutdown", { timeoutMs: TIMEOUT_MS });
+  const endMs = clock.monotonicMs() + TIMEOUT_MS;
+  while (busyShares().length > 0 && clock.monotonicMs() < endMs) await timers.sleep(POLL_MS);
+  const groups = new Set(busyShares().map(({ key }) => key.groupId));
+  if (groups.size === 0) return;
+  logger.info("jobs that are still running will be delivered again", { groups: [...groups].join(",") });
+}
+
+const MAX_BYTES = 64 * 1024 * 1024;
+const MAX_BATCHES = 256;
+/** A batch with fewer records is cheap to read again. */
+const MIN_RECORDS = 16;
+
+/**
+ * An LRU cache of the large decoded ("open") batches that a broker's share partitions are reading. A share consumer
+ * takes a few records at a time, and each of its fetches would otherwise read and decode the whole batch again.
+ */
+class OpenBatches {
+  /** The reader of each batch. The batch that was used last comes last. */
+  readonly #readers = new Map<ShareBatch, object>();
+  #bytes = 0;
+
+  /** The batch of `reader` that has `offset`, if it is kept. */
+  find(reader: object, offset: number): ShareBatch | undefined {
+    for (const [batch, owner] of this.#readers) {
+      if (owner === reader && batch.firstOffset <= offset && offset <= batch.lastOffset) return batch;
+    }
+    return undefined;
+  }
+
+  keep(reader: object, batch: ShareBatch): void {
+    if (!batch.isOpen || batch.records().length < MIN_RECORDS) return;
+    this.#drop(batch);
+    this.#readers.set(batch, reader);
+    this.#bytes += batch.memoryBytes;
+    for (const oldest of this.#readers.keys()) {
+      if (this.#bytes <= MAX_BYTES && this.#readers.size <= MAX_BATCHES) break;
+      this.#drop(oldest);
+    }
+  }
+
+  /** Drops the batches of `reader` that end before `offset`. */
+  forget(reader: object, offset = Infinity): void {
+    for (const [batch, owner] of this.#readers) {
+      if (owner === reader && batch.lastOffset < offset) this.#drop(batch);
+    }
+  }
+
+  #drop(batch: ShareBatch): void {
+    if (this.#readers.delete(batch)) this.#bytes -= batch.memoryBytes;
   }
 }

@@ -4,8 +4,7 @@
  * API and group.
  */
 
-import { messageOf } from "../../../common/core/errors.ts";
-import type { NodeId } from "../../../common/core/ids.ts";
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import {
   nameOf,
   type ShareKey,
@@ -13,17 +12,18 @@ import {
   type StateOperation,
   type StateResponse,
 } from "../../coordinator/share/state_requests.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import type { NodeId } from "../../../common/core/ids.ts";
+import type { Platform } from "../../../common/platform/platform.ts";
 import { backoffMs } from "../../../common/platform/time/backoff.ts";
-import { within } from "../../../common/platform/time/within.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { initializeShareGroupState } from "../../../common/protocol/messages/83_initialize_share_group_state.ts";
 import { readShareGroupState } from "../../../common/protocol/messages/84_read_share_group_state.ts";
 import { writeShareGroupState } from "../../../common/protocol/messages/85_write_share_group_state.ts";
 import { deleteShareGroupState } from "../../../common/protocol/messages/86_delete_share_group_state.ts";
 import { readShareGroupStateSummary } from "../../../common/protocol/messages/87_read_share_group_state_summary.ts";
-import type { Platform } from "../../../common/platform/platform.ts";
-import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import { Outbox } from "../outbox.ts";
 import type { Peers } from "../peers.ts";
 import type { StateCoordinator } from "./state_coordinator.ts";
 
@@ -69,14 +69,18 @@ export class StateClient {
   readonly #broker: StateClientParts;
   readonly #local: StateCoordinator;
   readonly #peers: Peers;
-  /** The calls to send at the end of this event loop iteration, grouped by broker, API and group. */
-  readonly #outgoing = new Map<string, Call[]>();
+  readonly #outbox: Outbox<Call>;
   #isClosed = false;
 
   constructor(broker: StateClientParts, local: StateCoordinator, peers: Peers) {
     this.#broker = broker;
     this.#local = local;
     this.#peers = peers;
+    this.#outbox = new Outbox(broker.platform.timers, {
+      split: (_, calls) =>
+        Map.groupBy(calls, ({ key, operation }) => `${operation.type} ${key.groupId}`).values(),
+      send: (leader, calls) => this.#send(leader, calls),
+    });
   }
 
   /**
@@ -85,9 +89,14 @@ export class StateClient {
    */
   async ask(key: ShareKey, operation: StateOperation, isWanted = () => true): Promise<StateResponse> {
     const { platform: { clock, timers, random }, metadata } = this.#broker;
+    const { shards } = this.#local;
+    const name = nameOf(key);
     const endMs = clock.monotonicMs() + RETRY_TIMEOUT_MS;
     for (let attempt = 1;; attempt++) {
-      const response = await this.#askOnce(key, operation);
+      const leader = shards.leaderFor(name) ?? await shards.locate(name);
+      const response = typeof leader === "number"
+        ? await this.#askOnce(leader, key, operation)
+        : stateError(leader.errorCode);
       // UNKNOWN_TOPIC_OR_PARTITION is retried if this broker knows the partition, because the coordinator's metadata
       // may lag behind.
       const isBehind = response.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION &&
@@ -123,37 +132,26 @@ export class StateClient {
     this.#isClosed = true;
   }
 
-  async #askOnce(key: ShareKey, operation: StateOperation): Promise<StateResponse> {
-    const { nodeId, config, platform: { timers } } = this.#broker;
-    const { shards } = this.#local;
-    const name = nameOf(key);
-    const leader = shards.leaderFor(name) ?? await shards.locate(name);
-    if (typeof leader !== "number") return stateError(leader.errorCode);
-    if (leader === nodeId) return await this.#local.ask(key, operation);
-    const { promise, resolve } = Promise.withResolvers<StateResponse>();
-    const route = `${leader} ${operation.type} ${key.groupId}`;
-    let calls = this.#outgoing.get(route);
-    if (calls === undefined) {
-      this.#outgoing.set(route, calls = []);
-      void timers.yield().then(() => this.#send(leader, route));
-    }
-    calls.push({ key, operation, resolve });
-    const timeoutMs = config.get("share.coordinator.write.timeout.ms") + NETWORK_MS;
-    return await within(timers, timeoutMs, promise) ?? stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  #askOnce(leader: NodeId, key: ShareKey, operation: StateOperation): PromiseLike<StateResponse> {
+    if (leader === this.#broker.nodeId) return this.#local.ask(key, operation);
+    return new Promise((resolve) => this.#outbox.add(leader, { key, operation, resolve }));
   }
 
-  /**
-   * Sends the batched calls for one route in a single request. Each call gets its own topic entry, so results can be
-   * matched by position.
-   */
-  async #send(leader: NodeId, route: string): Promise<void> {
-    const calls = this.#outgoing.get(route)!;
-    this.#outgoing.delete(route);
+  /** Each call gets its own topic entry in the request, so results can be matched by position. */
+  async #send(leader: NodeId, calls: readonly Call[]): Promise<void> {
+    const { config, platform: { timers } } = this.#broker;
     const { key: { groupId }, operation: { type } } = calls[0]!;
     const topics = calls.map(({ key: { topicId, partition }, operation }) => ({
       topicId,
       partitions: [{ partition, leaderEpoch: 0, ...operation }],
     }));
+    const failAll = (message?: string) => {
+      for (const { resolve } of calls) resolve(stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message));
+    };
+    const timeout = timers.after(
+      config.get("share.coordinator.write.timeout.ms") + NETWORK_MS,
+      () => failAll(),
+    );
     try {
       // The cast is safe, because each operation has exactly the fields that its API needs.
       const { results } = await this.#peers.send(leader, stateApis[type], { groupId, topics } as never);
@@ -162,9 +160,8 @@ export class StateClient {
         resolve({ ...missing, ...results[index]?.partitions[0] });
       }
     } catch (error) {
-      for (const { resolve } of calls) {
-        resolve(stateError(ErrorCode.COORDINATOR_NOT_AVAILABLE, messageOf(error)));
-      }
+      failAll(messageOf(error));
     }
+    timeout.cancel();
   }
 }

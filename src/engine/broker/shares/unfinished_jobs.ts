@@ -9,7 +9,11 @@ import { holdsUnfinishedJobs } from "../../../common/core/dead_letters.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { isInternalTopic, SHARE_STATE_TOPIC } from "../../../common/core/topic_names.ts";
 import { parsePartitionDirectoryName } from "../../log/files/file_names.ts";
-import { ConfigResourceType, type MetadataImage, parseConfigResourceKey } from "../../../common/metadata/image.ts";
+import {
+  ConfigResourceType,
+  type MetadataImage,
+  parseConfigResourceKey,
+} from "../../../common/metadata/image.ts";
 import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
 import { groupValue } from "../groups/group_config.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";

@@ -11,7 +11,7 @@ import { DecodeError } from "../../../common/core/errors.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
-import type { ClientSample } from "../../../common/metrics/samples.ts";
+import type { ClientSample, ClientSeries } from "../../../common/metrics/samples.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { GetTelemetrySubscriptionsResponse } from "../../../common/protocol/messages/71_get_telemetry_subscriptions.ts";
@@ -25,9 +25,14 @@ import {
 } from "../../../common/records/compression/codec.ts";
 import type { ConnectionInfo, RequestContext } from "../../server/handlers.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
-import { readDataPoints } from "./otlp.ts";
-import { countersOf, nextReport, NO_REPORT, type Report } from "./series.ts";
-import { type Subscription, SubscriptionMatcher, type Traits, type Wanted } from "./subscriptions.ts";
+import { type DataPoint, readDataPoints } from "./otlp.ts";
+import { parseClientMatch } from "../../../common/config/changes/client_match.ts";
+import { clientMetricsTable } from "../../../common/config/table.ts";
+import { parseList } from "../../../common/config/values.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { STANDARD_PREFIX } from "../../../common/core/client_metric_names.ts";
+import { crc32c } from "../../../common/records/checksums/crc32c.ts";
+import { type Matcher, matcherOf } from "../../../common/core/text/patterns.ts";
 
 export interface ReceiverParts extends Pick<Platform, "clock" | "random"> {
   readonly config: BrokerConfig;
@@ -218,4 +223,141 @@ function traitsOf(id: Uuid, { clientId, connection: { activity, remote } }: Requ
     client_source_address: remote.host,
     client_source_port: String(remote.port),
   };
+}
+
+// Turns the data points of a client's pushes into a bounded number of series.
+
+/** Keeps one client from using up the broker's limit on series. */
+const MAX_SERIES_OF_CLIENT = 1_000;
+/** A series with a longer name or longer attributes is left out, because cut ones could collide. */
+const MAX_NAME_LENGTH = 255;
+const MAX_ATTRIBUTES_LENGTH = 1_000;
+
+/** A client's series after a push. */
+interface Report {
+  /** By name and attributes. */
+  readonly series: ReadonlyMap<string, ClientSeries>;
+  /** The number of data points that were dropped for exceeding a limit on count or length. */
+  readonly leftOut: number;
+  /** The group of a consumer; empty for other clients. */
+  readonly groupId: string;
+}
+
+const NO_REPORT: Report = { series: new Map(), leftOut: 0, groupId: "" };
+
+/**
+ * A push replaces the series of the previous one, so those of a partition that the client has given up disappear. The
+ * deltas of a sum are added up. `room` is the number of series that the broker can still take from this client.
+ */
+function nextReport(
+  before: Report,
+  points: readonly DataPoint[],
+  { prefixes, room }: { readonly prefixes: readonly string[]; readonly room: number },
+): Report {
+  const series = new Map<string, ClientSeries>();
+  const limit = Math.min(room, MAX_SERIES_OF_CLIENT);
+  let leftOut = 0;
+  // If there is no room for all, the client's totals come before its values for each topic and partition.
+  for (const point of points.toSorted((one, other) => one.attributes.length - other.attributes.length)) {
+    const { name, isCounter, isDelta } = point;
+    // An average of no samples is NaN.
+    if (!Number.isFinite(point.value) || !prefixes.some((one) => one === "*" || name.startsWith(one))) {
+      continue;
+    }
+    if (series.size >= limit || name.length > MAX_NAME_LENGTH) {
+      leftOut++;
+      continue;
+    }
+    const attributes = point.attributes.map(([key, value]) => `${key}=${value}`).sort().join(",");
+    const key = `${name.length} ${name}${attributes}`;
+    const value = point.value + (isDelta ? (series.get(key) ?? before.series.get(key))?.value ?? 0 : 0);
+    if (attributes.length > MAX_ATTRIBUTES_LENGTH) leftOut++;
+    else if (Number.isFinite(value)) series.set(key, { name, attributes, value, isCounter });
+  }
+  const group = points.map(({ resource }) => resource.find(([key]) => key === "group_id")).find(Boolean);
+  return { series, leftOut, groupId: group?.[1].slice(0, MAX_NAME_LENGTH).toWellFormed() ?? before.groupId };
+}
+
+/** Returns a report without its gauges. */
+function countersOf(report: Report): Report {
+  return { ...report, series: new Map([...report.series].filter(([, { isCounter }]) => isCounter)) };
+}
+
+/** The configs of one subscription. */
+type Subscription = ReadonlyMap<string, string>;
+
+/** The properties of a client that the config `match` can name, such as `client_id`. */
+type Traits = Readonly<Record<string, string>> & { readonly client_instance_id: string };
+
+/** The union of the subscriptions that match a client. */
+interface Wanted {
+  /** It depends only on the other fields and the client, so every broker computes the same one. */
+  readonly subscriptionId: number;
+  /** Prefixes of names, or only "*". */
+  readonly metrics: readonly string[];
+  /** The prefixes that the client is asked for. They may cover more than `metrics`, which filters its pushes. */
+  readonly requested: readonly string[];
+  readonly intervalMs: number;
+}
+
+const DEFAULT_INTERVAL_MS = clientMetricsTable["interval.ms"].fallback;
+
+/** Finds out which metrics the subscriptions (KIP-714) want from one client. */
+class SubscriptionMatcher {
+  readonly #logger: Logger;
+  readonly #compiled = new WeakMap<Subscription, Promise<(readonly [trait: string, Matcher])[]>>();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  async wantedOf(traits: Traits, subscriptions: readonly Subscription[]): Promise<Wanted> {
+    const prefixes = new Set<string>();
+    const intervalsMs: number[] = [];
+    for (const subscription of subscriptions) {
+      if (!this.#compiled.has(subscription)) this.#compiled.set(subscription, this.#compile(subscription));
+      const patterns = await this.#compiled.get(subscription)!;
+      if (!patterns.every(([trait, matches]) => matches(traits[trait] ?? ""))) continue;
+      for (const prefix of parseList(subscription.get("metrics") ?? "")) prefixes.add(prefix);
+      intervalsMs.push(Number(subscription.get("interval.ms") ?? DEFAULT_INTERVAL_MS));
+    }
+    const metrics = prefixes.has("*") ? ["*"] : [...prefixes].sort();
+    const intervalMs = intervalsMs.length === 0 ? DEFAULT_INTERVAL_MS : Math.min(...intervalsMs);
+    const subscriptionId =
+      crc32c(encodeUtf8(JSON.stringify([traits.client_instance_id, metrics, intervalMs]))) | 0;
+    const requested = requestedFrom(traits["client_software_name"] ?? "", metrics);
+    return { subscriptionId, metrics, requested, intervalMs };
+  }
+
+  #compile(subscription: Subscription) {
+    return Promise.all(
+      parseList(subscription.get("match") ?? "").map(async (entry) => {
+        const { trait, pattern } = parseClientMatch(entry) ?? { trait: "", pattern: entry };
+        const matcher = await matcherOf(pattern);
+        if (typeof matcher === "function") return [trait, matcher] as const;
+        this.#logger.warn(
+          "a subscription to client metrics matches no client: its pattern is not valid in RE2 syntax",
+          {
+            match: entry,
+            reason: matcher.problem,
+          },
+        );
+        return [trait, () => false] as const;
+      }),
+    );
+  }
+}
+
+/**
+ * librdkafka 2.5 to 2.8 understands only the last prefix of a list. If that prefix matches none of its metrics, it
+ * aborts the application or sends a malformed push. So its last prefix covers all its metrics, which are few.
+ *
+ * Its wrappers choose their own software names, so only the Java client gets the exact standard prefixes. That client
+ * has thousands of metrics.
+ */
+function requestedFrom(software: string, prefixes: readonly string[]): readonly string[] {
+  if (prefixes.length === 0 || software === "apache-kafka-java") return prefixes;
+  if (/rdkafka|confluent-kafka/.test(software)) return [STANDARD_PREFIX];
+  const others = prefixes.filter((one) => !one.startsWith(STANDARD_PREFIX));
+  return others.length === prefixes.length ? prefixes : [...others, STANDARD_PREFIX];
 }

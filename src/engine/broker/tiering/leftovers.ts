@@ -1,9 +1,9 @@
 /**
  * Removes the objects of deleted topics from remote storage.
  *
- * Normally a partition's leader removes the objects immediately, and retries if remote storage fails. Objects are left
- * over if the leader stops first. So the live broker with the lowest id also searches for leftovers:
- * - It removes a topic's folder if two consecutive searches find no such topic in the metadata.
+ * Normally a partition's leader removes the objects as soon as it no longer keeps the topic, and retries if remote
+ * storage fails. Objects are left over if the leader stops first. So the live broker with the lowest id also searches for leftovers:
+ * - It removes a topic's folder if searches find no such topic in the metadata, for as long as topics are kept.
  * - It skips locations that another cluster also uses.
  */
 
@@ -13,13 +13,24 @@ import { aliveBrokerIds } from "../../../common/metadata/image.ts";
 import type { Timer } from "../../../common/platform/platform.ts";
 import { every } from "../../../common/platform/time/repeater.ts";
 import { clustersIn } from "../../tier/store/marked_store.ts";
-import { partitionPrefix, topicIdOfFolder } from "../../tier/catalogue/object_keys.ts";
+import {
+  LOG,
+  partitionPrefix,
+  segmentKey,
+  topicFolder,
+  topicIdOfFolder,
+} from "../../tier/catalogue/object_keys.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import { type StoreWarning, storeWarning } from "../../tier/store/store_warnings.ts";
 import type { StoreScheduler } from "../../tier/store_scheduler.ts";
 import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
+import { storeUseOf } from "../../../common/metadata/store_use.ts";
+import { gapsIn } from "../../tier/catalogue/segments_in_force.ts";
+import { History } from "../../tier/history/history.ts";
+import { readStoredTopic } from "../../tier/stored_partition.ts";
+import type { StoredTopics } from "../replica/kept_topics.ts";
 
 /**
  * The delay before the first search for objects of deleted topics. A short delay is safe, because an object is removed
@@ -40,9 +51,9 @@ export class Leftovers {
   #gone: Partition[] = [];
   /**
    * The folders in remote storage whose topic did not exist in the metadata during the previous search for leftover
-   * objects.
+   * objects, each with the time at which it was first found, on the monotonic clock.
    */
-  #unknownFolders: ReadonlySet<string> = new Set();
+  #unknownFolders: ReadonlyMap<string, number> = new Map();
   /** The key prefixes that wait for the permission to remove objects or for a retry, each with the reason to log. */
   readonly #waiting = new Map<string, string>();
   readonly #scheduler: StoreScheduler;
@@ -55,6 +66,10 @@ export class Leftovers {
   constructor(parts: TieringParts, scheduler: StoreScheduler) {
     this.#scheduler = scheduler;
     this.#parts = parts;
+    parts.keptTopics.stored = storedTopics(parts, (prefix) => {
+      this.#waiting.set(prefix, "its topic was deleted");
+      this.#removeWaitingAfter(0);
+    });
     this.#searchWarning = storeWarning(parts, "failed to check remote storage for data of deleted topics");
     this.#removalWarning = storeWarning(
       parts,
@@ -73,7 +88,10 @@ export class Leftovers {
     const gone = this.#gone;
     this.#gone = [];
     for (const partition of gone) {
-      if (topics.get(partition.topicId)?.after === null) {
+      if (
+        topics.get(partition.topicId)?.after === null &&
+        this.#parts.keptTopics.noteOf(partition.topicId) === undefined
+      ) {
         this.#waiting.set(partitionPrefix(partition), "its topic was deleted");
       }
     }
@@ -112,15 +130,18 @@ export class Leftovers {
   }
 
   async #search(): Promise<void> {
-    const { store, permissions, metadata } = this.#parts;
+    const { store, permissions, metadata, keptTopics, platform: { clock } } = this.#parts;
     try {
       if (!this.#isSearcher || !await this.#isOnlyCluster()) return;
       const isKnown = (id: Uuid | null) => id === null || metadata.topicById(id) !== undefined;
       const unknown = (await store.folders()).filter((name) => !isKnown(topicIdOfFolder(name)));
       const before = this.#unknownFolders;
-      this.#unknownFolders = new Set(unknown);
+      const nowMs = clock.monotonicMs();
+      this.#unknownFolders = new Map(unknown.map((name) => [name, before.get(name) ?? nowMs]));
       for (const name of unknown) {
-        if (!before.has(name) || !permissions.mayRemove(`${name}/`)) continue;
+        if (
+          nowMs - (before.get(name) ?? Infinity) < keptTopics.keepMs || !permissions.mayRemove(`${name}/`)
+        ) continue;
         this.#waiting.set(`${name}/`, "the cluster has no topic with this id");
       }
       await this.#removeWaiting();
@@ -164,4 +185,36 @@ export class Leftovers {
       return error;
     }
   }
+}
+
+/** Reads and releases the objects of the deleted topics that a broker keeps. */
+function storedTopics(
+  { store, metadata, nodeId }: TieringParts,
+  remove: (prefix: string) => void,
+): StoredTopics {
+  return {
+    async segmentsOf({ name, topicId }, { partition, startOffset, localStartOffset }) {
+      const folder = topicFolder({ topic: name, topicId: topicId as Uuid });
+      const history = new History(storeUseOf(metadata.image).terms);
+      const stored = (await readStoredTopic(store, folder, history)).find(({ index }) => index === partition);
+      const from = Math.max(startOffset, stored?.deletedTo ?? 0);
+      const inForce = (stored?.inForce ?? []).filter((one) => one.to > from && one.from < localStartOffset);
+      const [gap] = gapsIn(inForce, { from, to: localStartOffset });
+      if (gap !== undefined) {
+        throw new StoreError(`tiered storage lacks the offsets ${gap.from} to ${gap.to - 1}`);
+      }
+      return inForce.map(({ segment: { baseOffset, id, sizeBytes }, to }) => ({
+        sizeBytes,
+        to: Math.min(to, localStartOffset),
+        read: (position, byteLength) =>
+          store.get(segmentKey(stored!, baseOffset, id) + LOG, { position, byteLength }),
+      }));
+    },
+    release({ name: topic, topicId, configs, partitions }) {
+      if (configs["remote.storage.enable"]?.trim().toLowerCase() !== "true") return;
+      for (const [index, { leader }] of partitions.entries()) {
+        if (leader === nodeId) remove(partitionPrefix({ topic, topicId: topicId as Uuid, index }));
+      }
+    },
+  };
 }

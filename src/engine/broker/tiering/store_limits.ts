@@ -2,11 +2,11 @@
 
 import { join } from "../../log/files/paths.ts";
 import type { ReadBuffers } from "../../log/read/read_buffers.ts";
-import { CachedStore } from "../../tier/store/cached_store.ts";
+import { CachedStore, ReadCache } from "../../tier/store/cached_store.ts";
 import type { ObjectStore } from "../../tier/store/object_store.ts";
-import { ReadCache } from "../../tier/store/read_cache.ts";
-import { StoreQuota } from "./store_quota.ts";
 import type { TieringParts } from "./tiering.ts";
+import type { Clock, Timers } from "../../../common/platform/platform.ts";
+import { type QuotaWindows, SampledRate } from "../../../common/security/quota/sampled_rate.ts";
 
 const BATCHES_FILE = ".sluice_remote_reads";
 const INDEXES_FILE = ".sluice_remote_indexes";
@@ -68,4 +68,46 @@ function cacheIn(
       logger.warn("the disk cache of remote storage is disabled", { path, reason });
     },
   });
+}
+
+/** The longest single sleep. The rate limit is checked again after each sleep, so a new limit takes effect soon. */
+const LONGEST_WAIT_MS = 1_000;
+
+/**
+ * Limits the bytes per second that are written to or read from remote storage (KIP-956). As in Kafka, a running
+ * transfer finishes, and the next transfer waits until the rate is below the limit again.
+ */
+export class StoreQuota {
+  readonly #platform: { readonly clock: Clock; readonly timers: Timers };
+  readonly #limit: () => number;
+  readonly #rate: SampledRate;
+
+  constructor(
+    platform: { readonly clock: Clock; readonly timers: Timers },
+    windows: QuotaWindows,
+    limit: () => number,
+  ) {
+    this.#platform = platform;
+    this.#limit = limit;
+    this.#rate = new SampledRate(windows, 1);
+  }
+
+  /** How long the next transfer has to wait, in milliseconds. */
+  get waitMs(): number {
+    return this.#rate.waitMs(this.#limit(), this.#platform.clock.monotonicMs());
+  }
+
+  record(bytes: number): void {
+    this.#rate.record(bytes, this.#platform.clock.monotonicMs());
+  }
+
+  /**
+   * Waits until the rate is within the limit, then counts `bytes` in advance. Their size delays only later transfers.
+   */
+  async take(bytes: number): Promise<void> {
+    for (let { waitMs } = this; waitMs > 0; { waitMs } = this) {
+      await this.#platform.timers.sleep(Math.min(waitMs, LONGEST_WAIT_MS));
+    }
+    this.record(bytes);
+  }
 }

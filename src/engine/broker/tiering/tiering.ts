@@ -25,6 +25,7 @@ import { TIER_TIMES, type TierTimes } from "../../tier/tier_times.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
+import type { KeptTopics } from "../replica/kept_topics.ts";
 import { StoreFollower } from "./follow_store.ts";
 import { Leftovers } from "./leftovers.ts";
 import { ChangesWriter } from "./store_changes.ts";
@@ -41,6 +42,7 @@ export interface TieringServices {
   readonly platform: Platform;
   readonly replicas: ReplicaManager;
   readonly metadata: MetadataCache;
+  readonly keptTopics: Pick<KeptTopics, "stored" | "keepMs" | "noteOf">;
   /** Returns true if this broker has not missed heartbeats, so that it certainly still leads its partitions. */
   readonly hasLease: () => boolean;
   /** Sends a heartbeat at once. */

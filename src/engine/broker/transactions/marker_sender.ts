@@ -4,11 +4,11 @@
  * are batched into one request per iteration of the event loop.
  */
 
-import { addTo } from "../../../common/core/collections/lists.ts";
-import { messageOf } from "../../../common/core/errors.ts";
-import { NO_NODE, type NodeId } from "../../../common/core/ids.ts";
 import type { TopicPartition } from "../../coordinator/transaction/partition_set.ts";
 import type { Markers } from "../../coordinator/transaction/types.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { NO_NODE, type NodeId } from "../../../common/core/ids.ts";
+import type { Logger } from "../../../common/core/logger.ts";
 import type { Random, Timers } from "../../../common/platform/platform.ts";
 import { retryWaitMs } from "../../../common/platform/time/backoff.ts";
 import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
@@ -18,7 +18,7 @@ import {
   type WriteTxnMarkersResponse,
 } from "../../../common/protocol/messages/27_write_txn_markers.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
-import type { Logger } from "../../../common/core/logger.ts";
+import { Outbox } from "../outbox.ts";
 import type { Peers } from "../peers.ts";
 
 export interface MarkerSenderParts {
@@ -56,11 +56,16 @@ const FENCED_BACKOFF_MS = 30_000;
 
 export class MarkerSender {
   readonly #parts: MarkerSenderParts;
-  /** The markers to send at the end of this iteration of the event loop, by destination broker. */
-  #outgoing = new Map<NodeId, MarkerDelivery[]>();
+  readonly #outbox: Outbox<MarkerDelivery>;
 
   constructor(parts: MarkerSenderParts) {
     this.#parts = parts;
+    this.#outbox = new Outbox(parts.timers, {
+      // If this broker is the leader, each transaction gets a separate request. In a shared request, each transaction
+      // would wait until the markers of all others are replicated.
+      split: (leader, shares) => leader === parts.nodeId ? shares.map((share) => [share]) : [shares],
+      send: (leader, shares) => this.#deliver(leader, shares),
+    });
   }
 
   send(job: MarkerJob): void {
@@ -78,23 +83,7 @@ export class MarkerSender {
       // No marker is needed if the topic was deleted, because the transaction's records were deleted with it.
       if (leader === undefined) job.onWritten(ofLeader);
       else if (leader === NO_NODE) this.#retry(share);
-      else this.#enqueue(leader, share);
-    }
-  }
-
-  #enqueue(leader: NodeId, share: MarkerDelivery): void {
-    if (this.#outgoing.size === 0) void this.#parts.timers.yield().then(() => this.#flush());
-    addTo(this.#outgoing, leader, share);
-  }
-
-  #flush(): void {
-    const outgoing = this.#outgoing;
-    this.#outgoing = new Map();
-    for (const [leader, shares] of outgoing) {
-      // If this broker is the leader, sends a separate request for each transaction. In a shared request, each
-      // transaction would wait until the markers of all others are replicated.
-      const requests = leader === this.#parts.nodeId ? shares.map((share) => [share]) : [shares];
-      for (const request of requests) void this.#deliver(leader, request);
+      else this.#outbox.add(leader, share);
     }
   }
 

@@ -9,18 +9,17 @@
  */
 
 import type { Steps } from "../../../common/core/work/steps.ts";
-import { BatchCursor } from "../../../common/records/batch.ts";
+import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { ProduceRequest } from "../../../common/protocol/messages/00_produce.ts";
-import type { VerificationGuard } from "../../log/producers/producer_state.ts";
+import { BatchCursor } from "../../../common/records/batch.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import type { RequestContext } from "../../server/handlers.ts";
 import type { Access } from "../../server/access/access.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
-import type { Admissions } from "../produce/produced_batches.ts";
+import type { Admissions } from "../produce/admission.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { TransactionCoordinator } from "./transaction_coordinator.ts";
-import { admission } from "./admission.ts";
 
 interface GateParts {
   readonly access: Access;
@@ -150,5 +149,35 @@ function toProducer(errorCode: number, apiVersion: number): number {
       return ErrorCode.NOT_ENOUGH_REPLICAS;
     default:
       return errorCode;
+  }
+}
+
+// Asks a transaction's coordinator whether the producer may write to a partition. Asks again if a transaction marker is
+// appended to the partition in the meantime.
+
+/** The maximum number of coordinator requests for one batch. */
+const MAX_ATTEMPTS = 5;
+
+/**
+ * Verifies a write with the transaction coordinator, by calling `ask`. Resolves with the coordinator's error code, or
+ * on success with the verification guard. The guard is a token that the log requires for the append.
+ *
+ * The partition gets a new guard with each transaction marker. If that happens while `ask` runs, the response may refer
+ * to the previous transaction, so `ask` is called again.
+ *
+ * `start` returns the partition's current guard, or null if the transaction is already open in the partition.
+ */
+export async function admission(
+  first: VerificationGuard,
+  start: () => VerificationGuard | null,
+  ask: () => Promise<number>,
+): Promise<VerificationGuard | number> {
+  let guard = first;
+  for (let attempt = 1;; attempt++) {
+    const errorCode = await ask();
+    if (errorCode !== ErrorCode.NONE) return errorCode;
+    const now = start();
+    if (now === null || now === guard || attempt === MAX_ATTEMPTS) return guard;
+    guard = now;
   }
 }

@@ -7,9 +7,12 @@
  * event loop iteration.
  */
 
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import type { Long } from "../../../common/core/bytes/long.ts";
+import { getOrCreate } from "../../../common/core/collections/maps.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
+import type { Logger } from "../../../common/core/logger.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
@@ -17,8 +20,7 @@ import {
   type AddPartitionsToTxnRequest,
   type AddPartitionsToTxnResponse,
 } from "../../../common/protocol/messages/24_add_partitions_to_txn.ts";
-import type { BrokerConfig } from "../../../common/config/broker_config.ts";
-import type { Logger } from "../../../common/core/logger.ts";
+import { Outbox } from "../outbox.ts";
 import type { Peers } from "../peers.ts";
 
 /** A request to verify that a transaction may write to one partition. */
@@ -45,20 +47,24 @@ export interface VerifierParts extends Pick<Platform, "clock" | "timers"> {
 
 type Transaction = NonNullable<AddPartitionsToTxnRequest["transactions"]>[number];
 
-/** Verification requests batched for one transaction. */
-interface Bundle {
+interface Verification {
   readonly question: Question;
-  readonly partitions: Map<string, Set<number>>;
-  readonly callbacks: ((errorOf: (topic: string, partition: number) => number) => void)[];
+  readonly giveUpMs: number;
+  readonly resolve: (errorCode: number) => void;
 }
 
 export class Verifier {
   readonly #parts: VerifierParts;
-  /** The verifications to send at the end of this iteration of the event loop, by coordinator. */
-  #outgoing = new Map<NodeId, Map<string, Bundle>>();
+  readonly #outbox: Outbox<Verification>;
 
   constructor(parts: VerifierParts) {
     this.#parts = parts;
+    this.#outbox = new Outbox(parts.timers, {
+      // The local coordinator gets one request per transaction, so that no transaction waits for another.
+      split: (coordinator, calls) =>
+        coordinator === parts.nodeId ? byTransaction(calls) : sharedRequests(calls),
+      send: (coordinator, calls) => this.#send(coordinator, calls),
+    });
   }
 
   /**
@@ -66,58 +72,25 @@ export class Verifier {
    * transaction is still ending, a request that adds the partition is retried for at most
    * `add.partitions.to.txn.retry.backoff.max.ms`.
    */
-  async verify(question: Question): Promise<number> {
-    const { config, clock, timers } = this.#parts;
-    if (!question.adds && !config.get("transaction.partition.verification.enable")) return ErrorCode.NONE;
+  verify(question: Question): Promise<number> {
+    const { config, clock } = this.#parts;
+    if (!question.adds && !config.get("transaction.partition.verification.enable")) {
+      return Promise.resolve(ErrorCode.NONE);
+    }
     const giveUpMs = clock.monotonicMs() + config.get("add.partitions.to.txn.retry.backoff.max.ms");
-    for (;;) {
-      const errorCode = await this.#ask(question);
-      const isBusy = errorCode === ErrorCode.CONCURRENT_TRANSACTIONS && question.adds;
-      if (!isBusy || clock.monotonicMs() >= giveUpMs) return errorCode;
-      await timers.sleep(config.get("add.partitions.to.txn.retry.backoff.ms"));
-    }
+    return new Promise((resolve) => this.#route({ question, giveUpMs, resolve }));
   }
 
-  #ask(question: Question): Promise<number> {
-    const { transactionalId, producerId, producerEpoch, topic, partition, adds } = question;
-    const coordinator = this.#parts.leaderFor(transactionalId);
-    if (coordinator === null) return Promise.resolve(ErrorCode.COORDINATOR_NOT_AVAILABLE);
-    if (this.#outgoing.size === 0) void this.#parts.timers.yield().then(() => this.#flush());
-    let bundles = this.#outgoing.get(coordinator);
-    if (bundles === undefined) this.#outgoing.set(coordinator, bundles = new Map());
-    const key = `${producerId} ${producerEpoch} ${adds} ${transactionalId}`;
-    let bundle = bundles.get(key);
-    if (bundle === undefined) bundles.set(key, bundle = { question, partitions: new Map(), callbacks: [] });
-    const { partitions, callbacks } = bundle;
-    const ofTopic = partitions.get(topic);
-    if (ofTopic === undefined) partitions.set(topic, new Set([partition]));
-    else ofTopic.add(partition);
-    return new Promise((resolve) => callbacks.push((errorOf) => resolve(errorOf(topic, partition))));
+  #route(call: Verification): void {
+    const coordinator = this.#parts.leaderFor(call.question.transactionalId);
+    if (coordinator === null) call.resolve(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    else this.#outbox.add(coordinator, call);
   }
 
-  #flush(): void {
-    const outgoing = this.#outgoing;
-    this.#outgoing = new Map();
-    for (const [coordinator, bundles] of outgoing) {
-      // A request may contain each transactional id only once, because the response identifies transactions by id
-      // alone.
-      const requests: Map<string, Bundle>[] = [];
-      for (const bundle of bundles.values()) {
-        const { transactionalId } = bundle.question;
-        // The local coordinator gets one request per transaction, so that no transaction waits for another.
-        const request = coordinator === this.#parts.nodeId
-          ? undefined
-          : requests.find((one) => !one.has(transactionalId));
-        if (request === undefined) requests.push(new Map([[transactionalId, bundle]]));
-        else request.set(transactionalId, bundle);
-      }
-      for (const request of requests) void this.#send(coordinator, request);
-    }
-  }
-
-  async #send(coordinator: NodeId, bundles: ReadonlyMap<string, Bundle>): Promise<void> {
+  async #send(coordinator: NodeId, calls: readonly Verification[]): Promise<void> {
     const { nodeId, peers, askLocally, logger } = this.#parts;
-    const transactions = [...bundles.values()].map(toTransaction);
+    const byId = Map.groupBy(calls, ({ question }) => question.transactionalId);
+    const transactions = Array.from(byId.values(), toTransaction);
     let response: AddPartitionsToTxnResponse;
     try {
       response = coordinator === nodeId
@@ -131,7 +104,7 @@ export class Verifier {
       response = { errorCode: ErrorCode.NETWORK_EXCEPTION };
     }
     const results = new Map((response.resultsByTransaction ?? []).map((one) => [one.transactionalId, one]));
-    for (const [transactionalId, { callbacks }] of bundles) {
+    for (const [transactionalId, ofTransaction] of byId) {
       const errors = new Map<string, number>();
       for (const { name, resultsByPartition } of results.get(transactionalId)?.topicResults ?? []) {
         for (const { partitionIndex, partitionErrorCode } of resultsByPartition) {
@@ -139,15 +112,49 @@ export class Verifier {
         }
       }
       const otherwise = response.errorCode || ErrorCode.UNKNOWN_SERVER_ERROR;
-      for (const callback of callbacks) {
-        callback((topic, partition) => errors.get(`${topic}-${partition}`) ?? otherwise);
+      for (const call of ofTransaction) {
+        const { topic, partition } = call.question;
+        this.#onResult(call, errors.get(`${topic}-${partition}`) ?? otherwise);
       }
     }
   }
+
+  #onResult(call: Verification, errorCode: number): void {
+    const { config, clock, timers } = this.#parts;
+    const isBusy = errorCode === ErrorCode.CONCURRENT_TRANSACTIONS && call.question.adds;
+    if (!isBusy || clock.monotonicMs() >= call.giveUpMs) return call.resolve(errorCode);
+    timers.after(config.get("add.partitions.to.txn.retry.backoff.ms"), () => this.#route(call));
+  }
 }
 
-function toTransaction({ question, partitions }: Bundle): Transaction {
-  const { transactionalId, producerId, producerEpoch, adds } = question;
+/** Groups the verifications that can share one transaction entry of a request. */
+function byTransaction(calls: readonly Verification[]): Iterable<Verification[]> {
+  return Map.groupBy(
+    calls,
+    ({ question: { producerId, producerEpoch, adds, transactionalId } }) =>
+      `${producerId} ${producerEpoch} ${adds} ${transactionalId}`,
+  ).values();
+}
+
+/** A request may contain each transactional id only once, because the response identifies transactions by id alone. */
+function sharedRequests(calls: readonly Verification[]): Verification[][] {
+  const requests: Verification[][] = [];
+  const entriesById = new Map<string, number>();
+  for (const entry of byTransaction(calls)) {
+    const { transactionalId } = entry[0]!.question;
+    const index = entriesById.get(transactionalId) ?? 0;
+    entriesById.set(transactionalId, index + 1);
+    for (const call of entry) (requests[index] ??= []).push(call);
+  }
+  return requests;
+}
+
+function toTransaction(calls: readonly Verification[]): Transaction {
+  const { transactionalId, producerId, producerEpoch, adds } = calls[0]!.question;
+  const partitions = new Map<string, Set<number>>();
+  for (const { question } of calls) {
+    getOrCreate(partitions, question.topic, () => new Set()).add(question.partition);
+  }
   return {
     transactionalId,
     // Converting the producer id to a number may round it. That is harmless, because coordinators assign only safe

@@ -11,7 +11,12 @@ import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { DETECTION, patienceMsOf } from "../../../common/core/failure_detection.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
 import { isInternalTopic } from "../../../common/core/topic_names.ts";
-import { isAlive, type MetadataImage, type PartitionImage, type TopicImage } from "../../../common/metadata/image.ts";
+import {
+  isAlive,
+  type MetadataImage,
+  type PartitionImage,
+  type TopicImage,
+} from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
 import { partitionChange } from "../partitions/partition_change.ts";

@@ -10,8 +10,7 @@ import type { BrokerImage, PartitionImage, TopicImage } from "../../../common/me
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
 import { directoryOf, isDirectoryIn } from "../../../common/metadata/directories.ts";
-import { partitionChange } from "../partitions/partition_change.ts";
-import { cancelReassignment } from "../partitions/reassignment.ts";
+import { cancelReassignment, partitionChange } from "../partitions/partition_change.ts";
 import type { PartitionOfTopic } from "./broken_links.ts";
 
 /** Describes a change in a broker's state that affects the leaders and ISRs of partitions. */

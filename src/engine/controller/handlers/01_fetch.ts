@@ -6,16 +6,17 @@
  * which nodes detect each other's failures.
  */
 
-import type { LeaderEpoch, NodeId, Offset } from "../../../common/core/ids.ts";
 import { METADATA_TOPIC_ID } from "../../../common/core/bytes/uuid.ts";
+import type { LeaderEpoch, NodeId, Offset } from "../../../common/core/ids.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { fetch, type FetchRequest } from "../../../common/protocol/messages/01_fetch.ts";
+import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 import type { OffsetAndEpoch } from "../../raft/types.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { refuseFetch } from "../../server/refusals.ts";
 import type { ControllerContext } from "../context.ts";
-import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 import { clusterProblem, keyOf, leaderOf, nodeEndpoints } from "../quorum_partition.ts";
+import { controllerApi } from "./declaration.ts";
 
 /** The first version with the follower's high watermark (KIP-1166). */
 const HAS_HIGH_WATERMARK = 18;
@@ -24,8 +25,10 @@ const NO_HIGH_WATERMARK = -2;
 /** The first version that names topics by id only. */
 const HAS_TOPIC_IDS = 13;
 
-export function fetchHandler(controller: ControllerContext): Handler {
-  return handler(fetch, async (request, { apiVersion }) => {
+export const fetchApi = controllerApi(fetch, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  refusal: refuseFetch,
+  serve: (controller) => async (request, { apiVersion }) => {
     const problem = clusterProblem(controller, request.clusterId);
     if (problem !== null) return { errorCode: problem, responses: [] };
     const partition = metadataPartition(request, apiVersion);
@@ -62,8 +65,8 @@ export function fetchHandler(controller: ControllerContext): Handler {
       nodeEndpoints: nodeEndpoints(reply),
       ...(request.wantsGossipKeys && controller.isActive && { gossipKeys: keysOf(controller) }),
     };
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});
 
 /** The keys that sign gossip in this cluster; empty when gossip is off. */
 function keysOf({ gossipKeys, platform }: ControllerContext): readonly Uint8Array[] {

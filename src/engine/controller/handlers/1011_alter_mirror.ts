@@ -5,18 +5,28 @@
 
 import { alterMirror } from "../../../common/protocol/own/mirrors.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
-import { changeMirror } from "../mirrors/mirror_changes.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
+import { changeMirror } from "../mirror_changes.ts";
 import { errorOf, isRefusal } from "../outcome.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function alterMirrorHandler(controller: ControllerContext): Handler {
-  return handler(alterMirror, async (request) => {
+export const alterMirrorApi = controllerApi(alterMirror, {
+  isOwn: true,
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  audit: {
+    resources: ({ action, name, source, topics }, response) =>
+      succeeded(
+        [response],
+        () =>
+          [action, "mirror", name, source && `from ${source}`, topics?.join("+")].filter(Boolean).join(" "),
+      ),
+  },
+  serve: (controller) => async (request) => {
     const { validateOnly } = request;
     const outcome = await controller.write(({ image }) => {
       const records = changeMirror(image, request, { nowMs: controller.platform.clock.wallMs() });
       return isRefusal(records) ? records : { records: validateOnly ? [] : records, result: null };
     }, { validateOnly, what: alterMirror.name, awaitsBrokers: true });
     return { ...errorOf(outcome), topics: [], notices: [] };
-  }, { isOwn: true, needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});

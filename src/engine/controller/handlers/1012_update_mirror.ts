@@ -11,15 +11,17 @@ import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { updateMirror } from "../../../common/protocol/own/mirrors.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext, PlanPoint } from "../context.ts";
-import { followTopic, recordIncident } from "../mirrors/mirrored_topics.ts";
+import type { PlanPoint } from "../context.ts";
+import { followTopic, recordIncident } from "../mirror_changes.ts";
 import { errorOf, isRefusal, refuse } from "../outcome.ts";
-import { topicCreations } from "./19_create_topics.ts";
 import { TopicPolicies } from "../partitions/topic_policies.ts";
+import { topicCreations } from "./19_create_topics.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function updateMirrorHandler(controller: ControllerContext): Handler {
-  return handler(updateMirror, async ({ name: mirror, topics, partitions }, context) => {
+export const updateMirrorApi = controllerApi(updateMirror, {
+  isOwn: true,
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async ({ name: mirror, topics, partitions }, context) => {
     const plan = function* ({ image, view }: PlanPoint) {
       if (mirrorsOf(image).mirror.get(mirror)?.state !== "running") {
         return refuse(ErrorCode.INVALID_REQUEST, "the mirror is not running");
@@ -48,5 +50,5 @@ export function updateMirrorHandler(controller: ControllerContext): Handler {
     };
     const outcome = await controller.write(plan, { what: updateMirror.name, awaitsBrokers: true });
     return { ...errorOf(outcome), refusedTopics: isRefusal(outcome) ? [] : outcome.result };
-  }, { isOwn: true, needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});

@@ -4,19 +4,26 @@
  * others.
  */
 
-import { createTopics, type CreateTopicsResponse } from "../../../common/protocol/messages/19_create_topics.ts";
+import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import {
+  createTopics,
+  type CreateTopicsResponse,
+} from "../../../common/protocol/messages/19_create_topics.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
+import { eachTopic } from "../../server/refusals.ts";
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
-import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
-import { TopicCreations } from "../partitions/topic_creation.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
+import { TopicCreations } from "../partitions/topic_creation.ts";
 import { TopicPolicies } from "../partitions/topic_policies.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function createTopicsHandler(controller: ControllerContext): Handler {
-  return handler(createTopics, async (request, context) => {
+export const createTopicsApi = controllerApi(createTopics, {
+  refusal: ({ topics }, error) => ({ topics: eachTopic(topics, error) }),
+  audit: { resources: (_, { topics }) => succeeded(topics, ({ name }) => name) },
+  serve: (controller) => async (request, context) => {
     const { access } = controller;
     const quota = controller.mutations.of(context, STRICT_QUOTA_SINCE, request);
     const byName = Map.groupBy(request.topics, ({ name }) => name);
@@ -57,8 +64,8 @@ export function createTopicsHandler(controller: ControllerContext): Handler {
       };
     }
     return { throttleTimeMs: quota.throttleTimeMs, topics: outcome.result };
-  });
-}
+  },
+});
 
 export function topicCreations(
   controller: ControllerContext,

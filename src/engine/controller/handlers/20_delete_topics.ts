@@ -3,19 +3,23 @@
  * appears twice in a request gets an error; the other topics are still deleted.
  */
 
+import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { mapSteps } from "../../../common/core/work/steps.ts";
-import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
-import type { MetadataImage, TopicImage } from "../../../common/metadata/image.ts";
+import { type MetadataImage, topicConfigs, type TopicImage } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
+import { unmarkRecords } from "../../../common/metadata/replication_marks.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { deleteTopics, type DeleteTopicsRequest } from "../../../common/protocol/messages/20_delete_topics.ts";
+import {
+  deleteTopics,
+  type DeleteTopicsRequest,
+} from "../../../common/protocol/messages/20_delete_topics.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { Access } from "../../server/access/access.ts";
-import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
-import { unmarkRecords } from "../../../common/metadata/replication_marks.ts";
+import { controllerApi } from "./declaration.ts";
 
 /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 const STRICT_QUOTA_SINCE = 5;
@@ -26,8 +30,15 @@ interface RequestedTopic {
   readonly topicId: Uuid;
 }
 
-export function deleteTopicsHandler(controller: ControllerContext): Handler {
-  return handler(deleteTopics, async (request, context) => {
+export const deleteTopicsApi = controllerApi(deleteTopics, {
+  refusal: ({ topics, topicNames }, error) => ({
+    responses: [...topics, ...topicNames.map((name) => ({ name }))].map((topic) => ({ ...topic, ...error })),
+  }),
+  audit: {
+    deletesData: true,
+    resources: (_, { responses }) => succeeded(responses, ({ name }) => name),
+  },
+  serve: (controller) => async (request, context) => {
     const wanted = wantedTopics(request);
     const responseFor = (topic: RequestedTopic, refusal: Refusal) => ({ ...topic, ...errorOf(refusal) });
     if (!controller.config.get("delete.topic.enable")) {
@@ -45,6 +56,10 @@ export function deleteTopicsHandler(controller: ControllerContext): Handler {
         const authorizationError = unauthorized(controller.access, context, topic, found);
         if (authorizationError !== null) return authorizationError;
         if (isRefusal(found)) return responseFor(topic, found);
+        if (controller.config.topic(topicConfigs(at.image, found.name))["deletion.protection"]) {
+          const message = `Topic '${found.name}' has deletion.protection=true. Remove that config first.`;
+          return responseFor(topic, refuse(ErrorCode.POLICY_VIOLATION, message));
+        }
         const exceeded = quota.take(at.image.topics.byId.get(found.topicId)!.partitions.length);
         if (exceeded !== null) return responseFor(topic, exceeded);
         records.push({ type: "RemoveTopicRecord", data: { topicId: found.topicId } });
@@ -55,8 +70,8 @@ export function deleteTopicsHandler(controller: ControllerContext): Handler {
     }, { timeoutMs, what: deleteTopics.name, awaitsBrokers: true });
     if (isRefusal(outcome)) return { responses: wanted.map((topic) => responseFor(topic, outcome)) };
     return { throttleTimeMs: quota.throttleTimeMs, responses: outcome.result };
-  });
-}
+  },
+});
 
 function wantedTopics(request: DeleteTopicsRequest): RequestedTopic[] {
   return [...request.topics, ...request.topicNames.map((name) => ({ name, topicId: ZERO_UUID }))];

@@ -3,11 +3,9 @@
 import { describeAcls } from "../../../common/protocol/messages/29_describe_acls.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { describeAclsOf } from "../../server/shared_apis/describe_acls.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function describeAclsHandler({ access, quorum }: ControllerContext): Handler {
-  return handler(describeAcls, (request) => describeAclsOf(quorum.image.acls, request, access), {
-    needs: access.onCluster(ClusterPermission.DESCRIBE),
-  });
-}
+export const describeAclsApi = controllerApi(describeAcls, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.DESCRIBE),
+  serve: ({ access, quorum }) => (request) => describeAclsOf(quorum.image.acls, request, access),
+});

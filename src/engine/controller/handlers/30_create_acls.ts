@@ -6,35 +6,46 @@
 import { uuidFromRandom } from "../../../common/core/bytes/uuid.ts";
 import { MetadataVersion } from "../../../common/metadata/features.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import {
   createAcls,
   type CreateAclsRequest,
   type CreateAclsResponse,
 } from "../../../common/protocol/messages/30_create_acls.ts";
-import { refusalOf } from "../../../common/protocol/refusals.ts";
-import { type Acl, aclKey } from "../../../common/security/acl/acl.ts";
+import { type Acl, aclKey, aclText } from "../../../common/security/acl/acl.ts";
 import { AclIndex, type AclMap } from "../../../common/security/acl/acl_index.ts";
 import { MAX_ACLS_PER_REQUEST, newAclProblem } from "../../../common/security/acl/new_acl.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
 import { NO_AUTHORIZER } from "../../server/shared_apis/describe_acls.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
 import type { ControllerContext, Plan, PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function createAclsHandler(controller: ControllerContext): Handler {
-  // Duplicates are detected with a separate index, because the authorizer's index lacks the ACLs that are not committed
-  // yet.
-  let index: AclIndex | null = null;
-  const indexOf = (acls: AclMap) => index = AclIndex.of(acls, index);
-  return handler(createAcls, async (request) => {
-    if (!controller.access.isRestricted) return refusalOf(createAcls, request, NO_AUTHORIZER);
-    const what = createAcls.name;
-    const outcome = await controller.write((at) => plan(controller, { ...at, indexOf }, request), { what });
-    if (!isRefusal(outcome)) return { results: outcome.result };
-    return refusalOf(createAcls, request, errorOf(outcome));
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+export const createAclsApi = controllerApi(createAcls, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  refusal,
+  audit: {
+    resources: ({ creations }, { results }) =>
+      succeeded(results, (_, index) => {
+        const { resourcePatternType, ...acl } = creations[index]!;
+        return aclText({ ...acl, patternType: resourcePatternType });
+      }),
+  },
+  serve(controller) {
+    // Duplicates are detected with a separate index, because the authorizer's index lacks the ACLs that are not committed
+    // yet.
+    let index: AclIndex | null = null;
+    const indexOf = (acls: AclMap) => index = AclIndex.of(acls, index);
+    return async (request) => {
+      if (!controller.access.isRestricted) return refusal(request, NO_AUTHORIZER);
+      const what = createAcls.name;
+      const outcome = await controller.write((at) => plan(controller, { ...at, indexOf }, request), { what });
+      if (!isRefusal(outcome)) return { results: outcome.result };
+      return refusal(request, errorOf(outcome));
+    };
+  },
+});
 
 /**
  * Validates the new ACLs and builds their records. Yields after each ACL, so that a large request does not block the
@@ -73,4 +84,8 @@ function* plan(
     records.push({ type: "AccessControlEntryRecord", data: { id, ...acl } });
   }
   return { records, result };
+}
+
+function refusal({ creations }: CreateAclsRequest, error: RequestError): CreateAclsResponse {
+  return { results: creations.map(() => error) };
 }

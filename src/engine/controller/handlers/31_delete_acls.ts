@@ -1,25 +1,35 @@
 /** DeleteAcls (31), versions 1 to 3: removes the ACLs that match any of the filters (KIP-140, KIP-290). */
 
 import type { Uuid } from "../../../common/core/ids.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { deleteAcls, type DeleteAclsRequest } from "../../../common/protocol/messages/31_delete_acls.ts";
-import { refusalOf } from "../../../common/protocol/refusals.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
+import {
+  deleteAcls,
+  type DeleteAclsRequest,
+  type DeleteAclsResponse,
+} from "../../../common/protocol/messages/31_delete_acls.ts";
+import { type Acl, aclText } from "../../../common/security/acl/acl.ts";
 import { AclSearch, unknownInFilter } from "../../../common/security/acl/filter.ts";
+import { MAX_ACLS_PER_REQUEST } from "../../../common/security/acl/new_acl.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { NO_AUTHORIZER } from "../../server/shared_apis/describe_acls.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext, PlanPoint } from "../context.ts";
+import type { PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, refuse } from "../outcome.ts";
-import { MAX_ACLS_PER_REQUEST } from "../../../common/security/acl/new_acl.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function deleteAclsHandler(controller: ControllerContext): Handler {
-  return handler(deleteAcls, async (request) => {
-    if (!controller.access.isRestricted) return refusalOf(deleteAcls, request, NO_AUTHORIZER);
+export const deleteAclsApi = controllerApi(deleteAcls, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  refusal,
+  audit: {
+    resources: (_, { filterResults }) =>
+      filterResults.flatMap(({ matchingAcls }) => matchingAcls.map((acl) => aclText(acl as Acl))),
+  },
+  serve: (controller) => async (request) => {
+    if (!controller.access.isRestricted) return refusal(request, NO_AUTHORIZER);
     const outcome = await controller.write((at) => plan(at, request));
     if (!isRefusal(outcome)) return { filterResults: outcome.result };
-    return refusalOf(deleteAcls, request, errorOf(outcome));
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+    return refusal(request, errorOf(outcome));
+  },
+});
 
 function plan({ image }: PlanPoint, { filters }: DeleteAclsRequest) {
   const removed = new Set<Uuid>();
@@ -51,4 +61,8 @@ function plan({ image }: PlanPoint, { filters }: DeleteAclsRequest) {
     id,
   ) => ({ type: "RemoveAccessControlEntryRecord", data: { id } } as const));
   return { records, result };
+}
+
+function refusal({ filters }: DeleteAclsRequest, error: RequestError): DeleteAclsResponse {
+  return { filterResults: filters.map(() => ({ ...error, matchingAcls: [] })) };
 }

@@ -3,19 +3,18 @@
  * configs uses the resource type BROKER, even if the node is only a controller.
  */
 
-import { topicNameProblem } from "../../../common/core/topic_names.ts";
 import { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { topicNameProblem } from "../../../common/core/topic_names.ts";
+import { applyReplicationDefaults, describedConfigs } from "../../../common/metadata/described_configs.ts";
 import { brokerConfigs } from "../../../common/metadata/image.ts";
 import { describeConfigs } from "../../../common/protocol/messages/32_describe_configs.ts";
+import { eachResource } from "../../server/refusals.ts";
 import { describeConfigsOf } from "../../server/shared_apis/describe_configs.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
-import { applyReplicationDefaults, describedConfigs } from "../../../common/metadata/described_configs.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function describeConfigsHandler(
-  { access, config, logger, meta, quorum }: ControllerContext,
-): Handler {
-  return handler(describeConfigs, (request, context) => {
+export const describeConfigsApi = controllerApi(describeConfigs, {
+  refusal: ({ resources }, error) => ({ results: eachResource(resources, error) }),
+  serve: ({ access, config, logger, meta, quorum }) => (request, context) => {
     const { image } = quorum;
     // Applies this node's dynamic configs from the metadata log on top of its static configs, as a broker does.
     const own = new BrokerConfig(config.statics);
@@ -35,5 +34,5 @@ export function describeConfigsHandler(
       request,
       context,
     );
-  });
-}
+  },
+});

@@ -6,6 +6,7 @@
 
 import type { NodeId } from "../../../common/core/ids.ts";
 import type { TopicImage } from "../../../common/metadata/image.ts";
+import { readOnlyTopic } from "../../../common/metadata/mirrors.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
@@ -14,22 +15,29 @@ import {
   type CreatePartitionsResponse,
 } from "../../../common/protocol/messages/37_create_partitions.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ClusterView } from "../partitions/cluster_view.ts";
-import type { ControllerContext, PlanPoint } from "../context.ts";
-import { assignmentProblem, newPartitions, place } from "../partitions/new_partitions.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
+import { eachTopic } from "../../server/refusals.ts";
+import type { PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
-import { MAX_PARTITIONS_PER_REQUEST } from "../partitions/topic_creation.ts";
-import { readOnlyTopic } from "../../../common/metadata/mirrors.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
+import {
+  assignmentProblem,
+  MAX_PARTITIONS_PER_REQUEST,
+  newPartitions,
+  place,
+} from "../partitions/topic_creation.ts";
 import { TopicPolicies } from "../partitions/topic_policies.ts";
+import { controllerApi } from "./declaration.ts";
 
 /** The first version whose clients know THROTTLING_QUOTA_EXCEEDED (KIP-599). */
 const STRICT_QUOTA_SINCE = 3;
 
 type TopicRequest = CreatePartitionsRequest["topics"][number];
 
-export function createPartitionsHandler(controller: ControllerContext): Handler {
-  return handler(createPartitions, async (request, context) => {
+export const createPartitionsApi = controllerApi(createPartitions, {
+  refusal: ({ topics }, error) => ({ results: eachTopic(topics, error) }),
+  audit: { resources: (_, { results }) => succeeded(results, ({ name }) => name) },
+  serve: (controller) => async (request, context) => {
     const { topics, validateOnly, timeoutMs } = request;
     const byName = Map.groupBy(topics, ({ name }) => name);
     const quota = controller.mutations.of(context, STRICT_QUOTA_SINCE, request);
@@ -64,8 +72,8 @@ export function createPartitionsHandler(controller: ControllerContext): Handler 
         ? [...byName.keys()].map((name) => ({ name, ...errorOf(outcome) }))
         : outcome.result,
     };
-  });
-}
+  },
+});
 
 const MIRRORED = refuse(ErrorCode.POLICY_VIOLATION, "The topic is mirrored; add partitions at its source.");
 const UNAUTHORIZED = refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");

@@ -4,17 +4,18 @@
  */
 
 import { expireDelegationToken } from "../../../common/protocol/messages/40_expire_delegation_token.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
 import { changeExpiry, EXPIRED, isExpired, mayRenew, NOT_OWNER } from "../delegation_tokens.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function expireDelegationTokenHandler(controller: ControllerContext): Handler {
-  return handler(expireDelegationToken, (request, { connection: { principal } }) => {
+export const expireDelegationTokenApi = controllerApi(expireDelegationToken, {
+  audit: { resources: (_, response) => succeeded([response], () => "a token") },
+  serve: (controller) => (request, { connection: { principal } }) => {
     const { hmac, expiryTimePeriodMs } = request;
     return changeExpiry(controller, { hmac, principal }, (token, nowMs) => {
       if (!mayRenew(token, principal)) return NOT_OWNER;
       if (expiryTimePeriodMs < 0) return null;
       return isExpired(token, nowMs) ? EXPIRED : nowMs + expiryTimePeriodMs;
     });
-  });
-}
+  },
+});

@@ -6,14 +6,17 @@
 import type { MetadataImage, TopicImage } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { electLeaders, type ElectLeadersRequest } from "../../../common/protocol/messages/43_elect_leaders.ts";
+import {
+  electLeaders,
+  type ElectLeadersRequest,
+} from "../../../common/protocol/messages/43_elect_leaders.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ClusterView } from "../partitions/cluster_view.ts";
-import type { ControllerContext } from "../context.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
 import { uncleanElection } from "../upkeep/unclean_elections.ts";
+import { controllerApi } from "./declaration.ts";
 
 type ElectionType = "preferred" | "unclean";
 
@@ -22,8 +25,22 @@ interface Target {
   readonly partitions: readonly number[];
 }
 
-export function electLeadersHandler(controller: ControllerContext): Handler {
-  return handler(electLeaders, async (request) => {
+export const electLeadersApi = controllerApi(electLeaders, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  refusal: ({ topicPartitions }, error) => ({
+    ...error,
+    replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
+      topic,
+      partitionResult: partitions.map((partitionId) => ({ partitionId, ...error })),
+    })),
+  }),
+  audit: {
+    resources: (_, { replicaElectionResults }) =>
+      (replicaElectionResults ?? []).flatMap(({ topic, partitionResult }) =>
+        succeeded(partitionResult, ({ partitionId }) => `${topic}-${partitionId}`)
+      ),
+  },
+  serve: (controller) => async (request) => {
     const type = electionType(request);
     if (type === null) return refuseType(request);
     const outcome = await controller.write(({ image, view }) => {
@@ -47,8 +64,8 @@ export function electLeadersHandler(controller: ControllerContext): Handler {
     }, { timeoutMs: request.timeoutMs, awaitsBrokers: true });
     const replicaElectionResults = isRefusal(outcome) ? [] : outcome.result;
     return { errorCode: outcome.errorCode, replicaElectionResults };
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});
 
 function electionType({ electionType: type }: ElectLeadersRequest): ElectionType | null {
   return type === 0 ? "preferred" : type === 1 ? "unclean" : null;

@@ -4,36 +4,49 @@
  */
 
 import { AlterOperation, applyChanges } from "../../../common/config/changes/alter.ts";
+import { ConfigResourceType } from "../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   incrementalAlterConfigs,
   type IncrementalAlterConfigsRequest,
 } from "../../../common/protocol/messages/44_incremental_alter_configs.ts";
+import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
+import { needsOnCluster } from "../../server/access/local_rules.ts";
+import { eachResource } from "../../server/refusals.ts";
 import {
   type AlteredResource,
   type Verdict,
   withVerdicts,
 } from "../../server/shared_apis/config_verdicts.ts";
 import { loggersVerdict } from "../../server/shared_apis/loggers.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import { type Alter, alterConfigsOf } from "../config_changes.ts";
-import type { ControllerContext } from "../context.ts";
+import { type Alter, alterConfigsOf, CONFIG_AUDIT } from "../config_changes.ts";
 import { refuse } from "../outcome.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function incrementalAlterConfigsHandler(controller: ControllerContext): Handler {
-  const { access, logger, meta: { nodeId } } = controller;
-  return handler(incrementalAlterConfigs, (all, context) => {
-    const { validateOnly } = all;
-    const verdicts = new Map<AlteredResource, Verdict>();
-    for (const resource of all.resources) {
-      const asked = { asker: context, validateOnly };
-      const verdict = loggersVerdict({ access, logger, nodeId }, resource, asked);
-      if (verdict !== null) verdicts.set(resource, verdict);
-    }
-    const alter = (request: typeof all) => alterConfigsOf(controller, { request, context }, settingsAfter);
-    return withVerdicts(all, verdicts, alter);
-  });
-}
+export const incrementalAlterConfigsApi = controllerApi(incrementalAlterConfigs, {
+  refusal: ({ resources }, error) => ({ responses: eachResource(resources, error) }),
+  audit: CONFIG_AUDIT,
+  // A broker validates a change of its own configs before it forwards the request.
+  localRule: {
+    applies: ({ resources }) =>
+      resources.every((one) => one.resourceType === ConfigResourceType.BROKER && one.resourceName !== ""),
+    check: needsOnCluster(ClusterPermission.ALTER_CONFIGS),
+  },
+  serve(controller) {
+    const { access, logger, meta: { nodeId } } = controller;
+    return (all, context) => {
+      const { validateOnly } = all;
+      const verdicts = new Map<AlteredResource, Verdict>();
+      for (const resource of all.resources) {
+        const asked = { asker: context, validateOnly };
+        const verdict = loggersVerdict({ access, logger, nodeId }, resource, asked);
+        if (verdict !== null) verdicts.set(resource, verdict);
+      }
+      const alter = (request: typeof all) => alterConfigsOf(controller, { request, context }, settingsAfter);
+      return withVerdicts(all, verdicts, alter);
+    };
+  },
+});
 
 /** Applies the requested operations to a resource's settings. Returns the new settings, or an error. */
 const settingsAfter: Alter<IncrementalAlterConfigsRequest["resources"][number]> = (

@@ -7,26 +7,35 @@
 import type { NodeId } from "../../../common/core/ids.ts";
 import type { PartitionImage, TopicImage } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
+import { markRecords } from "../../../common/metadata/replication_marks.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   alterPartitionReassignments,
   type AlterPartitionReassignmentsRequest,
 } from "../../../common/protocol/messages/45_alter_partition_reassignments.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ClusterView } from "../partitions/cluster_view.ts";
-import type { ControllerContext } from "../context.ts";
-import { assignmentProblem } from "../partitions/new_partitions.ts";
+import { succeededPartitions } from "../../server/access/audit_log.ts";
+import { eachPartition } from "../../server/refusals.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
-import { partitionChange, type PartitionTarget } from "../partitions/partition_change.ts";
-import { cancelReassignment, isReassigning, startReassignment } from "../partitions/reassignment.ts";
-import { markRecords } from "../../../common/metadata/replication_marks.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
+import { assignmentProblem } from "../partitions/topic_creation.ts";
+import {
+  cancelReassignment,
+  isReassigning,
+  partitionChange,
+  type PartitionTarget,
+  startReassignment,
+} from "../partitions/partition_change.ts";
 import { TopicPolicies } from "../partitions/topic_policies.ts";
+import { controllerApi } from "./declaration.ts";
 
 type PartitionRequest = AlterPartitionReassignmentsRequest["topics"][number]["partitions"][number];
 
-export function alterPartitionReassignmentsHandler(controller: ControllerContext): Handler {
-  return handler(alterPartitionReassignments, async (request, context) => {
+export const alterPartitionReassignmentsApi = controllerApi(alterPartitionReassignments, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  refusal: ({ topics }, error) => ({ ...error, responses: eachPartition(topics, error) }),
+  audit: { resources: (_, { responses }, before) => succeededPartitions(responses, before) },
+  serve: (controller) => async (request, context) => {
     const mayChangeFactor = context.apiVersion === 0 || request.allowReplicationFactorChange;
     const outcome = await controller.write(({ image, view }) => {
       const { lacksBrokers } = request;
@@ -43,8 +52,8 @@ export function alterPartitionReassignmentsHandler(controller: ControllerContext
       return { records, result: responses };
     }, { timeoutMs: request.timeoutMs, awaitsBrokers: true });
     return { ...errorOf(outcome), responses: isRefusal(outcome) ? [] : outcome.result };
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});
 
 function reassign(
   view: ClusterView,

@@ -6,21 +6,21 @@ import {
   type ListPartitionReassignmentsRequest,
 } from "../../../common/protocol/messages/46_list_partition_reassignments.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
 import { errorOf, isRefusal } from "../outcome.ts";
-import { isReassigning } from "../partitions/reassignment.ts";
+import { isReassigning } from "../partitions/partition_change.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function listPartitionReassignmentsHandler(controller: ControllerContext): Handler {
-  return handler(listPartitionReassignments, async (request) => {
+export const listPartitionReassignmentsApi = controllerApi(listPartitionReassignments, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.DESCRIBE),
+  serve: (controller) => async (request) => {
     // An empty write waits until earlier changes are committed.
     const outcome = await controller.write(
       ({ image }) => ({ records: [], result: reassignmentsIn(image, request.topics) }),
       { timeoutMs: request.timeoutMs },
     );
     return { ...errorOf(outcome), topics: isRefusal(outcome) ? [] : outcome.result };
-  }, { needs: controller.access.onCluster(ClusterPermission.DESCRIBE) });
-}
+  },
+});
 
 /** The reassignments of the requested partitions, or of all partitions. */
 function reassignmentsIn(image: MetadataImage, asked: ListPartitionReassignmentsRequest["topics"]) {

@@ -6,43 +6,55 @@
 import { mapSteps, waitFor } from "../../../common/core/work/steps.ts";
 import { type MetadataImage, quotaKey } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import {
   alterClientQuotas,
   type AlterClientQuotasRequest,
+  type AlterClientQuotasResponse,
 } from "../../../common/protocol/messages/49_alter_client_quotas.ts";
-import { refusalOf } from "../../../common/protocol/refusals.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { entityProblem, hostsIn, limitProblem } from "../../../common/security/quota/entities.ts";
 import { HostAddresses } from "../../../common/security/quota/host_addresses.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext, PlanPoint } from "../context.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
+import type { PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
+import { controllerApi } from "./declaration.ts";
 
 type Entry = AlterClientQuotasRequest["entries"][number];
 
-export function alterClientQuotasHandler(controller: ControllerContext): Handler {
-  return handler(alterClientQuotas, function* (request) {
-    const { entries, validateOnly } = request;
-    const keys = yield* mapSteps(entries, ({ entity }) => keyOf(entity));
-    const hosts = new HostAddresses(controller.platform);
-    yield hosts.find(hostsIn(entries.map(({ entity }) => entity)));
-    const counts = Map.groupBy(keys, (key) => key);
-    const plan = function* ({ image }: PlanPoint) {
-      const records: MetadataRecordDraft[] = [];
-      const result = yield* mapSteps(entries, (entry, index) => {
-        const isRepeated = counts.get(keys[index]!)!.length > 1;
-        const changes = isRepeated ? REPEATED : changesOf(image, entry, hosts);
-        if (!isRefusal(changes)) records.push(...changes);
-        return { entity: byType(entry.entity), ...errorOf(changes) };
-      });
-      return { records: validateOnly ? [] : records, result };
-    };
-    const outcome = yield* waitFor(controller.write(plan, { what: alterClientQuotas.name }));
-    if (!isRefusal(outcome)) return { entries: outcome.result };
-    return refusalOf(alterClientQuotas, request, errorOf(outcome));
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER_CONFIGS) });
-}
+export const alterClientQuotasApi = controllerApi(alterClientQuotas, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER_CONFIGS),
+  refusal,
+  audit: {
+    resources: (_, { entries }) =>
+      succeeded(
+        entries,
+        ({ entity }) =>
+          entity.map(({ entityType, entityName }) => `${entityType}:${entityName ?? "*"}`).join("+"),
+      ),
+  },
+  serve: (controller) =>
+    function* (request) {
+      const { entries, validateOnly } = request;
+      const keys = yield* mapSteps(entries, ({ entity }) => keyOf(entity));
+      const hosts = new HostAddresses(controller.platform);
+      yield hosts.find(hostsIn(entries.map(({ entity }) => entity)));
+      const counts = Map.groupBy(keys, (key) => key);
+      const plan = function* ({ image }: PlanPoint) {
+        const records: MetadataRecordDraft[] = [];
+        const result = yield* mapSteps(entries, (entry, index) => {
+          const isRepeated = counts.get(keys[index]!)!.length > 1;
+          const changes = isRepeated ? REPEATED : changesOf(image, entry, hosts);
+          if (!isRefusal(changes)) records.push(...changes);
+          return { entity: byType(entry.entity), ...errorOf(changes) };
+        });
+        return { records: validateOnly ? [] : records, result };
+      };
+      const outcome = yield* waitFor(controller.write(plan, { what: alterClientQuotas.name }));
+      if (!isRefusal(outcome)) return { entries: outcome.result };
+      return refusal(request, errorOf(outcome));
+    },
+});
 
 const REPEATED = refuse(ErrorCode.INVALID_REQUEST, "Each entity must appear at most once.");
 
@@ -77,4 +89,8 @@ function changesOf(
     }
   }
   return records;
+}
+
+function refusal({ entries }: AlterClientQuotasRequest, error: RequestError): AlterClientQuotasResponse {
+  return { entries: entries.map(({ entity }) => ({ entity, ...error })) };
 }

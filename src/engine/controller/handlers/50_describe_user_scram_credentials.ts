@@ -6,11 +6,11 @@
 import { describeScram } from "../../../common/metadata/describe_scram.ts";
 import { describeUserScramCredentials } from "../../../common/protocol/messages/50_describe_user_scram_credentials.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
+import { eachUser } from "../../server/refusals.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function describeUserScramCredentialsHandler({ quorum, access }: ControllerContext): Handler {
-  return handler(describeUserScramCredentials, (request) => describeScram(quorum.image, request), {
-    needs: access.onCluster(ClusterPermission.DESCRIBE),
-  });
-}
+export const describeUserScramCredentialsApi = controllerApi(describeUserScramCredentials, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.DESCRIBE),
+  refusal: ({ users }, error) => ({ ...error, results: eachUser(users, error) }),
+  serve: ({ quorum }) => (request) => describeScram(quorum.image, request),
+});

@@ -22,43 +22,58 @@ import {
   MIN_ITERATIONS,
   scramMechanismOfType,
 } from "../../../common/security/sasl/scram/scram_keys.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext, PlanPoint } from "../context.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
+import type { PlanPoint } from "../context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
+import { controllerApi } from "./declaration.ts";
 
 type Upsertion = ReturnType<typeof withCredential>;
 type Deletion = AlterUserScramCredentialsRequest["deletions"][number];
 
-export function alterUserScramCredentialsHandler(controller: ControllerContext): Handler {
-  return handler(alterUserScramCredentials, function* (request) {
-    const users = [...new Set([...request.deletions, ...request.upsertions].map(({ name }) => name))];
-    const upsertions = yield* mapSteps(request.upsertions, withCredential);
-    const deletionsOf = Map.groupBy(request.deletions, ({ name }) => name);
-    const upsertionsOf = Map.groupBy(upsertions, ({ name }) => name);
-    const plan = function* ({ image }: PlanPoint) {
-      const decided = yield* mapSteps(users, (user) => ({
-        user,
-        change: changeOf(deletionsOf.get(user) ?? [], upsertionsOf.get(user) ?? [], image),
-      }));
-      const deleted = decided.filter(({ user, change }) =>
-        !isRefusal(change) && deletionsOf.has(user) && scramMechanismsOf(image, user).length === 1
-      );
-      const records = [
-        ...decided.flatMap(({ change }) => isRefusal(change) ? [] : [change]),
-        ...tokenRemovals(image, new Set(deleted.map(({ user }) => `User:${user}`))),
-      ];
-      // Sorts the results in Kafka's order: deleted credentials, then new credentials, then rejected changes.
-      const rankOf = ({ user, change }: typeof decided[number]) =>
-        isRefusal(change) ? 2 : deletionsOf.has(user) ? 0 : 1;
-      return { records, result: decided.toSorted((one, other) => rankOf(one) - rankOf(other)) };
-    };
-    const outcome = yield* waitFor(controller.write(plan, { what: alterUserScramCredentials.name }));
-    const results = isRefusal(outcome)
-      ? users.map((user) => ({ user, ...errorOf(outcome) }))
-      : outcome.result.map(({ user, change }) => ({ user, ...errorOf(change) }));
-    return { results };
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+export const alterUserScramCredentialsApi = controllerApi(alterUserScramCredentials, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  refusal: ({ deletions, upsertions }, error) => ({
+    results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => ({
+      user,
+      ...error,
+    })),
+  }),
+  audit: {
+    resources({ deletions }, { results }) {
+      const deleted = new Set(deletions.map(({ name }) => name));
+      return succeeded(results, ({ user }) => deleted.has(user) ? `${user} (deleted)` : user);
+    },
+  },
+  serve: (controller) =>
+    function* (request) {
+      const users = [...new Set([...request.deletions, ...request.upsertions].map(({ name }) => name))];
+      const upsertions = yield* mapSteps(request.upsertions, withCredential);
+      const deletionsOf = Map.groupBy(request.deletions, ({ name }) => name);
+      const upsertionsOf = Map.groupBy(upsertions, ({ name }) => name);
+      const plan = function* ({ image }: PlanPoint) {
+        const decided = yield* mapSteps(users, (user) => ({
+          user,
+          change: changeOf(deletionsOf.get(user) ?? [], upsertionsOf.get(user) ?? [], image),
+        }));
+        const deleted = decided.filter(({ user, change }) =>
+          !isRefusal(change) && deletionsOf.has(user) && scramMechanismsOf(image, user).length === 1
+        );
+        const records = [
+          ...decided.flatMap(({ change }) => isRefusal(change) ? [] : [change]),
+          ...tokenRemovals(image, new Set(deleted.map(({ user }) => `User:${user}`))),
+        ];
+        // Sorts the results in Kafka's order: deleted credentials, then new credentials, then rejected changes.
+        const rankOf = ({ user, change }: typeof decided[number]) =>
+          isRefusal(change) ? 2 : deletionsOf.has(user) ? 0 : 1;
+        return { records, result: decided.toSorted((one, other) => rankOf(one) - rankOf(other)) };
+      };
+      const outcome = yield* waitFor(controller.write(plan, { what: alterUserScramCredentials.name }));
+      const results = isRefusal(outcome)
+        ? users.map((user) => ({ user, ...errorOf(outcome) }))
+        : outcome.result.map(({ user, change }) => ({ user, ...errorOf(change) }));
+      return { results };
+    },
+});
 
 function tokenRemovals(image: MetadataImage, principals: ReadonlySet<string>): MetadataRecordDraft[] {
   if (principals.size === 0) return [];

@@ -3,14 +3,14 @@
 import type { LeaderEpoch, Offset } from "../../../common/core/ids.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { vote } from "../../../common/protocol/messages/52_vote.ts";
-import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
 import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
+import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { keyOf, leaderOf, nodeEndpoints, partitionIn } from "../quorum_partition.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function voteHandler(controller: ControllerContext): Handler {
-  return handler(vote, async (request) => {
+export const voteApi = controllerApi(vote, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async (request) => {
     const partition = partitionIn(controller, request.clusterId, request.topics);
     if (typeof partition === "number") return { errorCode: partition, topics: [] };
     const { reply } = await controller.quorum.request({
@@ -32,5 +32,5 @@ export function voteHandler(controller: ControllerContext): Handler {
       }],
       nodeEndpoints: nodeEndpoints(reply),
     };
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});

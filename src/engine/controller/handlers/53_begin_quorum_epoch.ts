@@ -3,12 +3,12 @@
 import type { LeaderEpoch, NodeId } from "../../../common/core/ids.ts";
 import { beginQuorumEpoch } from "../../../common/protocol/messages/53_begin_quorum_epoch.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
 import { epochResponse, keyOf, partitionIn } from "../quorum_partition.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function beginQuorumEpochHandler(controller: ControllerContext): Handler {
-  return handler(beginQuorumEpoch, async (request) => {
+export const beginQuorumEpochApi = controllerApi(beginQuorumEpoch, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async (request) => {
     const partition = partitionIn(controller, request.clusterId, request.topics);
     if (typeof partition === "number") return { errorCode: partition, topics: [] };
     const { reply } = await controller.quorum.request({
@@ -19,5 +19,5 @@ export function beginQuorumEpochHandler(controller: ControllerContext): Handler 
       voterKey: keyOf(request.voterId, partition.voterDirectoryId),
     });
     return epochResponse(reply);
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});

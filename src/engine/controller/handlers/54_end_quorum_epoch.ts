@@ -1,15 +1,15 @@
 /** EndQuorumEpoch (54), versions 0 and 1: a leader resigns and names its preferred successors (KIP-595, KIP-853). */
 
-import type { LeaderEpoch, NodeId } from "../../../common/core/ids.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
+import type { LeaderEpoch, NodeId } from "../../../common/core/ids.ts";
 import { endQuorumEpoch } from "../../../common/protocol/messages/54_end_quorum_epoch.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
 import { epochResponse, keyOf, partitionIn } from "../quorum_partition.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function endQuorumEpochHandler(controller: ControllerContext): Handler {
-  return handler(endQuorumEpoch, async (request) => {
+export const endQuorumEpochApi = controllerApi(endQuorumEpoch, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async (request) => {
     const partition = partitionIn(controller, request.clusterId, request.topics);
     if (typeof partition === "number") return { errorCode: partition, topics: [] };
     const candidates = partition.preferredCandidates.map((key) =>
@@ -24,5 +24,5 @@ export function endQuorumEpochHandler(controller: ControllerContext): Handler {
       preferredCandidates: candidates.length > 0 ? candidates : successors,
     });
     return epochResponse(reply);
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});

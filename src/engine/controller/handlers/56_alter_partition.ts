@@ -8,7 +8,6 @@
 
 import { assert } from "../../../common/core/assert.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
-import { changePartition } from "../../../common/metadata/replay/apply_topics.ts";
 import {
   isAlive,
   type LeaderRecoveryState,
@@ -16,15 +15,18 @@ import {
   type TopicImage,
 } from "../../../common/metadata/image.ts";
 import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../../common/metadata/record_codec.ts";
+import { changePartition } from "../../../common/metadata/replay/delta.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { alterPartition, type AlterPartitionRequest } from "../../../common/protocol/messages/56_alter_partition.ts";
+import {
+  alterPartition,
+  type AlterPartitionRequest,
+} from "../../../common/protocol/messages/56_alter_partition.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
 import type { BrokenLinks } from "../brokers/broken_links.ts";
-import type { ClusterView } from "../partitions/cluster_view.ts";
-import type { ControllerContext } from "../context.ts";
 import { isRefusal } from "../outcome.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
+import { controllerApi } from "./declaration.ts";
 
 type PartitionRequest = AlterPartitionRequest["topics"][number]["partitions"][number];
 
@@ -36,8 +38,9 @@ interface IsrMember {
 
 const RECOVERING: LeaderRecoveryState = 1;
 
-export function alterPartitionHandler(controller: ControllerContext): Handler {
-  return handler(alterPartition, async (request) => {
+export const alterPartitionApi = controllerApi(alterPartition, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async (request) => {
     const outcome = await controller.write(({ image, view }) => {
       const problem = view.staleBroker(request.brokerId, request.brokerEpoch);
       if (problem !== null) return problem;
@@ -56,8 +59,8 @@ export function alterPartitionHandler(controller: ControllerContext): Handler {
       return { records, result: topics };
     });
     return { errorCode: outcome.errorCode, topics: isRefusal(outcome) ? [] : outcome.result };
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});
 
 function alterOne(
   view: ClusterView,

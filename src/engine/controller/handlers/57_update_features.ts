@@ -21,26 +21,34 @@ import {
 import { type MetadataImage, metadataVersionOf } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { updateFeatures, type UpdateFeaturesRequest } from "../../../common/protocol/messages/57_update_features.ts";
+import {
+  updateFeatures,
+  type UpdateFeaturesRequest,
+} from "../../../common/protocol/messages/57_update_features.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
 import { eligibilityRecords, ineligibilityRecords } from "../config_changes.ts";
 import type { ControllerContext } from "../context.ts";
-import { upgradeKRaftVersion } from "../upkeep/kraft_upgrade.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "../outcome.ts";
+import { upgradeKRaftVersion } from "../upkeep/kraft_upgrade.ts";
+import { controllerApi } from "./declaration.ts";
 
 type Update = UpdateFeaturesRequest["featureUpdates"][number];
 
 const UPGRADE = 1;
 const UNSAFE_DOWNGRADE = 3;
 
-export function updateFeaturesHandler(controller: ControllerContext): Handler {
-  return handler(updateFeatures, async (request, { apiVersion }) => {
+export const updateFeaturesApi = controllerApi(updateFeatures, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  audit: {
+    resources: ({ featureUpdates }, { errorCode }) =>
+      errorCode === ErrorCode.NONE ? featureUpdates.map(({ feature }) => feature) : [],
+  },
+  serve: (controller) => async (request, { apiVersion }) => {
     const refusal = await update(controller, request, apiVersion);
     const updated = refusal === null ? request.featureUpdates : [];
     return { ...errorOf(refusal), results: updated.map(({ feature }) => ({ feature, ...errorOf(null) })) };
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});
 
 async function update(
   controller: ControllerContext,

@@ -5,14 +5,14 @@
 
 import { ByteReader, ByteWriter } from "../../../common/core/bytes/bytes.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
-import { outcomeOf } from "../../../common/core/work/steps.ts";
+import { outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { envelope } from "../../../common/protocol/messages/58_envelope.ts";
 import { forwardedApis } from "../../../common/protocol/messages/forwarded.ts";
 import { errorVisitorOf } from "../../../common/protocol/response_errors.ts";
 import { lengthCheckOf } from "../../../common/protocol/response_length.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { dispatch, encodeLongResponse, encodeResponse } from "../../server/dispatcher.ts";
+import { type Call, dispatch } from "../../server/dispatcher.ts";
 import { ForwardedConnection } from "../../server/access/forwarded_client.ts";
 import { type Handler, handler, HandlerTable, NO_RESPONSE } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
@@ -31,14 +31,12 @@ export function envelopeHandler(controller: ControllerContext, handlers: readonl
       const connection = new ForwardedConnection(context.connection, request);
       const frame = new ByteReader(request.requestData);
       if (!controller.isActive && !(yield* outcomeOf(controller.isActiveSoon()))) return NOT_ACTIVE;
-      const dispatched = dispatch(apis, frame, { connection, receivedMs, loop: controller.platform });
-      const body = yield* outcomeOf(dispatched.result);
-      if (body === NO_RESPONSE || saysNotController(dispatched.handler, body)) return NOT_ACTIVE;
+      const call = dispatch(apis, frame, { connection, receivedMs, loop: controller.platform });
+      const body = yield* responseOf(call);
+      if (body === NO_RESPONSE || saysNotController(call.handler, body)) return NOT_ACTIVE;
       const writer = new ByteWriter(512);
-      const { api } = dispatched.handler;
-      if (lengthCheckOf(api.response)(body)) {
-        yield* encodeLongResponse(writer, dispatched, body);
-      } else encodeResponse(writer, dispatched, body);
+      if (lengthCheckOf(call.handler.api.response)(body)) yield* call.encodeLongResponse(writer, body);
+      else call.encodeResponse(writer, body);
       // Omits the length prefix, because the envelope has its own.
       return { errorCode: ErrorCode.NONE, responseData: writer.written.subarray(4) };
     } catch (error) {
@@ -47,6 +45,14 @@ export function envelopeHandler(controller: ControllerContext, handlers: readonl
       return { errorCode: ErrorCode.INVALID_REQUEST };
     }
   }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
+}
+
+function* responseOf(call: Call): Steps<unknown> {
+  try {
+    return yield* outcomeOf(call.result);
+  } catch (error) {
+    return call.responseTo(error);
+  }
 }
 
 /**

@@ -6,14 +6,14 @@
 import type { LeaderEpoch, Offset } from "../../../common/core/ids.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { fetchSnapshot } from "../../../common/protocol/messages/59_fetch_snapshot.ts";
-import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
 import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
+import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { keyOf, leaderOf, nodeEndpoints, partitionIn } from "../quorum_partition.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function fetchSnapshotHandler(controller: ControllerContext): Handler {
-  return handler(fetchSnapshot, async (request) => {
+export const fetchSnapshotApi = controllerApi(fetchSnapshot, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async (request) => {
     const topics = request.topics.map(({ name, partitions }) => ({
       topicName: name,
       partitions: partitions.map((one) => ({ ...one, partitionIndex: one.partition })),
@@ -44,5 +44,5 @@ export function fetchSnapshotHandler(controller: ControllerContext): Handler {
       }],
       nodeEndpoints: nodeEndpoints(reply),
     };
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});

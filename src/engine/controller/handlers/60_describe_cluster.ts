@@ -7,40 +7,42 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { describeCluster } from "../../../common/protocol/messages/60_describe_cluster.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { clusterOperations, OPERATIONS_NOT_ASKED } from "../../server/access/access.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
+import { controllerApi } from "./declaration.ts";
 
 const CONTROLLERS = 2;
 
-export function describeClusterHandler(controller: ControllerContext): Handler {
-  const { quorum, meta } = controller;
-  return handler(describeCluster, (request, context) => {
-    // Version 0 has no endpoint type.
-    const isOld = context.apiVersion === 0;
-    if (request.endpointType !== CONTROLLERS) {
+export const describeClusterApi = controllerApi(describeCluster, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  serve(controller) {
+    const { quorum, meta } = controller;
+    return (request, context) => {
+      // Version 0 has no endpoint type.
+      const isOld = context.apiVersion === 0;
+      if (request.endpointType !== CONTROLLERS) {
+        return {
+          errorCode: isOld
+            ? ErrorCode.INVALID_REQUEST
+            : request.endpointType === 1
+            ? ErrorCode.MISMATCHED_ENDPOINT_TYPE
+            : ErrorCode.UNSUPPORTED_ENDPOINT_TYPE,
+          errorMessage: "The request was sent to an endpoint of type CONTROLLER.",
+          clusterId: meta.clusterId,
+          brokers: [],
+        };
+      }
+      const controllers = quorum.voters.flatMap(({ id, endpoints }) =>
+        endpoints.slice(0, 1).map(({ host, port }) => ({ brokerId: id, host, port }))
+      );
       return {
-        errorCode: isOld
-          ? ErrorCode.INVALID_REQUEST
-          : request.endpointType === 1
-          ? ErrorCode.MISMATCHED_ENDPOINT_TYPE
-          : ErrorCode.UNSUPPORTED_ENDPOINT_TYPE,
-        errorMessage: "The request was sent to an endpoint of type CONTROLLER.",
+        errorCode: ErrorCode.NONE,
+        endpointType: CONTROLLERS,
         clusterId: meta.clusterId,
-        brokers: [],
+        controllerId: quorum.leadership.leaderId,
+        clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
+          ? clusterOperations(controller.access, context)
+          : OPERATIONS_NOT_ASKED,
+        brokers: controllers,
       };
-    }
-    const controllers = quorum.voters.flatMap(({ id, endpoints }) =>
-      endpoints.slice(0, 1).map(({ host, port }) => ({ brokerId: id, host, port }))
-    );
-    return {
-      errorCode: ErrorCode.NONE,
-      endpointType: CONTROLLERS,
-      clusterId: meta.clusterId,
-      controllerId: quorum.leadership.leaderId,
-      clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-        ? clusterOperations(controller.access, context)
-        : OPERATIONS_NOT_ASKED,
-      brokers: controllers,
     };
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});

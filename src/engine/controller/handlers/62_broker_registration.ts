@@ -12,14 +12,15 @@
  */
 
 import { assert } from "../../../common/core/assert.ts";
+import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { DETECTION } from "../../../common/core/failure_detection.ts";
 import type { NodeId, Uuid } from "../../../common/core/ids.ts";
 import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
-import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
-import type { BrokerImage, MetadataImage } from "../../../common/metadata/image.ts";
 import { METADATA_VERSION, MetadataVersion } from "../../../common/metadata/features.ts";
-import { isRemoved, letIn } from "../../../common/metadata/removed_nodes.ts";
+import type { BrokerImage, MetadataImage } from "../../../common/metadata/image.ts";
+import { peerEndpoint } from "../../../common/metadata/machines.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
+import { isRemoved, letIn } from "../../../common/metadata/removed_nodes.ts";
 import { within } from "../../../common/platform/time/within.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
@@ -27,40 +28,43 @@ import {
   type BrokerRegistrationRequest,
 } from "../../../common/protocol/messages/62_broker_registration.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type ConnectionInfo, type Handler, handler } from "../../server/handlers.ts";
-import { peerEndpoint } from "../../../common/metadata/machines.ts";
+import type { ConnectionInfo } from "../../server/handlers.ts";
 import { replaceIncarnation } from "../brokers/broker_changes.ts";
 import { type ControllerContext, NOTHING, type PlanPoint } from "../context.ts";
 import { isRefusal, type Refusal, refuse } from "../outcome.ts";
+import { controllerApi } from "./declaration.ts";
 
 const MAX_NAMED_PARTITIONS = 10;
 
-export function brokerRegistrationHandler(controller: ControllerContext): Handler {
-  // Rejected brokers retry ten times a second.
-  const { platform: { clock }, logger } = controller;
-  const warnings = new WarningLimiter({ clock, logger }, { logsNewReason: true });
-  return handler(brokerRegistration, async (request, { connection }) => {
-    const id = request.brokerId as NodeId;
-    const formerId = formerIdOf(controller, request);
-    if (formerId !== undefined) return { errorCode: ErrorCode.DUPLICATE_BROKER_REGISTRATION, formerId };
-    const outcome = await register(controller, request, connection);
-    if (isRefusal(outcome)) {
-      if (outcome.errorCode !== ErrorCode.NOT_CONTROLLER) {
-        // Nodes that join at the same time ask for the same id, and the second takes the next one.
-        const isRace = request.joins && outcome.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
-        // A request whose sender has exited needs no action either, and a removed node warns by itself.
-        const isRemovedNode = outcome.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
-        const level = isRace || isRemovedNode || connection.closed ? "info" : "warn";
-        const fields = { broker: id, reason: outcome.message };
-        warnings.warn("rejected the registration of a broker", fields, { key: String(id), level });
+export const brokerRegistrationApi = controllerApi(brokerRegistration, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve(controller) {
+    // Rejected brokers retry ten times a second.
+    const { platform: { clock }, logger } = controller;
+    const warnings = new WarningLimiter({ clock, logger }, { logsNewReason: true });
+    return async (request, { connection }) => {
+      const id = request.brokerId as NodeId;
+      const formerId = formerIdOf(controller, request);
+      if (formerId !== undefined) return { errorCode: ErrorCode.DUPLICATE_BROKER_REGISTRATION, formerId };
+      const outcome = await register(controller, request, connection);
+      if (isRefusal(outcome)) {
+        if (outcome.errorCode !== ErrorCode.NOT_CONTROLLER) {
+          // Nodes that join at the same time ask for the same id, and the second takes the next one.
+          const isRace = request.joins && outcome.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION;
+          // A request whose sender has exited needs no action either, and a removed node warns by itself.
+          const isRemovedNode = outcome.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED;
+          const level = isRace || isRemovedNode || connection.closed ? "info" : "warn";
+          const fields = { broker: id, reason: outcome.message };
+          warnings.warn("rejected the registration of a broker", fields, { key: String(id), level });
+        }
+        return { errorCode: outcome.errorCode };
       }
-      return { errorCode: outcome.errorCode };
-    }
-    warnings.clear({ key: String(id) });
-    controller.logger.info("registered a broker", { broker: id, epoch: outcome.result });
-    return { errorCode: ErrorCode.NONE, brokerEpoch: outcome.result };
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+      warnings.clear({ key: String(id) });
+      controller.logger.info("registered a broker", { broker: id, epoch: outcome.result });
+      return { errorCode: ErrorCode.NONE, brokerEpoch: outcome.result };
+    };
+  },
+});
 
 /**
  * For a broker that has no stored id (`wantsFormerId`), returns the id that is already registered with its address, so

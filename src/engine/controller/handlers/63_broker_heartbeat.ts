@@ -10,15 +10,17 @@
  *   and, if the last response requested them (`tellLoads`), its partition sizes and traffic.
  */
 
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { NodeId, Uuid } from "../../../common/core/ids.ts";
-import { MetadataVersion } from "../../../common/metadata/features.ts";
 import { directoryOf } from "../../../common/metadata/directories.ts";
+import { MetadataVersion } from "../../../common/metadata/features.ts";
 import type { BrokerImage } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
-import { brokerHeartbeat, type BrokerHeartbeatRequest } from "../../../common/protocol/messages/63_broker_heartbeat.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import {
+  brokerHeartbeat,
+  type BrokerHeartbeatRequest,
+} from "../../../common/protocol/messages/63_broker_heartbeat.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
 import {
   beginControlledShutdown,
   fenceBroker,
@@ -33,12 +35,14 @@ import {
 import type { ControllerContext, PlanPoint } from "../context.ts";
 import { isRefusal } from "../outcome.ts";
 import { changesStoreUse, storeUseChanges } from "../store_use_changes.ts";
+import { controllerApi } from "./declaration.ts";
 
 /** The state of a broker before or after a heartbeat. */
 type BrokerState = "fenced" | "unfenced" | "stopping" | "may-stop";
 
-export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
-  return handler(brokerHeartbeat, async (request, { connection }) => {
+export const brokerHeartbeatApi = controllerApi(brokerHeartbeat, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async (request, { connection }) => {
     const id = request.brokerId as NodeId;
     // Ignores delayed heartbeats from an earlier process of the broker, because they do not show that the current
     // process is alive.
@@ -67,8 +71,8 @@ export function brokerHeartbeatHandler(controller: ControllerContext): Handler {
     return isRefusal(outcome)
       ? { errorCode: outcome.errorCode, shouldShutDown: false }
       : { ...outcome.result, tellLoads };
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});
 
 /**
  * Fast path for heartbeats that change nothing; most heartbeats are of this kind. Responds from the committed metadata

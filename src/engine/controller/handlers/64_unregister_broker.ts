@@ -9,18 +9,20 @@
  */
 
 import type { NodeId } from "../../../common/core/ids.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { MetadataImage } from "../../../common/metadata/image.ts";
 import { keepOut } from "../../../common/metadata/removed_nodes.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { unregisterBroker as api } from "../../../common/protocol/messages/64_unregister_broker.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
 import { unregisterBroker } from "../brokers/broker_changes.ts";
-import type { ControllerContext } from "../context.ts";
 import { errorOf, isRefusal, refuse } from "../outcome.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function unregisterBrokerHandler(controller: ControllerContext): Handler {
-  return handler(api, async ({ brokerId, staysOut }) => {
+export const unregisterBrokerApi = controllerApi(api, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  audit: { resources: ({ brokerId }, response) => succeeded([response], () => `broker ${brokerId}`) },
+  serve: (controller) => async ({ brokerId, staysOut }) => {
     const id = brokerId as NodeId;
     const outcome = await controller.write(({ view, image }) => {
       const broker = image.brokers.get(id);
@@ -38,8 +40,8 @@ export function unregisterBrokerHandler(controller: ControllerContext): Handler 
     });
     if (!isRefusal(outcome)) controller.heartbeats.remove(id);
     return errorOf(outcome);
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});
 
 /** Finds a partition that has a leader and has a replica on the broker `id`. Returns the partition's name, or null. */
 function ledPartitionOn({ topics }: MetadataImage, id: NodeId): string | null {

@@ -8,12 +8,12 @@ import { letIn } from "../../../common/metadata/removed_nodes.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { controllerRegistration } from "../../../common/protocol/messages/70_controller_registration.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
 import { errorOf, refuse } from "../outcome.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function controllerRegistrationHandler(controller: ControllerContext): Handler {
-  return handler(controllerRegistration, async (request) => {
+export const controllerRegistrationApi = controllerApi(controllerRegistration, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async (request) => {
     const { controllerId, incarnationId, listeners, features, joins } = request;
     const outcome = await controller.write(({ view, image }) => {
       if (view.metadataVersion < MetadataVersion.V3_7_IV0) {
@@ -25,5 +25,5 @@ export function controllerRegistrationHandler(controller: ControllerContext): Ha
       return { records: [...readmission, { type: "RegisterControllerRecord", data }], result: null };
     });
     return errorOf(outcome);
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});

@@ -8,6 +8,7 @@
  */
 
 import type { NodeId, Uuid } from "../../../common/core/ids.ts";
+import { directoryOf, isDirectoryOnline, LOST_DIRECTORY } from "../../../common/metadata/directories.ts";
 import { MetadataVersion } from "../../../common/metadata/features.ts";
 import type { BrokerImage, TopicImage } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
@@ -17,18 +18,18 @@ import {
   type AssignReplicasToDirsRequest,
 } from "../../../common/protocol/messages/73_assign_replicas_to_dirs.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ClusterView } from "../partitions/cluster_view.ts";
-import type { ControllerContext, PlanPoint } from "../context.ts";
-import { directoryOf, isDirectoryOnline, LOST_DIRECTORY } from "../../../common/metadata/directories.ts";
+import type { PlanPoint } from "../context.ts";
 import { isRefusal, refuse } from "../outcome.ts";
+import type { ClusterView } from "../partitions/cluster_view.ts";
 import { partitionChange } from "../partitions/partition_change.ts";
+import { controllerApi } from "./declaration.ts";
 
 type ReportedReplica =
   AssignReplicasToDirsRequest["directories"][number]["topics"][number]["partitions"][number];
 
-export function assignReplicasToDirsHandler(controller: ControllerContext): Handler {
-  return handler(assignReplicasToDirs, async (request) => {
+export const assignReplicasToDirsApi = controllerApi(assignReplicasToDirs, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async (request) => {
     const outcome = await controller.write((at) => {
       if (at.view.metadataVersion < MetadataVersion.V3_7_IV2) {
         return refuse(
@@ -39,8 +40,8 @@ export function assignReplicasToDirsHandler(controller: ControllerContext): Hand
       return at.view.staleBroker(request.brokerId, request.brokerEpoch) ?? plan(at, request);
     });
     return { errorCode: outcome.errorCode, directories: isRefusal(outcome) ? [] : outcome.result };
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});
 
 function plan({ view, image }: PlanPoint, request: AssignReplicasToDirsRequest) {
   const broker = image.brokers.get(request.brokerId as NodeId)!;

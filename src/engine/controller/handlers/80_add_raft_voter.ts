@@ -8,12 +8,14 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { addRaftVoter } from "../../../common/protocol/messages/80_add_raft_voter.ts";
 import { SUPPORTED_KRAFT_VERSIONS } from "../../raft/types.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
 import { clusterProblem, keyOf } from "../quorum_partition.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function addRaftVoterHandler(controller: ControllerContext): Handler {
-  return handler(addRaftVoter, async (request) => {
+export const addRaftVoterApi = controllerApi(addRaftVoter, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  audit: { resources: ({ voterId }, response) => succeeded([response], () => `voter ${voterId}`) },
+  serve: (controller) => async (request) => {
     const problem = clusterProblem(controller, request.clusterId);
     if (problem !== null) return { errorCode: problem, errorMessage: null };
     if (isRemoved(controller.quorum.image, request.voterId)) {
@@ -36,5 +38,5 @@ export function addRaftVoterHandler(controller: ControllerContext): Handler {
       ackWhenCommitted: request.ackWhenCommitted,
     });
     return { errorCode: reply.errorCode, errorMessage: "errorMessage" in reply ? reply.errorMessage : null };
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});

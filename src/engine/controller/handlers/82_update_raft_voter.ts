@@ -3,12 +3,12 @@
 import type { LeaderEpoch } from "../../../common/core/ids.ts";
 import { updateRaftVoter } from "../../../common/protocol/messages/82_update_raft_voter.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
 import { clusterProblem, keyOf, leaderOf } from "../quorum_partition.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function updateRaftVoterHandler(controller: ControllerContext): Handler {
-  return handler(updateRaftVoter, async (request) => {
+export const updateRaftVoterApi = controllerApi(updateRaftVoter, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION),
+  serve: (controller) => async (request) => {
     const problem = clusterProblem(controller, request.clusterId);
     if (problem !== null) return { errorCode: problem };
     const { minSupportedVersion, maxSupportedVersion } = request.kRaftVersionFeature;
@@ -24,5 +24,5 @@ export function updateRaftVoterHandler(controller: ControllerContext): Handler {
     });
     const { host = "", port = 0 } = reply.leaderEndpoints[0] ?? {};
     return { errorCode: reply.errorCode, currentLeader: { ...leaderOf(reply), host, port } };
-  }, { needs: controller.access.onCluster(ClusterPermission.CLUSTER_ACTION) });
-}
+  },
+});

@@ -5,12 +5,16 @@ import { MetadataVersion } from "../../../common/metadata/features.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { unregisterController } from "../../../common/protocol/messages/94_unregister_controller.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type Handler, handler } from "../../server/handlers.ts";
-import type { ControllerContext } from "../context.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
 import { errorOf, refuse } from "../outcome.ts";
+import { controllerApi } from "./declaration.ts";
 
-export function unregisterControllerHandler(controller: ControllerContext): Handler {
-  return handler(unregisterController, async ({ controllerId }) => {
+export const unregisterControllerApi = controllerApi(unregisterController, {
+  needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
+  audit: {
+    resources: ({ controllerId }, response) => succeeded([response], () => `controller ${controllerId}`),
+  },
+  serve: (controller) => async ({ controllerId }) => {
     const outcome = await controller.write(({ view, image }) => {
       if (view.metadataVersion < MetadataVersion.V4_4_IV2) {
         return refuse(
@@ -28,5 +32,5 @@ export function unregisterControllerHandler(controller: ControllerContext): Hand
       return { records: [{ type: "UnregisterControllerRecord", data: { controllerId } }], result: null };
     });
     return errorOf(outcome);
-  }, { needs: controller.access.onCluster(ClusterPermission.ALTER) });
-}
+  },
+});

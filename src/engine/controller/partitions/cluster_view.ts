@@ -5,7 +5,11 @@
 
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { brokerTable, definitionIn } from "../../../common/config/table.ts";
-import { asksForTiering, NO_REMOTE_STORAGE, tieringProblem } from "../../../common/config/changes/tiered_topic.ts";
+import {
+  asksForTiering,
+  NO_REMOTE_STORAGE,
+  tieringProblem,
+} from "../../../common/config/changes/tiered_topic.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
 import { ELIGIBLE_LEADER_REPLICAS_VERSION } from "../../../common/metadata/features.ts";
 import {
@@ -21,7 +25,12 @@ import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { type Refusal, refuse } from "../outcome.ts";
 import type { ChangeContext } from "./partition_change.ts";
-import { directoryFor, directoryOf, isCordoned, isDirectoryOnline } from "../../../common/metadata/directories.ts";
+import {
+  directoryFor,
+  directoryOf,
+  isCordoned,
+  isDirectoryOnline,
+} from "../../../common/metadata/directories.ts";
 import { replicaPlaces } from "../../../common/metadata/machines.ts";
 import {
   type ClusterSettings,

@@ -17,7 +17,10 @@ import { INTERNAL_TOPICS, SCHEMAS_TOPIC } from "../../../common/core/topic_names
 import { brokerConfigs } from "../../../common/metadata/image.ts";
 import { namedTopicConfigs } from "../../../common/metadata/replication_marks.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { APPLICATION_LOGS_TOPIC, APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
+import {
+  APPLICATION_LOGS_TOPIC,
+  APPLICATIONS_TOPIC,
+} from "../../../common/protocol/records/stream_applications.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import type { Access, Asker } from "../../server/access/access.ts";
 import { type Refusal, refuse } from "../outcome.ts";

@@ -13,28 +13,42 @@
  * to a broker whose defaults or disks would delete records is left out, with a warning.
  */
 
+import {
+  addLog,
+  type BrokerDisks,
+  diskLoss,
+  hasDiskLimit,
+  TOPIC_PERCENT,
+} from "../../../common/config/changes/disk_losses.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
-import { addedReplicas, balanceSteps, type PartitionMove } from "../../../common/placement/balance_plan.ts";
 import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import type { MetadataChange } from "../../../common/metadata/change.ts";
+import { directoryOf } from "../../../common/metadata/directories.ts";
 import {
   aliveBrokerIds,
   brokerConfigs,
   ConfigResourceType,
+  isAlive,
   type MetadataImage,
   type PartitionImage,
+  topicConfigs,
 } from "../../../common/metadata/image.ts";
+import { replicaPlaces } from "../../../common/metadata/machines.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
-import { ClusterView } from "../partitions/cluster_view.ts";
+import { addedReplicas, balanceSteps, type PartitionMove } from "../../../common/placement/balance_plan.ts";
 import type { ControllerContext, Plan, PlanPoint } from "../context.ts";
-import { partitionChange } from "../partitions/partition_change.ts";
-import { cancelReassignment, isReassigning } from "../partitions/reassignment.ts";
-import { balanceInput, hasFinishedMove, isDegraded, moveRecord } from "./balance_view.ts";
-import { DiskLimits } from "./disk_limits.ts";
-import { DownBrokers } from "./down_brokers.ts";
-import { lossesOfMove } from "./move_loss.ts";
+import { ClusterView } from "../partitions/cluster_view.ts";
+import { cancelReassignment, isReassigning, partitionChange } from "../partitions/partition_change.ts";
+import {
+  balanceInput,
+  hasFinishedMove,
+  isDegraded,
+  lossesOfMove,
+  moveRecord,
+  targetsOf,
+} from "./balance_view.ts";
 import type { UpkeepTask } from "./task.ts";
-import type { NewBrokers } from "./new_brokers.ts";
 
 /** How often a new rebalance plan is computed if `rebalance.mode=always`, in milliseconds. */
 const CHECK_MS = 300_000;
@@ -289,4 +303,157 @@ function cancelMovesTo(view: ClusterView, brokers: readonly NodeId[]): MetadataR
 
 function partitionsOf({ topics }: MetadataImage): PartitionImage[] {
   return [...topics.byId.values()].flatMap(({ partitions }) => partitions);
+}
+
+/**
+ * Tracks the brokers that have joined a cluster that already had partitions, so that the rebalancer assigns replicas to
+ * them. A broker has joined when it is first unfenced. A broker that joined before any topic existed does not count,
+ * and neither does a broker that restarts without replicas.
+ *
+ * Standby controllers track them too, so that a controller failover does not lose a join.
+ */
+export class NewBrokers {
+  /** The brokers that have joined with the last change of the metadata. */
+  readonly justJoined = new Set<NodeId>();
+  /** The brokers that have had no replica since they joined, although there were enough partitions for all. */
+  readonly awaitingShare = new Set<NodeId>();
+  /** The brokers that have registered for the first time, until they are unfenced. */
+  readonly #starting = new Set<NodeId>();
+
+  onChange(change: MetadataChange, image: MetadataImage, before: MetadataImage): void {
+    this.justJoined.clear();
+    for (const id of change.brokers) {
+      if (!before.brokers.has(id)) this.#starting.add(id);
+      if (!isAlive(image, id) || !this.#starting.delete(id)) continue;
+      const count = sum([...before.topics.byId.values()].map(({ partitions }) => partitions.length));
+      if (count > 0) this.justJoined.add(id);
+      if (count >= image.brokers.size) this.awaitingShare.add(id);
+    }
+    if (this.awaitingShare.size === 0) return;
+    for (const { after, partitions } of change.topics.values()) {
+      for (const index of partitions) {
+        for (const id of after?.partitions[index]?.replicas ?? []) this.awaitingShare.delete(id);
+      }
+    }
+  }
+}
+
+// Decides when the replicas of a broker that is down are rebuilt on the others (`rebalance.replace.after.ms`). The time
+// counts from when this controller first saw the broker down, so a restart of the controllers only delays it.
+
+const REPLACE_AFTER = "rebalance.replace.after.ms";
+
+class DownBrokers {
+  readonly #controller: ControllerContext;
+  readonly #downSinceMs = new Map<NodeId, number>();
+
+  constructor(controller: ControllerContext) {
+    this.#controller = controller;
+  }
+
+  /** Called on every controller after brokers have changed. Returns whether a broker is back after the full time. */
+  update(image: MetadataImage): boolean {
+    const nowMs = this.#controller.platform.clock.monotonicMs();
+    let hasReturned = false;
+    for (const [id, sinceMs] of this.#downSinceMs) {
+      if (image.brokers.get(id)?.fenced === true) continue;
+      this.#downSinceMs.delete(id);
+      if (nowMs - sinceMs >= this.#afterMs(image)) hasReturned = true;
+    }
+    for (const { id, fenced } of image.brokers.values()) {
+      if (fenced && !this.#downSinceMs.has(id)) this.#downSinceMs.set(id, nowMs);
+    }
+    return hasReturned;
+  }
+
+  /**
+   * Returns the brokers to replace, and the milliseconds until that is due. Returns null if no broker with replicas is
+   * down, or if several machines are: that is more likely a broken network or a power cut than lost disks.
+   */
+  next(image: MetadataImage): { readonly ids: readonly NodeId[]; readonly inMs: number } | null {
+    const { config, platform: { clock } } = this.#controller;
+    this.update(image);
+    if (this.#downSinceMs.size === 0) return null;
+    const used = new Set<NodeId>();
+    for (const { partitions } of image.topics.byId.values()) {
+      for (const { replicas } of partitions) for (const id of replicas) used.add(id);
+    }
+    const ids = [...this.#downSinceMs.keys()].filter((id) => used.has(id));
+    if (replicaPlaces(ids.map((id) => image.brokers.get(id)!), config.values) !== 1) return null;
+    const sinceMs = Math.max(...ids.map((id) => this.#downSinceMs.get(id)!));
+    return { ids, inMs: Math.max(0, sinceMs + this.#afterMs(image) - clock.monotonicMs()) };
+  }
+
+  #afterMs(image: MetadataImage): number {
+    return Number(brokerConfigs(image).get(REPLACE_AFTER) ?? this.#controller.config.get(REPLACE_AFTER));
+  }
+}
+
+// Checks the rebalancer's planned reassignments for data loss. A topic's retention may be limited to a percentage of
+// the disk, so a broker with a smaller disk may delete records that the current broker keeps.
+
+type Reports = Pick<ControllerContext, "loads" | "topicDefaults">;
+
+/** Simulates the disk usage of the brokers while the reassignments of one plan are added. */
+class DiskLimits {
+  readonly #image: MetadataImage;
+  readonly #reports: Reports;
+  readonly #brokers = new Map<number, BrokerDisks>();
+
+  constructor(image: MetadataImage, reports: Reports) {
+    this.#image = image;
+    this.#reports = reports;
+  }
+
+  /**
+   * Returns the reasons why a reassignment would delete records. If there is none, adds the partition to the simulated
+   * usage of its new brokers, which later calls see.
+   */
+  admit(move: PartitionMove): string[] {
+    const { topic, index } = move;
+    const topicId = this.#image.topics.byName.get(topic)!.id;
+    const load = this.#reports.loads.of(topicId, index);
+    const log = { name: `${topic}-${index}`, topic, sizeBytes: load?.sizeBytes ?? 0 };
+    const limited = targetsOf(move).filter((id) => hasDiskLimit(this.#broker(id), topic));
+    const losses = limited.flatMap((id) => {
+      const loss = load === undefined || this.#broker(id).disks.length === 0
+        ? "the topic is limited to a percentage of the disk, and the size of the disk or of a partition is unknown"
+        : diskLoss(this.#broker(id), log);
+      return loss === null ? [] : `on broker ${id}, ${loss}`;
+    });
+    if (losses.length === 0) limited.forEach((id) => addLog(this.#broker(id), log));
+    return losses;
+  }
+
+  #broker(id: number): BrokerDisks {
+    if (!this.#brokers.has(id)) this.#brokers.set(id, this.#read(id as NodeId));
+    return this.#brokers.get(id)!;
+  }
+
+  /** Each replica counts with the size that its leader has reported. */
+  #read(id: NodeId): BrokerDisks {
+    const image = this.#image;
+    const { loads, topicDefaults } = this.#reports;
+    const defaults = new Map(topicDefaults.get(id)?.map(({ name, value }) => [name, value]));
+    const disks = loads.disksOf(id).map(({ directoryId, totalBytes }) => ({
+      id: directoryId,
+      totalBytes,
+      isCordoned: image.brokers.get(id)?.cordonedLogDirs.includes(directoryId) === true,
+      logs: new Map(),
+    }));
+    const broker: BrokerDisks = {
+      percent: Number(defaults.get(TOPIC_PERCENT) ?? -1),
+      disks,
+      configOf: (topic, name) => topicConfigs(image, topic).get(name) ?? defaults.get(name),
+    };
+    for (const { id: topicId, name: topic, partitions } of image.topics.byName.values()) {
+      if (!hasDiskLimit(broker, topic)) continue;
+      for (const [index, partition] of partitions.entries()) {
+        if (!partition.replicas.includes(id)) continue;
+        const log = { name: `${topic}-${index}`, topic, sizeBytes: loads.of(topicId, index)?.sizeBytes ?? 0 };
+        addLog(broker, log, disks.find((disk) => disk.id === directoryOf(partition, id))?.id);
+      }
+    }
+    return broker;
+  }
 }

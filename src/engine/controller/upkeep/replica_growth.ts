@@ -13,17 +13,29 @@
 
 import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import type { MetadataChange } from "../../../common/metadata/change.ts";
-import { ConfigResourceType, isAlive, type MetadataImage, type TopicImage } from "../../../common/metadata/image.ts";
+import {
+  ConfigResourceType,
+  isAlive,
+  type MetadataImage,
+  type TopicImage,
+} from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
-import { AUTOMATIC_REPLICAS, hasMark, markRecords, markValue } from "../../../common/metadata/replication_marks.ts";
-import { APPLICATION_LOGS_TOPIC, APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
+import {
+  AUTOMATIC_REPLICAS,
+  hasMark,
+  markRecords,
+  markValue,
+} from "../../../common/metadata/replication_marks.ts";
+import {
+  APPLICATION_LOGS_TOPIC,
+  APPLICATIONS_TOPIC,
+} from "../../../common/protocol/records/stream_applications.ts";
 import { type PartitionMove, planReplicaCounts } from "../../../common/placement/balance_plan.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
 import { settledReplicas } from "../partitions/replication_defaults.ts";
 import { topicSettingRecords } from "../config_changes.ts";
 import type { ControllerContext, Plan } from "../context.ts";
-import { balanceInput, hasFinishedMove, moveRecord, targetReplicas } from "./balance_view.ts";
-import { lossesOfMove } from "./move_loss.ts";
+import { balanceInput, hasFinishedMove, lossesOfMove, moveRecord, targetReplicas } from "./balance_view.ts";
 import type { UpkeepTask } from "./task.ts";
 
 const REPLICATION_CONFIGS = {

@@ -58,52 +58,57 @@
  * The bytes in requests, replies and records belong to the shard and must not be changed.
  */
 
-import { type AssignedPartitions, assignedPartitions } from "./assigned_partitions.ts";
-import type { Long } from "../../../common/core/bytes/long.ts";
 import { assert } from "../../../common/core/assert.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import type { Long } from "../../../common/core/bytes/long.ts";
+import type { Deadline } from "../../../common/core/collections/deadlines.ts";
 import type { TopicsImage } from "../../../common/metadata/image.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { ConsumerGroupHeartbeatRequest } from "../../../common/protocol/messages/68_consumer_group_heartbeat.ts";
-import type { GroupTimer } from "./classic/classic_group.ts";
-import { stepDescribeConsumerGroups } from "./consumer/describe.ts";
-import { stepConsumerHeartbeat } from "./consumer/heartbeat.ts";
-import { patternsToMatch } from "./consumer/patterns.ts";
-import { removeMembers } from "./consumer/removal.ts";
+import { notify } from "../in_flight.ts";
+import type { ShardMarker } from "../shard.ts";
+import type { Departure } from "./activity/events.ts";
 import type { MemberTimer } from "./assigned/assigned_group.ts";
 import { RETRY_MS, takeOverdue } from "./assigned/timers.ts";
-import type { Deadline } from "./deadlines.ts";
-import { isCurrentMember, type MemberClaim, stepStartRebalance } from "./fault_support.ts";
-import type { Commit, Group } from "./group.ts";
-import { stepDescribeGroups, stepListGroups } from "./describe.ts";
-import { stepHeartbeat } from "./classic/heartbeat.ts";
-import { type InFlightAppend, notify } from "./in_flight.ts";
+import type { GroupTimer } from "./classic/classic_group.ts";
 import { stepJoinGroup } from "./classic/join.ts";
-import { stepLeaveGroup } from "./classic/leave.ts";
-import { stepEndTransaction, stepOffsetCommit, validateCommit } from "./offsets/offset_commit.ts";
-import { stepDeleteGroups, stepOffsetDelete, stepTopicsDeleted } from "./offsets/offset_delete.ts";
-import { stepOffsetFetch } from "./offsets/offset_fetch.ts";
 import {
+  dropAllMembers,
   joinError,
   onJoinDeadline,
   onPendingMemberDeadline,
   onSessionDeadline,
   onSyncDeadline,
+  prepareRebalance,
   respondToJoin,
   respondToSync,
 } from "./classic/rebalance.ts";
-import { refuseGroupRequest } from "./refusal.ts";
-import { stepRemoveAllMembers } from "./remove_all_members.ts";
-import { applyMarker, applyRecord, finishLoading } from "./replay.ts";
-import type { ShardMarker } from "../shard.ts";
+import { stepHeartbeat, stepLeaveGroup } from "./classic/session.ts";
+import { stepSyncGroup } from "./classic/sync.ts";
+import { type MemberIdentity, validateGeneration, validateMember } from "./classic/validate.ts";
+import { readAssignment } from "./consumer/changeover.ts";
+import { patternsToMatch } from "./consumer/consumer_group.ts";
+import { stepDescribeConsumerGroups } from "./consumer/describe.ts";
+import { removeMembers, stepConsumerHeartbeat } from "./consumer/heartbeat.ts";
+import { stepDescribeGroups, stepListGroups } from "./describe.ts";
+import { type Commit, type Group, isOfType } from "./group.ts";
+import { stepEndTransaction, stepOffsetCommit, validateCommit } from "./offsets/offset_commit.ts";
+import {
+  onRetentionDeadline,
+  stepDeleteGroups,
+  stepOffsetDelete,
+  stepTopicsDeleted,
+} from "./offsets/offset_delete.ts";
+import { stepOffsetFetch } from "./offsets/offset_fetch.ts";
 import type { GroupOffsets } from "./offsets/offset_store.ts";
-import { onRetentionDeadline } from "./offsets/retention.ts";
+import { refuseGroupRequest } from "./refusal.ts";
+import { applyMarker, applyRecord, finishLoading } from "./replay.ts";
+import { GroupShardState, type InFlightAppend } from "./shard_state.ts";
 import { stepDescribeShareGroup } from "./share/describe.ts";
-import { onShareSessionDeadline, stepShareHeartbeat } from "./share/heartbeat.ts";
+import { onShareSessionDeadline, removeShareMembers, stepShareHeartbeat } from "./share/heartbeat.ts";
 import { stepShareState } from "./share/state_changes.ts";
-import { GroupShardState } from "./shard_state.ts";
 import { stepDescribeStreamsGroup } from "./streams/describe.ts";
 import { removeStreamsMembers, stepStreamsHeartbeat } from "./streams/heartbeat.ts";
-import { stepSyncGroup } from "./classic/sync.ts";
+import { inputsOf } from "./streams/topology.ts";
 import type {
   Effects,
   GroupConfig,
@@ -419,4 +424,94 @@ function onUnload(state: GroupShardState): void {
   state.groups.clear();
   state.offsets.clear();
   state.pendingOffsets.clear();
+}
+
+/** Removes all members of a group of any type in one step, so that the group can be deleted. */
+function stepRemoveAllMembers(
+  shard: GroupShardState,
+  { token, groupId, reason }: RequestOf<"removeAllMembers">,
+): void {
+  const done = { errorCode: ErrorCode.NONE };
+  const departure: Departure = { kind: "removed", reason };
+  const group = shard.groups.get(groupId);
+  shard.noteReset(groupId);
+  if (isOfType(group, "classic")) {
+    dropAllMembers(shard, group, departure);
+    shard.dropIfTrivial(group);
+    return shard.reply(token, done);
+  }
+  const assigned = shard.groupOf(groupId, "consumer") ?? shard.groupOf(groupId, "share") ??
+    shard.groupOf(groupId, "streams");
+  if (assigned === undefined || assigned.members.size === 0) return shard.reply(token, done);
+  for (const member of assigned.members.values()) shard.activity.departures.set(member, departure);
+  const memberIds = [...assigned.members.keys()];
+  const onSettled = shard.replyWhenSettled(token, done, (errorCode) => ({ errorCode }));
+  if (assigned.type === "consumer") removeMembers(shard, assigned, memberIds, onSettled);
+  else if (assigned.type === "share") removeShareMembers(shard, assigned, memberIds, onSettled);
+  else removeStreamsMembers(shard, assigned, memberIds, onSettled);
+}
+
+// Lists the partitions that the members of a group hold, for the metrics of its lag.
+
+export interface AssignedPartitions {
+  readonly topic: string;
+  readonly partitions: Iterable<number>;
+}
+
+/**
+ * Yields the partitions of each member; for a streams group with members, all partitions of its input topics. Yields
+ * nothing for share groups, or for classic groups whose protocol type is not "consumer".
+ */
+function* assignedPartitions(group: Group, topics: TopicsImage | null): Generator<AssignedPartitions> {
+  if (isOfType(group, "classic") && group.protocolType === "consumer") {
+    for (const { assignment } of group.members.values()) {
+      yield* readAssignment(assignment)?.assignedPartitions ?? [];
+    }
+  } else if (isOfType(group, "consumer")) {
+    for (const { assigned, revoking } of group.members.values()) {
+      for (const [topicId, partitions] of [...assigned, ...revoking]) {
+        const topic = topics?.byId.get(topicId)?.name;
+        if (topic !== undefined) yield { topic, partitions: partitions.keys() };
+      }
+    }
+  } else if (isOfType(group, "streams") && group.members.size > 0) {
+    // All input counts, because a group that is not ready assigns none of it.
+    for (const topic of group.topology?.subtopologies.flatMap(inputsOf) ?? []) {
+      yield { topic, partitions: topics?.byName.get(topic)?.partitions.keys() ?? [] };
+    }
+  }
+}
+
+// The checks and changes that the fault rules of a test broker need from a group.
+
+interface MemberClaim extends MemberIdentity {
+  readonly groupId: string;
+  /** The generation or member epoch, if the request has one. */
+  readonly epoch: number | undefined;
+}
+
+/** Whether a group has this member, and would accept its epoch. */
+function isCurrentMember(shard: GroupShardState, claim: MemberClaim): boolean {
+  const { groupId, memberId, epoch } = claim;
+  const classic = shard.groupOf(groupId, "classic");
+  if (classic !== undefined) {
+    if (epoch !== undefined) return validateGeneration(classic, claim, epoch) === ErrorCode.NONE;
+    return classic.pendingJoin.has(memberId) || validateMember(classic, claim) === ErrorCode.NONE;
+  }
+  const group = shard.groupOf(groupId, "consumer") ?? shard.groupOf(groupId, "share") ??
+    shard.groupOf(groupId, "streams");
+  const member = group?.members.get(memberId);
+  return member !== undefined &&
+    (epoch === undefined || epoch === member.epoch || epoch === member.previousEpoch);
+}
+
+function stepStartRebalance(
+  shard: GroupShardState,
+  { token, groupId, reason }: RequestOf<"startRebalance">,
+): void {
+  const group = shard.groupOf(groupId, "classic");
+  if (group?.state === "Stable" || group?.state === "CompletingRebalance") {
+    prepareRebalance(shard, group, reason);
+  }
+  shard.reply(token, { errorCode: ErrorCode.NONE });
 }

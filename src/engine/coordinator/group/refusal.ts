@@ -7,7 +7,7 @@ import { NO_BYTES } from "./classic/classic_group.ts";
 import { describeConsumerError } from "./consumer/describe.ts";
 import { heartbeatError } from "./consumer/heartbeat.ts";
 import { describeError } from "./describe.ts";
-import { leaveError } from "./classic/leave.ts";
+import { leaveError } from "./classic/session.ts";
 import { commitError } from "./offsets/offset_commit.ts";
 import { deleteError } from "./offsets/offset_delete.ts";
 import { fetchError } from "./offsets/offset_fetch.ts";

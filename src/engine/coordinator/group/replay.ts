@@ -10,15 +10,13 @@ import type { GroupMetadataValue } from "../../../common/protocol/records/groups
 import type { ShardMarker } from "../shard.ts";
 import { ClassicGroup, newMember } from "./classic/classic_group.ts";
 import { ConsumerGroup } from "./consumer/consumer_group.ts";
-import { applyToGroup } from "./consumer/records/records.ts";
+import { applyToGroup } from "./consumer/records.ts";
 import { watchMember } from "./assigned/timers.ts";
 import { prepareRebalance } from "./classic/rebalance.ts";
 import { watchShareMember } from "./share/heartbeat.ts";
-import { isShareRecord } from "./share/records.ts";
-import { ShareGroup } from "./share/share_group.ts";
+import { isShareRecord, ShareGroup } from "./share/share_group.ts";
 import type { GroupShardState } from "./shard_state.ts";
-import { isStreamsRecord } from "./streams/records.ts";
-import { StreamsGroup } from "./streams/streams_group.ts";
+import { isStreamsRecord, StreamsGroup } from "./streams/streams_group.ts";
 import type { GroupRecord } from "./types.ts";
 import { TopicUse } from "./offsets/topic_use.ts";
 

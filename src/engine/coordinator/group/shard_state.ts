@@ -9,17 +9,19 @@
 
 import { assert } from "../../../common/core/assert.ts";
 import { BoundedMap } from "../../../common/core/collections/bounded_map.ts";
+import { Deadline, Deadlines } from "../../../common/core/collections/deadlines.ts";
 import { Deque } from "../../../common/core/collections/deque.ts";
 import type { PlainSteps } from "../../../common/core/work/steps.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { appendErrorToResponse } from "../append_error.ts";
-import { ClassicGroup, type GroupTimer, type Member } from "./classic/classic_group.ts";
-import { Deadline, Deadlines } from "./deadlines.ts";
-import { type Group, type GroupTypes, isOfType } from "./group.ts";
-import { type InFlightAppend, InFlightAppends, type OnSettled } from "./in_flight.ts";
-import { OffsetStore } from "./offsets/offset_store.ts";
-import { PendingOffsets } from "./offsets/pending_offsets.ts";
 import type { TopicsImage } from "../../../common/metadata/image.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { appendErrorToResponse, InFlightAppends, type OnSettled, type PendingAppend } from "../in_flight.ts";
+import type { ShardMarker, ShardTransaction } from "../shard.ts";
+import { ActivityRecorder, watchWrite } from "./activity/recorder.ts";
+import { ClassicGroup, type GroupTimer, type Member } from "./classic/classic_group.ts";
+import { type Group, type GroupTypes, isOfType } from "./group.ts";
+import { OffsetStore, PendingOffsets } from "./offsets/offset_store.ts";
+import { TopicUse } from "./offsets/topic_use.ts";
+import { withUnusedTopics } from "./offsets/unused_topics.ts";
 import type {
   Append,
   ClassicGroupState,
@@ -34,10 +36,6 @@ import type {
   Token,
   Transition,
 } from "./types.ts";
-import { ActivityRecorder } from "./activity/recorder.ts";
-import { watchWrite } from "./activity/written_changes.ts";
-import { TopicUse } from "./offsets/topic_use.ts";
-import { withUnusedTopics } from "./offsets/unused_topics.ts";
 
 /** The maximum length of a logged reason for a state change, because reasons may contain text from clients. */
 const MAX_REASON_LENGTH = 300;
@@ -49,6 +47,26 @@ const MAX_NAME_LENGTH = 10_000;
 
 /** How often a request may yield before it is paused until the next tick. So many steps take a few milliseconds. */
 const SLICE_STEPS = 4_000;
+
+export interface InFlightAppend extends PendingAppend {
+  /** The classic group that these records belong to; null if they do not belong to a classic group. */
+  readonly group: ClassicGroup | null;
+  readonly records: readonly GroupRecord[];
+  /**
+   * Called if the log rejects the append, even if the request has already timed out. Reverts the in-memory changes that
+   * were made in advance for this append.
+   */
+  readonly undo?: (() => void) | undefined;
+  /**
+   * Called when the log commits or rejects the append, even if the request has already timed out. It runs after the
+   * other callbacks.
+   */
+  readonly onFate?: (() => void) | undefined;
+  /** The transaction that the records belong to. */
+  readonly transaction?: ShardTransaction | undefined;
+  /** A transaction marker, which is appended instead of `records`. */
+  readonly marker?: ShardMarker | undefined;
+}
 
 /** Records to append, and the callbacks for the result of the append. */
 interface AppendOptions extends Omit<InFlightAppend, "appendId" | "dueMs" | "waiters" | "settled"> {
@@ -70,7 +88,7 @@ export class GroupShardState {
   topics: TopicsImage | null = null;
   readonly offsets = new OffsetStore();
   readonly pendingOffsets = new PendingOffsets();
-  readonly inFlight = new InFlightAppends();
+  readonly inFlight = new InFlightAppends<InFlightAppend>();
   readonly deadlines = new Deadlines<GroupTimer>();
   readonly retention = new Deadline<GroupTimer>({ kind: "retention", group: null, memberId: "" });
   /** The position of the sweep for expired offsets; null between sweeps. */

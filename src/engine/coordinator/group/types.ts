@@ -31,11 +31,23 @@ import type { DeleteGroupsResponse } from "../../../common/protocol/messages/42_
 import type { DescribeGroupsResponse } from "../../../common/protocol/messages/15_describe_groups.ts";
 import type { HeartbeatRequest, HeartbeatResponse } from "../../../common/protocol/messages/12_heartbeat.ts";
 import type { JoinGroupRequest, JoinGroupResponse } from "../../../common/protocol/messages/11_join_group.ts";
-import type { LeaveGroupRequest, LeaveGroupResponse } from "../../../common/protocol/messages/13_leave_group.ts";
+import type {
+  LeaveGroupRequest,
+  LeaveGroupResponse,
+} from "../../../common/protocol/messages/13_leave_group.ts";
 import type { ListGroupsResponse } from "../../../common/protocol/messages/16_list_groups.ts";
-import type { OffsetCommitRequest, OffsetCommitResponse } from "../../../common/protocol/messages/08_offset_commit.ts";
-import type { OffsetDeleteRequest, OffsetDeleteResponse } from "../../../common/protocol/messages/47_offset_delete.ts";
-import type { OffsetFetchRequest, OffsetFetchResponse } from "../../../common/protocol/messages/09_offset_fetch.ts";
+import type {
+  OffsetCommitRequest,
+  OffsetCommitResponse,
+} from "../../../common/protocol/messages/08_offset_commit.ts";
+import type {
+  OffsetDeleteRequest,
+  OffsetDeleteResponse,
+} from "../../../common/protocol/messages/47_offset_delete.ts";
+import type {
+  OffsetFetchRequest,
+  OffsetFetchResponse,
+} from "../../../common/protocol/messages/09_offset_fetch.ts";
 import type {
   TxnOffsetCommitRequest,
   TxnOffsetCommitResponse,
@@ -49,7 +61,7 @@ import type {
 } from "../../../common/protocol/records/groups/offsets.ts";
 import type { AssignedGroupState } from "./assigned/assigned_group.ts";
 import type { StreamsRequest, StreamsResponse, StreamsSettings } from "./streams/types.ts";
-import type { ActivityEvent } from "./activity/types.ts";
+import type { ActivityEvent } from "./activity/events.ts";
 
 export type { Moment, Token };
 

@@ -53,7 +53,6 @@ export class OffsetSet {
     return true;
   }
 
-  /** Deletes all offsets below `offset`. */
   deleteBelow(offset: number): void {
     if (offset <= this.#first) return;
     for (const [base, { size }] of this.#blocks) {

@@ -6,7 +6,13 @@
 import { assert } from "../../../common/core/assert.ts";
 import { getOrCreate } from "../../../common/core/collections/maps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { appendErrorToResponse } from "../append_error.ts";
+import {
+  appendErrorToResponse,
+  InFlightAppends,
+  notify,
+  type OnSettled,
+  type PendingAppend,
+} from "../in_flight.ts";
 import type { PartitionSet } from "./partition_set.ts";
 import { assertTransition, isEnding } from "./transitions.ts";
 import type {
@@ -52,17 +58,9 @@ export interface Waiting {
   readonly dueMs: number;
 }
 
-/**
- * Receives the result of a log append, exactly once: NONE, the log's error, REQUEST_TIMED_OUT, or NOT_COORDINATOR if
- * the shard is unloaded.
- */
-export type OnSettled = (errorCode: number) => void;
-
-interface InFlight {
+interface Change extends PendingAppend {
   readonly transaction: Transaction;
   readonly next: TransactionState | null;
-  readonly dueMs: number;
-  readonly onSettled: OnSettled;
 }
 
 /** The maximum number of requests that may wait for one transaction. A client has only one or two in flight. */
@@ -86,15 +84,11 @@ export class TransactionShardState {
   nextForgetMs = Infinity;
   nextAbortMs = Infinity;
   nextRemovalMs = Infinity;
-  /** The in-flight appends by append id, in log order. */
-  readonly #inFlight = new Map<number, InFlight>();
-  /** The in-flight appends that have not timed out, oldest first. */
-  readonly #awaited = new Set<InFlight>();
+  readonly #inFlight = new InFlightAppends<Change>();
   /** All requests that wait for a transaction's state change to finish, oldest first. */
   readonly #waiting = new Map<Waiting, Transaction>();
   /** The transactions whose state change has just finished, so that their waiting requests can be retried. */
   readonly #settled = new Set<Transaction>();
-  #nextAppendId = 1;
   #replies: TransactionReply[] = [];
   #appends: TransactionAppend[] = [];
   #markers: Markers[] = [];
@@ -123,12 +117,11 @@ export class TransactionShardState {
   #nextDeadlineMs(): number {
     if (this.phase !== "serving") return Infinity;
     const [waiting] = this.#waiting.keys();
-    const [awaited] = this.#awaited;
     const [retryMs = Infinity] = this.incomplete.values();
     const nextAbortMs = this.ongoing.size > 0 ? this.nextAbortMs : Infinity;
     return Math.min(
       waiting?.dueMs ?? Infinity,
-      awaited?.dueMs ?? Infinity,
+      this.#inFlight.nextDueMs,
       retryMs,
       nextAbortMs,
       this.nextRemovalMs,
@@ -176,11 +169,8 @@ export class TransactionShardState {
     assert(!transaction.isChanging, "a transaction changes one step at a time");
     assertTransition(transaction.state, next);
     transaction.isChanging = true;
-    const appendId = this.#nextAppendId++;
     const dueMs = this.now.monotonicMs + this.config.appendTimeoutMs;
-    const append = { transaction, next, dueMs, onSettled };
-    this.#inFlight.set(appendId, append);
-    this.#awaited.add(append);
+    const appendId = this.#inFlight.add({ transaction, next, dueMs, waiters: [onSettled] });
     this.#appends.push({ appendId, records: [{ transactionalId: transaction.id, state: next }] });
   }
 
@@ -207,9 +197,7 @@ export class TransactionShardState {
   /** Called when all appends up to `appendId` are committed. Returns the transactions whose state has changed. */
   onAppended(appendId: number): Transaction[] {
     const changed: Transaction[] = [];
-    for (const [id, append] of this.#inFlight) {
-      if (id > appendId) break;
-      this.#inFlight.delete(id);
+    for (let append; (append = this.#inFlight.takeUpTo(appendId)) !== undefined;) {
       this.adopt(append.transaction, append.next);
       this.#settle(append, ErrorCode.NONE);
       changed.push(append.transaction);
@@ -219,16 +207,15 @@ export class TransactionShardState {
 
   /** Handles an append that the log has rejected. The transaction keeps its previous state. */
   onAppendFailed(appendId: number, errorCode: number): void {
-    const append = this.#inFlight.get(appendId);
+    const append = this.#inFlight.take(appendId);
     if (append === undefined) return;
-    this.#inFlight.delete(appendId);
     if (append.transaction.state === null) this.transactions.delete(append.transaction.id);
     this.#settle(append, errorCode);
   }
 
-  #settle(append: InFlight, errorCode: number): void {
+  #settle(append: Change, errorCode: number): void {
     append.transaction.isChanging = false;
-    if (this.#awaited.delete(append)) append.onSettled(errorCode);
+    notify(append, errorCode);
     this.#settled.add(append.transaction);
   }
 
@@ -289,20 +276,15 @@ export class TransactionShardState {
       transaction.waiting.delete(waiting);
       this.refuse(waiting.request, ErrorCode.CONCURRENT_TRANSACTIONS);
     }
-    for (const append of this.#awaited) {
-      if (append.dueMs > monotonicMs) break;
-      this.#awaited.delete(append);
-      append.onSettled(ErrorCode.REQUEST_TIMED_OUT);
-    }
+    this.#inFlight.giveUp(monotonicMs);
   }
 
   /** Fails all waiting requests with NOT_COORDINATOR, and clears the state. */
   unload(): void {
     this.phase = "unloaded";
-    for (const { onSettled } of this.#awaited) onSettled(ErrorCode.NOT_COORDINATOR);
+    for (const append of this.#inFlight) notify(append, ErrorCode.NOT_COORDINATOR);
     for (const { request } of this.#waiting.keys()) this.refuse(request, ErrorCode.NOT_COORDINATOR);
     this.#inFlight.clear();
-    this.#awaited.clear();
     this.#waiting.clear();
     this.transactions.clear();
     this.ongoing.clear();

@@ -1,7 +1,13 @@
 /** Decides when to seal the active segment and begin a new one. */
 
 import { type Long, toNumber } from "../../../common/core/bytes/long.ts";
-import { BATCH_HEADER_BYTES, BatchView, checkFrame, headerBytes, NO_TIMESTAMP } from "../../../common/records/batch.ts";
+import {
+  BATCH_HEADER_BYTES,
+  BatchView,
+  checkFrame,
+  headerBytes,
+  NO_TIMESTAMP,
+} from "../../../common/records/batch.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES } from "../segments/offset_index.ts";

@@ -8,8 +8,18 @@ import { messageOf } from "../../../common/core/errors.ts";
 import { addLongs, type Long, toNumber } from "../../../common/core/bytes/long.ts";
 import { runSteps, type Work } from "../../../common/core/work/runner.ts";
 import { finish } from "../../../common/core/work/steps.ts";
-import { BATCH_HEADER_BYTES, type BatchView, NO_TIMESTAMP, setMaxTimestamp } from "../../../common/records/batch.ts";
-import { decompressAtOnce, discard, isPortable, isTooLarge } from "../../../common/records/compression/codec.ts";
+import {
+  BATCH_HEADER_BYTES,
+  type BatchView,
+  NO_TIMESTAMP,
+  setMaxTimestamp,
+} from "../../../common/records/batch.ts";
+import {
+  decompressAtOnce,
+  discard,
+  isPortable,
+  isTooLarge,
+} from "../../../common/records/compression/codec.ts";
 import { compressionOf } from "../../../common/records/record.ts";
 import { eachRecord, type PassedRecord, RecordWalk } from "../../../common/records/record_walk.ts";
 import { rewriteBatch } from "../../../common/records/rewrite_batch.ts";

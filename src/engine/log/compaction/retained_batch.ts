@@ -14,7 +14,12 @@ import {
   RECORDS_COUNT_AT,
   setMaxTimestamp,
 } from "../../../common/records/batch.ts";
-import { BatchBuilder, type BatchOptions, emptyBatchOf, headerOf } from "../../../common/records/batch_builder.ts";
+import {
+  BatchBuilder,
+  type BatchOptions,
+  emptyBatchOf,
+  headerOf,
+} from "../../../common/records/batch_builder.ts";
 import { compressPayload } from "../../../common/records/compression/in_slices.ts";
 import { batchOfMessage } from "../../../common/records/message_set.ts";
 import { payloadOf } from "../../../common/records/payload.ts";

@@ -6,14 +6,15 @@
  * transaction could then end with a different outcome.
  */
 
+import type { Long } from "../../../common/core/bytes/long.ts";
+import { addTo, partitionPoint } from "../../../common/core/collections/lists.ts";
 import type { ByteQuota } from "../../../common/core/work/byte_quota.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import type { BatchView } from "../../../common/records/batch.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { endTxnMarkerOf } from "../producers/producer_state.ts";
-import { MarkerRuns } from "./marker_runs.ts";
-import { OrderedBatches } from "./ordered_batches.ts";
 import type { Segment } from "../segments/segment.ts";
+import { OrderedBatches } from "./ordered_batches.ts";
 
 const WINDOW_BYTES = 256 * 1024;
 
@@ -101,5 +102,37 @@ export class TxnOutcomes {
   /** Whether the marker that ends the transaction of `batch` is an abort marker; undefined until it has been read. */
   #endsInAbort(batch: BatchView): boolean | undefined {
     return this.#isOfTxn(batch) ? this.#markers.isAbortedAt(batch.producerId, batch.baseOffset) : undefined;
+  }
+}
+
+interface Run {
+  /** The offset of the run's last marker. */
+  offset: number;
+  readonly aborted: boolean;
+}
+
+/**
+ * The transaction markers that a compaction pass has read. Consecutive markers of a producer with the same outcome are
+ * stored as one run, so that millions of committed transactions take no memory.
+ */
+export class MarkerRuns {
+  /** The number of stored runs. */
+  size = 0;
+  readonly #runs = new Map<Long, Run[]>();
+
+  /** Adds a marker. The markers of a producer must be added in the order of their offsets. */
+  add(producerId: Long, { offset, aborted }: Readonly<Run>): void {
+    const last = this.#runs.get(producerId)?.at(-1);
+    if (last?.aborted === aborted) last.offset = offset;
+    else {
+      addTo(this.#runs, producerId, { offset, aborted });
+      this.size++;
+    }
+  }
+
+  /** Whether the producer's first marker from `offset` on is an abort marker; undefined if none has been added. */
+  isAbortedAt(producerId: Long, offset: number): boolean | undefined {
+    const runs = this.#runs.get(producerId);
+    return runs?.[partitionPoint(runs.length, (index) => runs[index]!.offset < offset)]?.aborted;
   }
 }

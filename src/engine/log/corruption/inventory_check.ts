@@ -6,7 +6,7 @@
 import { DELETED_SUFFIX, LOG_SUFFIX, offsetName, offsetOfName } from "../files/file_names.ts";
 import type { SavedInventory } from "../files/inventory_file.ts";
 import { overlaps } from "../offset_range.ts";
-import type { CorruptRange } from "./integrity.ts";
+import type { CorruptRange } from "./health.ts";
 
 export interface FoundFiles {
   /** The files in the log's directory. */

@@ -5,7 +5,7 @@
 
 import type { Steps } from "../../../common/core/work/steps.ts";
 import type { BatchView } from "../../../common/records/batch.ts";
-import { firstOffsetOf, isMisplaced, MisplacedBatches } from "../segments/batch_order.ts";
+import { firstOffsetOf, liesWithin, MisplacedBatches } from "../segments/segment_cursor.ts";
 import type { LogView } from "../log_view.ts";
 import { scanBatches } from "../segments/segment_scan.ts";
 import type { Segment } from "../segments/segment.ts";
@@ -124,7 +124,7 @@ export function* checkSegment(
     onFault: (found) => (fault ??= found, true),
     onMisplaced: (batch) => {
       misplaced.add(batch);
-      const conflictsOnlyWithNext = !isMisplaced(batch, { from, to: endOffset }, null);
+      const conflictsOnlyWithNext = liesWithin(batch, { from, to: endOffset });
       distrustsNext = distrustsBoth && conflictsOnlyWithNext &&
         !log.integrity.hasGivenUp({ from, to: batch.nextOffset });
     },

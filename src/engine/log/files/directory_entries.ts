@@ -6,7 +6,6 @@
  * named like a partition.
  */
 
-import { toHex } from "../../../common/core/bytes/hex.ts";
 import { type DirectoryEntry, type Disk, DiskError } from "../../../common/platform/disk.ts";
 import {
   DELETE_DIRECTORY_SUFFIX,
@@ -34,7 +33,7 @@ const LONGEST_NAME = 255;
 
 /** Returns a random id that makes the name of a deleted, future or stray directory unique. */
 export function uniqueId(random: Pick<Random, "bytes">): string {
-  return toHex(random.bytes(16));
+  return random.bytes(16).toHex();
 }
 
 /**
@@ -44,6 +43,11 @@ export function uniqueId(random: Pick<Random, "bytes">): string {
 export function markedName({ topic, partition }: TopicPartition, id: string, mark: DirectoryMark): string {
   const end = `-${partition}.${id}${mark}`;
   return topic.slice(0, LONGEST_NAME - end.length) + end;
+}
+
+/** Returns the id in a name that has the format of {@link markedName}. */
+export function idOfMarked(name: string, mark: DirectoryMark): string {
+  return name.slice(-32 - mark.length, -mark.length);
 }
 
 /** Returns true if `name` has the format of {@link markedName}, with the suffix `mark`. */

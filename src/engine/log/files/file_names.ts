@@ -56,6 +56,8 @@ export const SCRUB_POSITION = ".sluice_scrubbed";
 /**
  * The file that records recent forward jumps of the wall clock, so that retention still ignores them after a restart.
  */
+/** Followed by the id in the name of `-delete` directories, which stay as long as that file does. */
+export const DELETED_TOPIC_PREFIX = ".sluice_deleted-";
 export const RETENTION_CLOCK = ".sluice_retention_clock";
 
 /** Formats `offset` as 20 digits, as in the names of segment and snapshot files. */

@@ -6,7 +6,7 @@
 
 import { DecodeError } from "../../../common/core/errors.ts";
 import { boundsUpTo, type SavedBounds } from "../compaction/compaction_bounds.ts";
-import { CORRUPTION_KINDS, type CorruptRange, type SavedCorruption } from "../corruption/integrity.ts";
+import { CORRUPTION_KINDS, type CorruptRange, type SavedCorruption } from "../corruption/health.ts";
 import { decodeChecked, encodeChecked, expectChecksum, isChecked } from "./checked_text.ts";
 import { checkpointNumber, decodeCheckpoint } from "./checkpoint_file.ts";
 

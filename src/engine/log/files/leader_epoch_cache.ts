@@ -65,7 +65,7 @@ export class LeaderEpochCache {
 
   /** The latest epoch, -1 when there is none. */
   get latestEpoch(): number {
-    return this.#entries.at(-1)?.epoch ?? -1;
+    return this.#entries.length === 0 ? -1 : this.#entries[this.#entries.length - 1]!.epoch;
   }
 
   /** The oldest epoch, -1 when there is none. */

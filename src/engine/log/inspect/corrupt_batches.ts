@@ -1,8 +1,8 @@
 /** Reads a file for the `log` commands: reports each invalid batch, and continues after it if its end is known. */
 
+import type { DiskFile } from "../../../common/platform/disk.ts";
 import type { BatchFault, BatchView } from "../../../common/records/batch.ts";
 import { SegmentReader } from "../segments/segment_reader.ts";
-import type { ReadableFile } from "./segment_files.ts";
 
 /** Larger batches are checked in parts and never held in memory as a whole. */
 const MAX_WHOLE_BYTES = 128 * 1024 * 1024;
@@ -48,4 +48,14 @@ function describe(fault: BatchFault, batch: BatchView): string {
   const detail = fault !== "crc mismatch" ? "" : ` (stored ${stored})`;
   return `${fault}${detail} in a batch of ${sizeBytes} bytes whose header has offsets ${baseOffset} to ` +
     `${lastOffset}`;
+}
+
+export type ReadableFile = Pick<DiskFile, "size" | "read" | "close">;
+
+/** Read access to the files of segments. The methods throw only `DiskError`. */
+export interface SegmentFiles {
+  open(path: string, options: { readonly readOnly: true }): ReadableFile;
+  exists(path: string): boolean;
+  fileSize(path: string): number;
+  readFile(path: string): Uint8Array<ArrayBuffer>;
 }

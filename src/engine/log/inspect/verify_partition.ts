@@ -5,7 +5,7 @@ import { type Disk, DiskError } from "../../../common/platform/disk.ts";
 import type { BatchView } from "../../../common/records/batch.ts";
 import { readControlKey } from "../../../common/records/control_record.ts";
 import { recordsOf } from "../../../common/records/record.ts";
-import { isReported } from "../corruption/integrity.ts";
+import { isReported } from "../corruption/health.ts";
 import { rangeText } from "../offset_range.ts";
 import { decodeInventory } from "../files/inventory_file.ts";
 import { checkInventory } from "../corruption/inventory_check.ts";
@@ -23,8 +23,7 @@ import { join } from "../files/paths.ts";
 import { decodeProducerSnapshot } from "../producers/producer_snapshot.ts";
 import { knownFile } from "./file_kind.ts";
 import type { VerifyReport } from "./finding.ts";
-import type { SegmentFiles } from "./segment_files.ts";
-import { reportingReader } from "./corrupt_batches.ts";
+import { reportingReader, type SegmentFiles } from "./corrupt_batches.ts";
 import { textEntries } from "./text_files.ts";
 import { verifySegment } from "./verify_segment.ts";
 

@@ -3,6 +3,7 @@
  * segment is unfinished. It only reads, and adds its findings to a report.
  */
 
+import type { Long } from "../../../common/core/bytes/long.ts";
 import { DecodeError, messageOf } from "../../../common/core/errors.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import type { BatchView } from "../../../common/records/batch.ts";
@@ -15,29 +16,29 @@ import {
   TXN_INDEX_SUFFIX,
 } from "../files/file_names.ts";
 import type { EpochEntry } from "../files/leader_epoch_cache.ts";
-import { type BatchOffsets, firstOffsetOf, isMisplaced, MisplacedBatches } from "../segments/batch_order.ts";
-import type { VerifyReport } from "./finding.ts";
+import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES } from "../segments/offset_index.ts";
 import {
-  checkOffsetIndex,
-  checkTimeIndex,
-  checkTxnIndex,
-  type IndexCheck,
-  type OnWrongEntry,
-} from "./index_checks.ts";
+  type BatchOffsets,
+  firstOffsetOf,
+  MisplacedBatches,
+  SegmentCursor,
+} from "../segments/segment_cursor.ts";
+import type { SegmentReader } from "../segments/segment_reader.ts";
+import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
+import { type Corruption, reportingReader, type SegmentFiles } from "./corrupt_batches.ts";
+import type { VerifyReport } from "./finding.ts";
 import {
   type IndexEntries,
   offsetIndexEntries,
+  type OffsetIndexEntry,
   timeIndexEntries,
+  type TimeIndexEntry,
   TXN_INDEX_ENTRY_BYTES,
   txnIndexEntries,
+  type TxnIndexEntry,
 } from "./index_entries.ts";
-import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES } from "../segments/offset_index.ts";
-import type { SegmentReader } from "../segments/segment_reader.ts";
-import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
-import type { SegmentFiles } from "./segment_files.ts";
-import { type Corruption, reportingReader } from "./corrupt_batches.ts";
 
-export interface VerifySegmentOptions {
+interface VerifySegmentOptions {
   readonly disk: SegmentFiles;
   readonly report: VerifyReport;
   readonly directory: string;
@@ -66,7 +67,7 @@ export interface VerifySegmentOptions {
   readonly deep: boolean;
 }
 
-export interface VerifiedSegment {
+interface VerifiedSegment {
   /** The offset after the last valid batch. */
   readonly nextOffset: number;
   /**
@@ -104,17 +105,15 @@ class Verification {
   readonly #options: VerifySegmentOptions;
   readonly #path: string;
   readonly #checks: IndexCheck[];
-  #nextOffset: number;
+  readonly #cursor: SegmentCursor;
   #gapAt: number | null = null;
   #isCut = false;
-  /** The exclusive upper limit for offsets in this segment. */
-  readonly #endOffset: number;
   /**
    * The previous batch, if it seems to follow a gap in the offsets; otherwise null. `from` is the first offset of the
    * gap.
    *
    * Either the gap is real, or the batch has a corrupt base offset. The offsets of the next batch decide between the
-   * two.
+   * two. Unlike a scan, the verification waits for the next batch with a valid checksum.
    */
   #batchAfterGap: { readonly batch: BatchOffsets; readonly position: number; readonly from: number } | null =
     null;
@@ -130,8 +129,10 @@ class Verification {
   constructor(options: VerifySegmentOptions, path: string) {
     this.#options = options;
     this.#path = path;
-    this.#nextOffset = Math.max(options.nextOffset, options.baseOffset);
-    this.#endOffset = Math.min(options.endOffset ?? Infinity, options.baseOffset + MAX_RELATIVE_OFFSET + 1);
+    this.#cursor = new SegmentCursor(
+      Math.max(options.nextOffset, options.baseOffset),
+      Math.min(options.endOffset ?? Infinity, options.baseOffset + MAX_RELATIVE_OFFSET + 1),
+    );
     this.#checks = options.isUnfinished ? [] : indexChecks(options);
   }
 
@@ -146,11 +147,12 @@ class Verification {
     counts.bytes = before + size;
     // Reports the remaining batches with wrong offsets. This step does not detect missing records at the end of the
     // log. A later check finds those by comparing the log end offset with the high watermark.
-    this.#reportMisplaced(this.#options.endOffset ?? Math.max(this.#nextOffset, this.#misplaced.endOffset));
+    const { from } = this.#cursor;
+    this.#reportMisplaced(from, this.#options.endOffset ?? Math.max(from, this.#misplaced.endOffset));
     // Skips the final index checks after corruption, because the indexes may correctly refer to batches beyond the
     // corruption.
     if (!this.#isCut) { for (const check of this.#checks) check.onEnd(); }
-    return { nextOffset: this.#nextOffset, gapAt: this.#gapAt, isCut: this.#isCut };
+    return { nextOffset: from, gapAt: this.#gapAt, isCut: this.#isCut };
   }
 
   /** Called by the reader for corrupt batches. */
@@ -179,24 +181,19 @@ class Verification {
     // is used.
     report.counts.records += isRead && batch.isWrapper ? readCount : recordsCount;
     this.#checkBatchAfterGap(baseOffset);
-    if (isMisplaced(batch, { from: this.#nextOffset, to: this.#endOffset }, null)) {
-      return this.#noteMisplaced(batch, position);
-    }
-    const firstOffset = firstOffsetOf(batch, this.#nextOffset);
-    const followsGap = firstOffset > this.#nextOffset;
+    const { from } = this.#cursor;
+    const found = this.#cursor.placeBefore(batch, null);
+    if (found === "misplaced") return this.#noteMisplaced(batch, position);
+    const firstOffset = firstOffsetOf(batch, from);
+    const followsGap = found === "gap";
     const isSparse = batch.isWrapper
       ? isRead && readCount <= lastOffset - firstOffset
       : followsGap || recordsCount <= lastOffsetDelta;
     if (isSparse) this.#gapAt ??= position;
-    this.#reportMisplaced(firstOffset);
+    this.#reportMisplaced(from, firstOffset);
     this.#batchAfterGap = followsGap
-      ? {
-        batch: { baseOffset, lastOffset, lastOffsetDelta, isWrapper: false },
-        position,
-        from: this.#nextOffset,
-      }
+      ? { batch: { baseOffset, lastOffset, lastOffsetDelta, isWrapper: false }, position, from }
       : null;
-    this.#nextOffset = lastOffset + 1;
     this.#checkEpoch(batch, position);
     for (const check of this.#checks) check.onBatch(batch, position);
   }
@@ -209,29 +206,30 @@ class Verification {
     if (this.#batchAfterGap === null) return;
     const { batch, position, from } = this.#batchAfterGap;
     this.#batchAfterGap = null;
-    if (!isMisplaced(batch, { from, to: this.#endOffset }, followingOffset)) return;
-    this.#nextOffset = from;
-    this.#noteMisplaced(batch, position);
+    this.#cursor.from = from;
+    if (this.#cursor.placeBefore(batch, followingOffset) === "misplaced") {
+      this.#noteMisplaced(batch, position);
+    }
   }
 
   #noteMisplaced(batch: BatchOffsets, position: number): void {
     const { baseOffset, lastOffset } = batch;
-    const what = baseOffset < this.#nextOffset
-      ? `unexpected offset ${baseOffset}; expected ${this.#nextOffset} or higher`
+    const what = baseOffset < this.#cursor.from
+      ? `unexpected offset ${baseOffset}; expected ${this.#cursor.from} or higher`
       : `offsets ${baseOffset} to ${lastOffset} are out of order`;
     this.#misplaced.add(batch);
     this.#unreportedMisplaced.push({ position, what, isElsewhere: baseOffset >= this.#options.firstOffset });
   }
 
   /**
-   * Reports the collected batches that have wrong offsets. `to` is the base offset of the next correct batch.
+   * Reports the collected batches that have wrong offsets. `from` and `to` are the gap between the correct batches.
    *
    * A batch is reported as corruption if records may be missing. If the batch only duplicates the offsets of other
    * batches, it is reported as a note instead.
    */
-  #reportMisplaced(to: number): void {
+  #reportMisplaced(from: number, to: number): void {
     const { report } = this.#options;
-    const mayLack = this.#misplaced.mayFill({ from: this.#nextOffset, to });
+    const mayLack = this.#misplaced.mayFill({ from, to });
     for (const { position, what, isElsewhere } of this.#unreportedMisplaced.splice(0)) {
       if (mayLack || !isElsewhere) report.damage(this.#path, what, position);
       else {
@@ -312,4 +310,98 @@ function indexCheck<Entry>(
     if (!isReported) report.damage(path, what, entry * entryBytes);
     isReported = true;
   });
+}
+
+// Compares the indexes of a segment with its batches, reading both in order.
+
+/** A check of one index file. */
+interface IndexCheck {
+  /** The next batch of the segment and its position in the file. */
+  onBatch(batch: BatchView, position: number): void;
+  /** Called after the last batch of the segment. */
+  onEnd(): void;
+}
+
+/** Called with the number of a wrong entry and the reason. */
+type OnWrongEntry = (entry: number, what: string) => void;
+
+/**
+ * Checks an offset index. Each entry must point to the start of a batch, and that batch must not begin after the
+ * entry's offset.
+ */
+function checkOffsetIndex(entries: readonly OffsetIndexEntry[], onWrong: OnWrongEntry): IndexCheck {
+  let next = 0;
+  let lastOffset = -1;
+  return {
+    onBatch(batch, position) {
+      lastOffset = batch.lastOffset;
+      for (; next < entries.length && entries[next]!.position <= position; next++) {
+        const entry = entries[next]!;
+        if (entry.position < position) {
+          onWrong(next, `no batch begins at position ${entry.position}`);
+        } else if (batch.baseOffset > entry.offset && !batch.isWrapper) {
+          onWrong(
+            next,
+            `offset ${entry.offset} is before the first offset of the batch at position ${position}`,
+          );
+        }
+      }
+    },
+    onEnd() {
+      const last = entries.at(-1);
+      if (next < entries.length) {
+        onWrong(next, `no batch begins at position ${entries[next]!.position}`);
+      } else if (last !== undefined && last.offset > lastOffset) {
+        onWrong(next - 1, `offset ${last.offset} is after the last offset, ${lastOffset}`);
+      }
+    },
+  };
+}
+
+/** Checks a time index. Each entry must hold the largest timestamp of all batches up to the entry's offset. */
+function checkTimeIndex(entries: readonly TimeIndexEntry[], onWrong: OnWrongEntry): IndexCheck {
+  let next = 0;
+  let largest: Long = -1;
+  // The largest timestamp so far, not counting batches that compaction has emptied. Kafka's time index includes empty
+  // batches, but Sluice's does not. So a correct entry may equal either this value or `largest`.
+  let largestOfRecords: Long = -1;
+  const compare = ({ timestamp, offset }: TimeIndexEntry) => {
+    if (timestamp !== largest && timestamp !== largestOfRecords) {
+      onWrong(
+        next,
+        `timestamp ${timestamp} does not match the largest timestamp, ${largest}, up to offset ${offset}`,
+      );
+    }
+  };
+  return {
+    onBatch({ baseOffset, lastOffset, maxTimestamp, recordsCount }) {
+      for (; next < entries.length && entries[next]!.offset < baseOffset; next++) compare(entries[next]!);
+      if (maxTimestamp > largest) largest = maxTimestamp;
+      if (maxTimestamp > largestOfRecords && recordsCount > 0) largestOfRecords = maxTimestamp;
+      for (; next < entries.length && entries[next]!.offset <= lastOffset; next++) compare(entries[next]!);
+    },
+    onEnd() {
+      if (next < entries.length) onWrong(next, `offset ${entries[next]!.offset} is after the last offset`);
+    },
+  };
+}
+
+/** Checks a transaction index. Each entry's last offset must be a transaction marker of the entry's producer. */
+function checkTxnIndex(entries: readonly TxnIndexEntry[], onWrong: OnWrongEntry): IndexCheck {
+  let next = 0;
+  const missing = ({ producerId, lastOffset }: TxnIndexEntry) =>
+    `offset ${lastOffset} has no marker of producer ${producerId}`;
+  return {
+    onBatch(batch) {
+      const { baseOffset, lastOffset, isControl, producerId } = batch;
+      for (; next < entries.length && entries[next]!.lastOffset <= lastOffset; next++) {
+        const entry = entries[next]!;
+        const isMarker = isControl && producerId === entry.producerId && entry.lastOffset >= baseOffset;
+        if (!isMarker) onWrong(next, missing(entry));
+      }
+    },
+    onEnd() {
+      if (next < entries.length) onWrong(next, missing(entries[next]!));
+    },
+  };
 }

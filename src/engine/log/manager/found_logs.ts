@@ -10,9 +10,10 @@
 import { getOrCreate } from "../../../common/core/collections/maps.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import type { DirectoryLock, Disk } from "../../../common/platform/disk.ts";
-import { isMarked, namesMarkedAs, partitionIn } from "../files/directory_entries.ts";
+import { idOfMarked, isMarked, namesMarkedAs, partitionIn } from "../files/directory_entries.ts";
 import {
   DELETE_DIRECTORY_SUFFIX,
+  DELETED_TOPIC_PREFIX,
   INVENTORY,
   LOG_SUFFIX,
   offsetOfName,
@@ -100,7 +101,11 @@ export class LogSearch {
     // The logs whose checkpoint entries are those of a deleted or stray folder.
     const retired = new Set<string>();
     for (const { name } of folders) {
-      if (isMarked(name, DELETE_DIRECTORY_SUFFIX)) deleted.push(name);
+      // The replica of a deleted topic that is kept stays on the disk, as a stray log does.
+      if (isMarked(name, DELETE_DIRECTORY_SUFFIX)) {
+        const note = DELETED_TOPIC_PREFIX + idOfMarked(name, DELETE_DIRECTORY_SUFFIX);
+        (disk.exists(join(directory.path, note)) ? strays : deleted).push(name);
+      }
       if (isMarked(name, STRAY_DIRECTORY_SUFFIX)) strays.push(name);
       for (const one of namesMarkedAs(name, names)) {
         if (!hasReleasedName(disk, join(directory.path, name), savedOf(one).topicId)) retired.add(one);

@@ -8,6 +8,8 @@
 import { runSteps } from "../../../common/core/work/runner.ts";
 import { mapInGroups } from "../../../common/core/work/steps.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
+import type { Timers } from "../../../common/platform/platform.ts";
+import { within } from "../../../common/platform/time/within.ts";
 import { type DirectoryMark, markedName, uniqueId } from "../files/directory_entries.ts";
 import {
   DELETE_DIRECTORY_SUFFIX,
@@ -17,15 +19,14 @@ import {
   STRAY_DIRECTORY_SUFFIX,
   type TopicPartition,
 } from "../files/file_names.ts";
+import { mustHaveOwnDirectory } from "../files/letter_case.ts";
+import type { LogDisk } from "../files/log_disk.ts";
+import { join } from "../files/paths.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory, SavedOffsets } from "../log_directory.ts";
-import type { LogDisk } from "../files/log_disk.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { mustHaveOwnDirectory } from "../files/letter_case.ts";
-import { join } from "../files/paths.ts";
 import { openLog } from "../recovery/log_loader.ts";
 import { removeDirectoryGradually } from "../retention/gradual_removal.ts";
-import { ClosingFolders } from "./closing_folders.ts";
 import type { FoundLog } from "./found_logs.ts";
 import type { LogScheduler } from "./scheduler.ts";
 
@@ -193,6 +194,24 @@ export class OpenLogs {
     });
   }
 
+  /** Like {@link remove}, but the directory has `id` in its name, and stays until {@link removeKept}. */
+  keep(log: PartitionLog, id: string): void {
+    const directory = this.directoryOf(log);
+    const onRenamed = (target: string) =>
+      this.#scheduler.inBackground(this.#syncStrayFiles(directory, target));
+    this.#retire(log, DELETE_DIRECTORY_SUFFIX, onRenamed, id);
+  }
+
+  /** Removes a kept directory. It gets another name first, so that no part of it counts as kept. Throws DiskError. */
+  removeKept(directory: LogDirectory, partition: TopicPartition, id: string): void {
+    const { disk, random } = this.#context;
+    const pathWith = (id: string) => join(directory.path, markedName(partition, id, DELETE_DIRECTORY_SUFFIX));
+    if (!disk.exists(pathWith(id))) return;
+    const target = pathWith(uniqueId(random));
+    disk.rename(pathWith(id), target);
+    this.#queueRemoval({ directory, target });
+  }
+
   /**
    * Renames a log's directory to a `-stray` name, which startup never opens. Returns the new path. Throws DiskError.
    */
@@ -231,11 +250,16 @@ export class OpenLogs {
    * Closes a log and renames its directory with the suffix `mark`, which frees its name. `onRenamed` follows,
    * perhaps later. Returns the new path. Throws DiskError.
    */
-  #retire(log: PartitionLog, mark: DirectoryMark, onRenamed: (target: string) => void): string {
+  #retire(
+    log: PartitionLog,
+    mark: DirectoryMark,
+    onRenamed: (target: string) => void,
+    id = uniqueId(this.#context.random),
+  ): string {
     const directory = this.directoryOf(log);
     const disk = this.diskOf(log);
     const partition = parsePartitionDirectoryName(log.name)!;
-    const target = join(directory.path, markedName(partition, uniqueId(this.#context.random), mark));
+    const target = join(directory.path, markedName(partition, id, mark));
     log.abandon();
     this.#forget(log);
     if (this.#byName.get(log.name) === log) this.#byName.delete(log.name);
@@ -252,7 +276,7 @@ export class OpenLogs {
   }
 
   /**
-   * Syncs the segments of a log that was renamed to `-stray`, because no later flush covers that log. If an earlier
+   * Syncs the segments of a log that stays under another name, because no later flush covers that log. If an earlier
    * process was killed, the data may still be only in the page cache.
    */
   async #syncStrayFiles({ path }: LogDirectory, target: string): Promise<void> {
@@ -326,5 +350,87 @@ async function isDone(work: Promise<void>): Promise<boolean> {
   } catch (error) {
     if (error instanceof DiskError) return false;
     throw error;
+  }
+}
+
+/** After this wait the rename is tried anyway. A consumer that does not read its response can hold a file for long. */
+const CLOSE_WAIT_MS = 1_000;
+
+interface Closing {
+  /** Throws DiskError. */
+  rename(): void;
+  readonly done: Promise<void>;
+}
+
+/**
+ * Renames the directories of deleted and stray logs. Windows refuses that while a file in the directory is open, and a
+ * flush or a read keeps its file open after the log is closed. Such a directory keeps its name until its files are
+ * closed, on every platform. After a second, the rename is tried anyway.
+ */
+class ClosingFolders {
+  /** Called with the former path of a directory whose rename had to wait. */
+  onFree: (path: string) => void = () => {};
+  readonly #timers: Timers;
+  readonly #byPath = new Map<string, Closing>();
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  /** Whether the directory at `path` still waits for its new name. */
+  has(path: string): boolean {
+    return this.#byPath.has(path);
+  }
+
+  /**
+   * Renames the directory that a closed log knows as `known`. Returns null if that is done, and else a promise that
+   * settles when it is. Throws DiskError.
+   */
+  rename(disk: LogDisk, known: string, target: string): Promise<void> | null {
+    disk.end();
+    const path = disk.realPath(known);
+    if (disk.isQuiet) return disk.renameTo(known, target), null;
+    const isWaiting = () => this.#byPath.get(path) === closing;
+    const rename = () => {
+      if (!isWaiting()) return;
+      disk.renameTo(known, target);
+      this.#byPath.delete(path);
+    };
+    const done = this.#renameWhenQuiet(disk, rename).finally(() => {
+      if (isWaiting()) this.#byPath.delete(path);
+      this.onFree(path);
+    });
+    const closing = { rename, done };
+    this.#byPath.set(path, closing);
+    return done;
+  }
+
+  async #renameWhenQuiet(disk: LogDisk, rename: () => void): Promise<void> {
+    await within(this.#timers, CLOSE_WAIT_MS, disk.quiet());
+    try {
+      rename();
+    } catch (error) {
+      if (!(error instanceof DiskError) || disk.isQuiet) throw error;
+      await disk.quiet();
+      rename();
+    }
+  }
+
+  /** Frees `path` without waiting. Throws DiskError. */
+  renameNow(path: string): void {
+    this.#byPath.get(path)?.rename();
+  }
+
+  /** Gives the waiting renames a moment to end, and cancels the rest. */
+  async close(): Promise<void> {
+    const waiting = Array.from(this.#byPath.values(), ({ done }) => done);
+    if (waiting.length > 0) await within(this.#timers, CLOSE_WAIT_MS, Promise.allSettled(waiting));
+    this.abandon();
+  }
+
+  /** Cancels all renames. The next start finds the directories as it would after a crash. */
+  abandon(): void {
+    this.onFree = () => {};
+    this.#byPath.clear();
   }
 }

@@ -9,7 +9,8 @@
  * else shows a broker that starts without the new disk that the log has moved there.
  */
 
-import { DiskError } from "../../../common/platform/disk.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { type Disk, DiskError } from "../../../common/platform/disk.ts";
 import { isMarked, uniqueId } from "../files/directory_entries.ts";
 import {
   FUTURE_DIRECTORY_SUFFIX,
@@ -17,15 +18,14 @@ import {
   parsePartitionDirectoryName,
   type TopicPartition,
 } from "../files/file_names.ts";
-import type { LogContext } from "../log_context.ts";
-import type { LogDirectory } from "../log_directory.ts";
 import { mustHaveOwnDirectory } from "../files/letter_case.ts";
 import { LogDisk } from "../files/log_disk.ts";
-import type { OpenLogs } from "../manager/open_logs.ts";
-import type { PartitionLog } from "../partition_log.ts";
 import { join } from "../files/paths.ts";
+import type { LogContext } from "../log_context.ts";
+import type { LogDirectory } from "../log_directory.ts";
+import type { OpenLogs } from "../manager/open_logs.ts";
 import { createLog } from "../new_log.ts";
-import { markMoved } from "./moved_marker.ts";
+import type { PartitionLog } from "../partition_log.ts";
 
 const LONGEST_NAME = 255;
 
@@ -259,4 +259,40 @@ export function beginAnew(
   offset = current.logStartOffset,
 ): Promise<void> {
   return copy.truncateFullyAndStartAt(offset, current.producers.encodeBefore(offset));
+}
+
+// The marker file in the old log of a move between data directories. It holds the path of the copy that replaces the
+// log. It is written just before that copy is renamed, so the move has not ended if the copy still has this name.
+
+/**
+ * Marks the log in `directory`. On a full disk the marker stays empty, so that logs can still be moved off that disk.
+ * Throws DiskError.
+ */
+function markMoved(disk: Disk, directory: string, copyPath: string): void {
+  const file = disk.open(join(directory, MOVED_MARKER), { create: true });
+  try {
+    file.write(encodeUtf8(copyPath), 0);
+  } catch (error) {
+    if (error instanceof DiskError && error.isTransient) return;
+    disk.remove(join(directory, MOVED_MARKER));
+    throw error;
+  } finally {
+    file.close();
+  }
+}
+
+export function isMoved(disk: Disk, directory: string): boolean {
+  return disk.exists(join(directory, MOVED_MARKER));
+}
+
+/** The path in a marker. Null after a full disk, a power cut, or a move by an earlier release. Throws DiskError. */
+export function copyPathOf(disk: Disk, directory: string): string | null {
+  const path = new TextDecoder().decode(disk.readFile(join(directory, MOVED_MARKER)));
+  return path.endsWith(FUTURE_DIRECTORY_SUFFIX) ? path : null;
+}
+
+/** Removes the marker durably. Throws DiskError. */
+export async function unmarkMoved(disk: Disk, directory: string): Promise<void> {
+  disk.remove(join(directory, MOVED_MARKER));
+  await disk.syncDirectory(directory);
 }

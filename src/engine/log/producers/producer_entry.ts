@@ -1,6 +1,6 @@
 /** The state of one idempotent producer in a log (KIP-98): its epoch and its last batches. */
 
-import type { Long } from "../../../common/core/bytes/long.ts";
+import { type Long, toNumber } from "../../../common/core/bytes/long.ts";
 import type { BatchView } from "../../../common/records/batch.ts";
 import type { ProducerSnapshotEntry, ProducerSnapshotWriter } from "./producer_snapshot.ts";
 
@@ -36,7 +36,8 @@ function findOriginal(
   batches: readonly WrittenBatch[],
   { baseSequence, lastSequence }: BatchView,
 ): WrittenBatch | null {
-  for (const written of batches) {
+  for (let index = 0; index < batches.length; index++) {
+    const written = batches[index]!;
     if (written.lastSequence === lastSequence && firstSequenceOf(written) === baseSequence) return written;
   }
   return null;
@@ -95,16 +96,23 @@ export class ProducerEntry {
   addBatch(batch: BatchView, lastOffset: number): void {
     this.adoptEpoch(batch.producerEpoch);
     if (batch.partitionLeaderEpoch !== this.#leaderEpoch) this.#onLeaderEpoch(batch.partitionLeaderEpoch);
-    // Reuses the object of the oldest batch, to avoid an allocation for every appended batch.
-    const written = this.batches.length === BATCHES_KEPT
-      ? this.batches.shift()!
-      : { lastSequence: 0, lastOffset: 0, offsetDelta: 0, timestampMs: 0 };
+    const written = this.#nextEntry();
     written.lastSequence = batch.lastSequence;
     written.lastOffset = lastOffset;
     written.offsetDelta = batch.lastOffsetDelta;
-    written.timestampMs = Number(batch.maxTimestamp);
-    this.batches.push(written);
+    written.timestampMs = toNumber(batch.maxTimestamp);
     this.lastTimestampMs = written.timestampMs;
+  }
+
+  /** Adds an entry to the end of {@link batches}. It reuses the oldest one, and avoids `shift`, which is slow. */
+  #nextEntry(): WrittenBatch {
+    const { batches } = this;
+    if (batches.length < BATCHES_KEPT) {
+      return batches[batches.length] = { lastSequence: 0, lastOffset: 0, offsetDelta: 0, timestampMs: 0 };
+    }
+    const oldest = batches[0]!;
+    for (let index = 1; index < BATCHES_KEPT; index++) batches[index - 1] = batches[index]!;
+    return batches[BATCHES_KEPT - 1] = oldest;
   }
 
   #onLeaderEpoch(leaderEpoch: number): void {

@@ -4,17 +4,16 @@
  */
 
 import { BatchView, checkFrame, headerBytes, verifyBatch } from "../../../common/records/batch.ts";
-import { firstOffsetOf, isMisplaced, MisplacedBatches } from "../segments/batch_order.ts";
 import type { KnownEpochs } from "../files/leader_epoch_cache.ts";
-import type { ReadOptions } from "./log_read.ts";
 import type { OffsetIndex } from "../segments/offset_index.ts";
-import { type BatchesWanted, endOfSound, offsetAt } from "./sound_batches.ts";
 import type { Segment } from "../segments/segment.ts";
+import { baseOffsetAt, firstOffsetOf, MisplacedBatches, SegmentCursor } from "../segments/segment_cursor.ts";
+import type { ReadOptions } from "./log_read.ts";
 
 /** Extra bytes to read, so that the scan from the index entry to the offset rarely needs another read. */
 const SLACK_BYTES = 8 * 1024;
 
-export interface SegmentReadOptions extends ReadOptions {
+interface SegmentReadOptions extends ReadOptions {
   readonly offset: number;
   readonly maxBytes: number;
   /**
@@ -25,7 +24,7 @@ export interface SegmentReadOptions extends ReadOptions {
 }
 
 /** The expected properties of a segment. Batches that are read from its file are checked against them. */
-export interface SegmentTruth {
+interface SegmentTruth {
   /** The exclusive end offset of the segment. */
   readonly endOffset: number;
   /** The leader epochs that the batches must match; null to skip this check. */
@@ -95,7 +94,7 @@ export async function readSegment(
       // Checks that the index entry matches its batch. An entry that points too far ahead would make the read skip
       // records.
       if (!hasHeader(batch, remaining) || batch.lastOffset !== index.offsetAt(entry)) return MISLED;
-      search.nextOffset = batch.baseOffset;
+      search.cursor.from = batch.baseOffset;
     }
     const found = await search.run(batch, position);
     if (found instanceof SegmentCorruption) return found;
@@ -110,7 +109,7 @@ export async function readSegment(
       segment.readBuffers.release(bytes);
       return EMPTY;
     }
-    const wanted = { ...truth, upTo, maxBytes, remaining };
+    const wanted = { cursor: search.cursor, epochs: truth.epochs, upTo, maxBytes, remaining };
     if (size <= maxBytes && from + size <= bytes.length) {
       return verifiedBatches(segment, bytes, { ...wanted, from }, position);
     }
@@ -119,7 +118,7 @@ export async function readSegment(
     if (one.length < size) return SHORTENED;
     return verifiedBatches(segment, one, { ...wanted, from: 0, maxBytes: size }, position + from);
   }
-  return search.isMissing(truth.endOffset) ? new MisplacedOffsets(truth.endOffset) : null;
+  return search.isMissing(search.cursor.from, truth.endOffset) ? new MisplacedOffsets(truth.endOffset) : null;
 }
 
 /**
@@ -157,8 +156,7 @@ async function readUpTo(segment: Segment, position: number, length: number): Pro
 
 /** Walks to the batch that holds an offset, or to the next batch if compaction has left a gap. */
 class OffsetSearch {
-  /** The offset after the last batch that the search has skipped. */
-  nextOffset: number;
+  readonly cursor: SegmentCursor;
   readonly #segment: Segment;
   readonly #offset: number;
   readonly #truth: SegmentTruth;
@@ -168,15 +166,15 @@ class OffsetSearch {
     this.#segment = segment;
     this.#offset = offset;
     this.#truth = truth;
-    this.nextOffset = segment.baseOffset;
+    this.cursor = new SegmentCursor(segment.baseOffset, truth.endOffset);
   }
 
   /**
    * Called after the search has skipped batches with corrupt offsets. Returns true if one of them may hold the
-   * requested offset. `to` is the base offset of the next valid batch. The call forgets the skipped batches.
+   * requested offset. `from` and `to` are the gap between the valid batches. The call forgets the skipped batches.
    */
-  isMissing(to: number): boolean {
-    const mayBe = this.#misplaced.mayFill({ from: this.nextOffset, to });
+  isMissing(from: number, to: number): boolean {
+    const mayBe = this.#misplaced.mayFill({ from, to });
     return mayBe && this.#offset < to && !this.#truth.readsPastGaps;
   }
 
@@ -186,17 +184,20 @@ class OffsetSearch {
    */
   async run(batch: BatchView, position: number): Promise<boolean | SegmentCorruption> {
     const remaining = this.#segment.sizeBytes - position;
+    const { cursor } = this;
     let previousAt = -1;
     while (hasHeader(batch, remaining)) {
       const { bytes, at, baseOffset, lastOffset } = batch;
       const fault = checkFrame(bytes, at, remaining);
       if (fault !== null) return new SegmentCorruption(fault);
-      const gap = { from: this.nextOffset, to: this.#truth.endOffset };
-      const leavesGap = firstOffsetOf(batch, gap.from) > gap.from;
-      const following = leavesGap ? await this.#followingOffset(batch, position) : null;
-      if (isMisplaced(batch, gap, following)) this.#misplaced.add(batch);
+      const { from } = cursor;
+      let found = cursor.place(batch, bytes.length, remaining);
+      if (found === "undecided") {
+        found = cursor.placeBefore(batch, await this.#readOffset(position + at + batch.sizeBytes));
+      }
+      if (found === "misplaced") this.#misplaced.add(batch);
       else {
-        const isMissing = this.isMissing(firstOffsetOf(batch, this.nextOffset));
+        const isMissing = this.isMissing(from, firstOffsetOf(batch, from));
         if (lastOffset >= this.#offset) {
           if (baseOffset <= this.#offset) return true;
           if (isMissing) return new MisplacedOffsets(baseOffset);
@@ -205,7 +206,6 @@ class OffsetSearch {
           const isHidden = previousAt >= 0 && verifyBatch(bytes, previousAt) === "crc mismatch";
           return isHidden ? MISSING : true;
         }
-        this.nextOffset = batch.nextOffset;
       }
       previousAt = at;
       batch.at = at + batch.sizeBytes;
@@ -214,15 +214,72 @@ class OffsetSearch {
     return batch.at > 0 ? false : SHORTENED;
   }
 
-  /** Returns the base offset of the batch that follows the given batch, or null if there is none. */
-  async #followingOffset({ bytes, at, sizeBytes }: BatchView, position: number): Promise<number | null> {
-    const next = at + sizeBytes;
-    const { sizeBytes: end } = this.#segment;
-    const known = offsetAt(bytes, next, end - position);
-    if (known !== undefined) return known;
-    const header = await readUpTo(this.#segment, position + next, headerBytes(end - position - next));
-    const offset = offsetAt(header, 0, end - position - next) ?? null;
+  /** Reads the base offset of the batch at a file position; null if there is no batch. */
+  async #readOffset(position: number): Promise<number | null> {
+    const remaining = this.#segment.sizeBytes - position;
+    const header = await readUpTo(this.#segment, position, headerBytes(remaining));
+    const offset = baseOffsetAt(header, 0, remaining);
     this.#segment.readBuffers.release(header);
     return offset;
   }
+}
+
+// Validates the batches that were read from a file before they are sent, because a disk can return corrupt data.
+//
+// This cannot be left to consumers. Some never verify the checksum, and the checksum does not cover base offsets and
+// leader epochs.
+
+/** Where to look for batches in a buffer, and what must be true of them. */
+interface BatchesWanted {
+  /** The cursor of the search that has found the first batch. */
+  readonly cursor: SegmentCursor;
+  /** The position of the first batch. The offsets of that batch are known to be correct. */
+  readonly from: number;
+  /** The maximum total size of the returned batches. */
+  readonly maxBytes: number;
+  /** All batches must end before this offset. */
+  readonly upTo: number;
+  /** The number of bytes from the start of the buffer to the end of the segment. */
+  readonly remaining: number;
+  /** The leader epochs that the batches must match; null to skip this check. */
+  readonly epochs: KnownEpochs | null;
+}
+
+/**
+ * Verifies the batches in `bytes`. Returns the position where they end, or a description of the corruption.
+ *
+ * A batch with an invalid length or misplaced offsets only ends the result before it. A wrong checksum or leader epoch
+ * fails the whole read, including the valid batches before it. The corrupt batch could be an abort marker, and without
+ * it a consumer would treat the aborted records as committed.
+ */
+function endOfSound(bytes: Uint8Array, wanted: BatchesWanted): number | string {
+  const { from, upTo, remaining, cursor, epochs } = wanted;
+  const limit = Math.min(bytes.length, from + wanted.maxBytes);
+  const batch = new BatchView(bytes);
+  let end = from;
+  while (checkFrame(bytes, end, limit) === null) {
+    batch.at = end;
+    if (batch.lastOffset >= upTo) break;
+    if (end === from) cursor.from = batch.nextOffset;
+    else {
+      const found = cursor.place(batch, bytes.length, remaining);
+      // An undecided batch is left for the next read.
+      if (found === "undecided" || found === "misplaced") break;
+    }
+    const fault = faultOf(batch, epochs);
+    if (fault !== null) return fault;
+    end += batch.sizeBytes;
+  }
+  return end;
+}
+
+/** Verifies a batch's checksum and leader epoch. Returns a description of the fault, or null if the batch is valid. */
+function faultOf(batch: BatchView, epochs: KnownEpochs | null): string | null {
+  const { baseOffset, lastOffset, partitionLeaderEpoch } = batch;
+  const fault = verifyBatch(batch.bytes, batch.at);
+  if (fault !== null) return `a batch with ${fault} at offset ${baseOffset}`;
+  const epoch = epochs?.epochAt(lastOffset) ?? -1;
+  return epoch < 0 || epoch === partitionLeaderEpoch
+    ? null
+    : `a batch has epoch ${partitionLeaderEpoch} at offset ${baseOffset}, expected epoch ${epoch}`;
 }

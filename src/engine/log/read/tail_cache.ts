@@ -6,8 +6,10 @@
  * collection.
  */
 
+import { getInt64 } from "../../../common/core/bytes/byte_reader.ts";
+import { type ByteWriter, MAX_LOOP_BYTES } from "../../../common/core/bytes/byte_writer.ts";
 import { type HeldFile, recordsCutOff } from "../../../common/platform/network/held_bytes.ts";
-import { BatchView } from "../../../common/records/batch.ts";
+import { BASE_OFFSET_AT } from "../../../common/records/batch.ts";
 import { fileToSend, holdRange, SENT_FROM_BYTES, STREAMED_FROM_BYTES } from "./file_records.ts";
 import type { ReadOptions, RecordsSource } from "./log_read.ts";
 import type { Segment } from "../segments/segment.ts";
@@ -55,6 +57,7 @@ export interface TailChunk {
 /** A buffer that is reused for one chunk after another. */
 interface ChunkSlot {
   readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly view: DataView;
   generation: number;
 }
 
@@ -89,7 +92,8 @@ export class TailCache {
       }
     }
     this.#usedBytes += bytes;
-    return { bytes: new Uint8Array(bytes), generation: 0 };
+    const buffer = new ArrayBuffer(bytes);
+    return { bytes: new Uint8Array(buffer), view: new DataView(buffer), generation: 0 };
   }
 
   add(chunk: TailChunk): void {
@@ -110,6 +114,7 @@ export class TailCache {
 export class TailSlice implements RecordsSource {
   readonly byteLength: number;
   readonly baseOffset: number;
+  readonly endOffset: number;
   readonly #chunk: TailChunk;
   readonly #from: number;
   readonly #length: number;
@@ -121,14 +126,19 @@ export class TailSlice implements RecordsSource {
     this.#from = from;
     this.#length = to - from;
     this.#rest = rest;
-    this.baseOffset = from < to ? new BatchView(chunk.bytes, from).baseOffset : -1;
+    this.baseOffset = from < to ? getInt64(chunk.slot.view, from + BASE_OFFSET_AT) : -1;
+    this.endOffset = rest === null ? endOffsetAt(chunk, to) : rest.endOffset;
     this.#truncations = chunk.owner.truncations();
     this.byteLength = this.#length + (rest === null ? 0 : rest.byteLength);
   }
 
-  get endOffset(): number {
-    if (this.#rest !== null) return this.#rest.endOffset;
-    return endOffsetAt(this.#chunk, this.#from + this.#length);
+  appendTo(writer: ByteWriter): boolean {
+    const { slot, generation } = this.#chunk;
+    if (this.byteLength > MAX_LOOP_BYTES || this.#rest !== null || slot.generation !== generation) {
+      return false;
+    }
+    writer.writeRange(slot.view, this.#from, this.#from + this.#length);
+    return true;
   }
 
   /**
@@ -181,6 +191,8 @@ export class LogTail {
   #current: TailChunk | null = null;
   /** How many more appended bytes may be cached. Each read near the log end resets this allowance. */
   #allowedBytes = NEVER_READ_BYTES;
+  /** The last result of {@link slice}. The followers and the waiting consumers all read the same new batches. */
+  #lastSlice: TailSlice | null = null;
 
   /** Returns how often the log has been truncated. */
   readonly truncations: () => number;
@@ -293,7 +305,14 @@ export class LogTail {
    * The batches end below the offset `upTo` and fit into `maxBytes`. With `minOneBatch`, the first batch is returned
    * even if it is larger.
    */
-  slice(offset: number, maxBytes: number, { upTo, minOneBatch }: ReadOptions): TailSlice | null {
+  slice(offset: number, maxBytes: number, options: ReadOptions): TailSlice | null {
+    const last = this.#lastSlice;
+    const isSame = last?.baseOffset === offset && last.endOffset === options.upTo &&
+      last.byteLength <= maxBytes;
+    return isSame ? last : this.#lastSlice = this.#findSlice(offset, maxBytes, options);
+  }
+
+  #findSlice(offset: number, maxBytes: number, { upTo, minOneBatch }: ReadOptions): TailSlice | null {
     let index = this.#chunkOf(offset);
     const first = this.#chunks[index]!;
     const from = batchStart(first, offset);
@@ -303,6 +322,7 @@ export class LogTail {
       to = oneBatchEnd(first, from, upTo);
       return to === from ? null : new TailSlice(first, from, to, null);
     }
+    if (index === this.#chunks.length - 1) return new TailSlice(first, from, to, null);
     // Most slices fit in one chunk. For a longer slice, this loop visits the following chunks, and collects the
     // position at which the slice ends in each of them.
     const parts: number[] = [];
@@ -344,12 +364,13 @@ export class LogTail {
     const count = this.#chunks.indexOf(chunk) + 1;
     for (const dropped of this.#chunks.splice(0, count)) this.#cache.remove(dropped);
     if (this.#chunks.length === 0) this.#current = null;
+    this.#lastSlice = null;
   }
 
   clear(): void {
     for (const chunk of this.#chunks) this.#cache.remove(chunk);
     this.#chunks = [];
-    this.#current = null;
+    this.#current = this.#lastSlice = null;
     this.#nextChunkBytes = SMALLEST_CHUNK_BYTES;
   }
 }
@@ -408,6 +429,7 @@ function batchesEnd(chunk: TailChunk, from: number, maxBytes: number, upTo: numb
 
 /** The offset after the batch that ends at `end` in the chunk. */
 function endOffsetAt(chunk: TailChunk, end: number): number {
+  if (end === chunk.length && chunk.batchCount > 0) return chunk.nextOffset;
   const next = findBatch(chunk, START, end);
   return next === 0 ? -1 : chunk.baseOffset + chunk.batches[next * 2 - 1]! + 1;
 }

@@ -1,6 +1,6 @@
 /**
  * The decisions of log recovery, as tables of named cases. In each table, the first row whose `when` matches the facts
- * applies. ARCHITECTURE.md shows these tables, generated from this file.
+ * applies. README.md shows these tables, generated from this file.
  *
  * The callers collect the facts and carry out the actions. Only `when` and `action` affect a decision; the other fields
  * are documentation. The inventory is the file that lists a log's expected segments, and a trim is a DeleteRecords

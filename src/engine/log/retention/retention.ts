@@ -10,12 +10,13 @@ import { runSteps } from "../../../common/core/work/runner.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import type { BatchView } from "../../../common/records/batch.ts";
-import { isReported } from "../corruption/integrity.ts";
+import { isReported } from "../corruption/health.ts";
 import { type OffsetRange, overlaps, rangeText } from "../offset_range.ts";
 import { largestTimestamp } from "../read/list_offsets.ts";
+import type { LogConfig } from "../log_config.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { firstTimestampOf } from "../append/roll_policy.ts";
-import { type Boundary, lastBoundary } from "../segments/batch_boundary.ts";
+import { type Boundary, lastBoundary } from "../segments/segment_scan.ts";
 import { isAboutRemoved, type Segment } from "../segments/segment.ts";
 import { positionBefore } from "../segments/time_checks.ts";
 import type { RetentionClock } from "./retention_clock.ts";
@@ -31,6 +32,8 @@ export interface RetentionOptions {
  * `file.delete.delay.ms`.
  */
 const URGENT_DELETE_DELAY_MS = 1000;
+/** How long a restored topic may exceed `retention.bytes`. */
+const RESTORED_SIZE_MS = 3_600_000;
 
 /**
  * Removes the segments that exceed the limits of the log's configuration. The log start offset is raised first, and the
@@ -77,8 +80,23 @@ async function expire(log: PartitionLog, end: Steps<number>, deleteDelayMs: numb
   if (!log.isBusy) log.expireTo(await search(log, end), deleteDelayMs);
 }
 
+/** Returns the limits that apply to a log now. Those of a topic that was just restored from a backup are suspended. */
+export function limitsInForce(
+  { retentionMs, retentionBytes }: Pick<LogConfig, "retentionMs" | "retentionBytes">,
+  { restoredMs, clock }: { readonly restoredMs: number; readonly clock: Pick<RetentionClock, "limitMs"> },
+): { readonly retentionMs: number; readonly retentionBytes: number } {
+  const isRestoredWithin = (ms: number) => restoredMs > 0 && clock.limitMs(ms) < restoredMs;
+  return {
+    retentionMs: isRestoredWithin(retentionMs) ? -1 : retentionMs,
+    retentionBytes: isRestoredWithin(RESTORED_SIZE_MS) ? -1 : retentionBytes,
+  };
+}
+
 async function removeOld(log: PartitionLog, clock: Pick<RetentionClock, "limitMs">): Promise<void> {
-  const { retentionMs, retentionBytes, fileDeleteDelayMs } = log.config;
+  const { restoredMs, fileDeleteDelayMs } = log.config;
+  const { retentionMs, retentionBytes } = isTiered(log)
+    ? log.config
+    : limitsInForce(log.config, { restoredMs, clock });
   const { truncations } = log;
   const tooOld = retentionMs < 0 ? 0 : await search(log, endOfExpired(log, clock.limitMs(retentionMs)));
   const tooMuch = retentionBytes < 0

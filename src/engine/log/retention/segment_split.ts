@@ -9,13 +9,14 @@
 
 import { runSteps } from "../../../common/core/work/runner.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
+import { DiskError } from "../../../common/platform/disk.ts";
 import { OrderedBatches } from "../compaction/ordered_batches.ts";
 import { SegmentWriter } from "../compaction/segment_writer.ts";
 import { LOG_SUFFIX, offsetOfName, offsetPath, SPLIT_MARKER } from "../files/file_names.ts";
 import { join } from "../files/paths.ts";
 import type { LogContext } from "../log_context.ts";
 import type { PartitionLog } from "../partition_log.ts";
-import { type Boundary, lastBoundary } from "../segments/batch_boundary.ts";
+import { type Boundary, lastBoundary } from "../segments/segment_scan.ts";
 import { rebuildIndexes, resumeSegment } from "../segments/index_rebuild.ts";
 import { trySaveIndexes } from "../segments/log_segments.ts";
 import { OffsetIndex } from "../segments/offset_index.ts";
@@ -157,6 +158,7 @@ function* movePiece(log: PartitionLog, segment: Segment, boundary: Boundary): St
     yield piece.sync();
     yield piece.saveIndexes({ sync: true });
     head = yield* headOf(log, segment, boundary);
+    if (head === null) return null;
     const shortened = head;
     const isMoved = yield* waitFor(log.cleaning.holdOffCuts(async () => {
       if (isOutdated()) return false;
@@ -173,8 +175,11 @@ function* movePiece(log: PartitionLog, segment: Segment, boundary: Boundary): St
   }
 }
 
-/** Returns a segment with the file of `segment` that ends at `boundary`. Its indexes are pinned. */
-function* headOf(log: PartitionLog, segment: Segment, boundary: Boundary): Steps<Segment> {
+/**
+ * Returns a segment with the file of `segment` that ends at `boundary`, or null if that file was removed meanwhile. Its
+ * indexes are pinned.
+ */
+function* headOf(log: PartitionLog, segment: Segment, boundary: Boundary): Steps<Segment | null> {
   const { baseOffset, sizeBytes, createdMs, firstTimestamp, abortedTxns } = segment;
   const { offsets, times } = yield* waitFor(
     log.segments.ensureIndexes(segment, log.config.indexIntervalBytes),
@@ -195,6 +200,7 @@ function* headOf(log: PartitionLog, segment: Segment, boundary: Boundary): Steps
     yield* resumeSegment(head);
   } catch (error) {
     head.close();
+    if (error instanceof DiskError && segment.deleted) return null;
     throw error;
   }
   head.seal();

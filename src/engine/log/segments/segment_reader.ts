@@ -83,9 +83,9 @@ export class SegmentReader {
     return this.#nextAt >= this.#options.to;
   }
 
-  /** The bytes after the current batch that are already in memory. */
-  get ahead(): Uint8Array {
-    return this.#window.subarray(Math.min(this.#nextAt - this.#windowAt, this.#held), this.#held);
+  /** How many bytes of the buffer of {@link batch} are those of the file. */
+  get heldBytes(): number {
+    return this.#held;
   }
 
   /** Moves to the next valid batch in memory. Returns false when {@link fill} must be called. */
@@ -147,7 +147,7 @@ export class SegmentReader {
 
   /** Moves the start of the next batch to the start of the window, which then has room for `bytes`. */
   #slide(bytes: number): void {
-    const { ahead } = this;
+    const ahead = this.#window.subarray(Math.min(this.#nextAt - this.#windowAt, this.#held), this.#held);
     if (bytes > this.#window.length) this.batch.bytes = this.#window = new Uint8Array(bytes);
     this.#window.set(ahead);
     this.#held = ahead.length;

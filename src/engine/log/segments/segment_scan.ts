@@ -6,17 +6,23 @@
 
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import type { DiskFile } from "../../../common/platform/disk.ts";
-import { type BatchFault, BatchView, checkFrame, headerBytes } from "../../../common/records/batch.ts";
-import { firstOffsetOf, isMisplaced } from "./batch_order.ts";
+import {
+  BATCH_HEADER_BYTES,
+  type BatchFault,
+  BatchView,
+  checkFrame,
+  headerBytes,
+  MAGIC_AT,
+} from "../../../common/records/batch.ts";
 import { MAX_RELATIVE_OFFSET } from "./offset_index.ts";
-import { findNextBatch } from "./batch_search.ts";
 import type { Segment } from "./segment.ts";
+import { baseOffsetAt, SegmentCursor } from "./segment_cursor.ts";
 import { SegmentReader } from "./segment_reader.ts";
 
 /** In a header-only scan, the records of batches above this size are not read. */
 const LARGE_BATCH_BYTES = 64 * 1024;
 
-export interface ScanOptions {
+interface ScanOptions {
   /** The file position where the scan starts. It must be the start of a batch. */
   readonly from: number;
   /** The file position where the scan ends. No bytes at or after this position are read. */
@@ -54,7 +60,7 @@ export interface ScanOptions {
   readonly onMisplaced?: ((batch: BatchView, position: number) => boolean | void) | undefined;
 }
 
-export interface ScanOrder {
+interface ScanOrder {
   /** The minimum base offset of the first scanned batch. Null means that the first batch's offset is trusted. */
   readonly nextOffset: number | null;
   /** The exclusive upper limit for the offsets of all batches. */
@@ -77,8 +83,8 @@ export interface ScanResult {
 class Scan {
   readonly #file: Pick<DiskFile, "read">;
   readonly #options: ScanOptions;
-  /** The offset at which the next batch is expected to start. Only batches with valid offsets advance it. */
-  #nextOffset: number | null;
+  /** Null if the order of the batches is not checked. */
+  readonly #cursor: SegmentCursor | null;
   /**
    * The position of the last batch that was accepted without a checksum check; null if there is none. The length of
    * such a batch may be wrong.
@@ -88,7 +94,8 @@ class Scan {
   constructor(file: Pick<DiskFile, "read">, options: ScanOptions) {
     this.#file = file;
     this.#options = options;
-    this.#nextOffset = options.order?.nextOffset ?? null;
+    const { order } = options;
+    this.#cursor = order === undefined ? null : new SegmentCursor(order.nextOffset, order.endOffset);
   }
 
   *run(): Steps<ScanResult> {
@@ -111,7 +118,7 @@ class Scan {
       from: (this.#unverifiedAt ?? corruptAt) + 1,
       to,
       fits: ({ baseOffset, lastOffset }) =>
-        baseOffset >= (this.#nextOffset ?? 0) && lastOffset < (order?.endOffset ?? Infinity),
+        baseOffset >= (this.#cursor?.from ?? 0) && lastOffset < (order?.endOffset ?? Infinity),
       mustContinue: mayBeTorn && fault === "truncated",
       *isSound(from) {
         return (yield* scanSegment(file, { from, to, checkCrc: true, onBatch: () => false })).fault === null;
@@ -129,11 +136,15 @@ class Scan {
       maxWholeBytes: headersOnly === true ? LARGE_BATCH_BYTES : undefined,
     });
     const { batch } = reader;
+    const cursor = this.#cursor;
     while (!reader.isLast && reader.fault === null && (yield* waitFor(reader.fill()))) {
       while (reader.next()) {
         const { position } = reader;
-        const following = this.#leavesGap(batch) ? yield* this.#followingOffset(reader) : null;
-        if (this.#skipOrAdvance(batch, following)) {
+        let found = cursor?.place(batch, reader.heldBytes, to - position + batch.at);
+        if (found === "undecided") {
+          found = cursor!.placeBefore(batch, yield* this.#readOffset(position + batch.sizeBytes));
+        }
+        if (found === "misplaced") {
           if (this.#options.onMisplaced?.(batch, position) === false) {
             return { end: position, fault: "torn offset" };
           }
@@ -145,35 +156,12 @@ class Scan {
     return { end: reader.fault === null ? Math.max(from, to) : reader.position, fault: reader.fault };
   }
 
-  /** Whether offsets are missing before a batch. */
-  #leavesGap(batch: BatchView): boolean {
-    return this.#nextOffset !== null && firstOffsetOf(batch, this.#nextOffset) > this.#nextOffset;
-  }
-
-  /**
-   * Returns true if a batch has wrong offsets and must be skipped. Otherwise advances the expected offset.
-   * `followingOffset` is the base offset of the next batch.
-   */
-  #skipOrAdvance(batch: BatchView, followingOffset: number | null): boolean {
-    const { order } = this.#options;
-    if (order === undefined) return false;
-    const from = this.#nextOffset ?? batch.baseOffset;
-    if (isMisplaced(batch, { from, to: order.endOffset }, followingOffset)) return true;
-    this.#nextOffset = batch.nextOffset;
-    return false;
-  }
-
-  /** The base offset of the batch after the reader's current one; null if there is no batch. */
-  *#followingOffset(reader: SegmentReader): Steps<number | null> {
-    const position = reader.position + reader.batch.sizeBytes;
+  /** Reads the base offset of the batch at a file position; null if there is no batch. */
+  *#readOffset(position: number): Steps<number | null> {
     const remaining = this.#options.to - position;
-    const length = headerBytes(remaining);
-    let bytes = reader.ahead;
-    if (bytes.length < length) {
-      bytes = new Uint8Array(length);
-      if ((yield* waitFor(this.#file.read(bytes, position))) < length) return null;
-    }
-    return checkFrame(bytes, 0, remaining) === null ? new BatchView(bytes).baseOffset : null;
+    const header = new Uint8Array(headerBytes(remaining));
+    const length = yield* waitFor(this.#file.read(header, position));
+    return length < header.length ? null : baseOffsetAt(header, 0, remaining);
   }
 }
 
@@ -190,7 +178,7 @@ export function scanSegment(file: Pick<DiskFile, "read">, options: ScanOptions):
   return new Scan(file, options).run();
 }
 
-export interface SegmentScanOptions extends Omit<ScanOptions, "from" | "to" | "order"> {
+interface SegmentScanOptions extends Omit<ScanOptions, "from" | "to" | "order"> {
   /** The file position where the scan starts, taken from an index entry. By default, the start of the segment. */
   readonly from?: number;
   /** The base offset of the next segment, or the log end offset. All batches end below it. */
@@ -213,4 +201,115 @@ export function* scanBatches(segment: Segment, options: SegmentScanOptions): Ste
   } finally {
     segment.pins--;
   }
+}
+
+// Finds the next valid batch after a corrupt part of a segment's file. The length fields in that part cannot be
+// trusted.
+
+const WINDOW_BYTES = 256 * 1024;
+const MAGIC = 2;
+/**
+ * The search gives up after this many false matches. A record can be crafted to look like a batch header, and each
+ * match costs a checksum.
+ */
+const MAX_CANDIDATES = 1000;
+
+interface BatchSearch {
+  /** Where the corrupt batch begins. */
+  readonly corruptAt: number;
+  /**
+   * The file position where the search starts.
+   *
+   * It may be before `corruptAt` if the previous batch's checksum was not verified. That batch may have a wrong length
+   * field, and `corruptAt` is then not the real start of a batch.
+   */
+  readonly from: number;
+  /** The size of the file. */
+  readonly to: number;
+  /** Returns true if the offsets of `batch` are plausible at this point of the segment. */
+  readonly fits: (batch: BatchView) => boolean;
+  /**
+   * If true, the search accepts only a batch whose base offset directly follows the last offset of the corrupt batch.
+   *
+   * Set this if the corrupt batch may be only partly written. A record inside it may contain bytes that look like a
+   * valid batch, and the search must not accept those bytes.
+   */
+  readonly mustContinue: boolean;
+  /** Whether the batch at a position has a valid checksum. */
+  readonly isSound: (position: number) => Steps<boolean>;
+}
+
+/** Returns the position of the next valid batch, or null if there is none. Throws DiskError. */
+function* findNextBatch(file: Pick<DiskFile, "read">, search: BatchSearch): Steps<number | null> {
+  const { corruptAt, to, fits, isSound } = search;
+  const corrupt = yield* headerAt(file, corruptAt);
+  if (corrupt === null && search.mustContinue) return null;
+  const continues = (batch: BatchView) => batch.baseOffset === corrupt?.nextOffset;
+  // First checks the position where the corrupt batch ends according to its length field, which is usually intact. A
+  // byte-by-byte search is only the fallback, because it could find a batch that is embedded in a record's value.
+  if (corrupt !== null && checkFrame(corrupt.bytes, 0, to - corruptAt) === null) {
+    const position = corruptAt + corrupt.sizeBytes;
+    const next = yield* headerAt(file, position);
+    if (next !== null && continues(next) && fits(next) && (yield* isSound(position))) return position;
+  }
+  const window = new Uint8Array(WINDOW_BYTES + BATCH_HEADER_BYTES);
+  let candidates = 0;
+  for (let start = search.from; start < to; start += WINDOW_BYTES) {
+    const length = yield* waitFor(file.read(window.subarray(0, Math.min(window.length, to - start)), start));
+    const last = Math.min(WINDOW_BYTES - 1, length - BATCH_HEADER_BYTES);
+    if (last < 0) break;
+    for (let at = nextMagic(window, 0); at <= last; at = nextMagic(window, at + 1)) {
+      const batch = new BatchView(window, at);
+      if (!fits(batch) || search.mustContinue && !continues(batch)) continue;
+      if (checkFrame(window, at, to - start) !== null) continue;
+      if (yield* isSound(start + at)) return start + at;
+      if (++candidates === MAX_CANDIDATES) return null;
+    }
+  }
+  return null;
+}
+
+/**
+ * Returns the first position at or after `from` where a batch could start, judging by its magic byte. Returns Infinity
+ * if there is none.
+ */
+function nextMagic(window: Uint8Array, from: number): number {
+  const at = window.indexOf(MAGIC, from + MAGIC_AT);
+  return at < 0 ? Infinity : at - MAGIC_AT;
+}
+
+function* headerAt(file: Pick<DiskFile, "read">, position: number): Steps<BatchView | null> {
+  const header = new Uint8Array(BATCH_HEADER_BYTES);
+  return (yield* waitFor(file.read(header, position))) < header.length ? null : new BatchView(header);
+}
+
+// Finds the places between two batches at which a segment can be divided.
+
+/** The end of a batch, as a file position and as the next offset. */
+export interface Boundary {
+  readonly position: number;
+  readonly offset: number;
+}
+
+/**
+ * Scans the batches from the file position `from` while `isBefore` accepts them, and returns the end of the last one.
+ * Returns null if it accepts none. The scan also ends at a corrupt batch. Throws DiskError.
+ */
+export function* lastBoundary(
+  segment: Segment,
+  from: number,
+  isBefore: (batch: BatchView, position: number) => boolean,
+): Steps<Boundary | null> {
+  let last: Boundary | null = null;
+  yield* scanBatches(segment, {
+    from,
+    checkCrc: true,
+    onMisplaced: () => false,
+    onBatch(batch, position) {
+      if (!isBefore(batch, position)) return false;
+      last = { position: position + batch.sizeBytes, offset: batch.nextOffset };
+      return true;
+    },
+  });
+  return last;
 }

@@ -11,10 +11,14 @@ import {
   votersRecord,
 } from "../../../common/protocol/records/control.ts";
 import type { Encodable, Message } from "../../../common/protocol/schema.ts";
-import type { ControlRecord } from "../../raft/effects.ts";
+import type { ControlRecord } from "../../raft/step.ts";
 import type { KRaftVersionAt, Voter, VotersAt } from "../../raft/types.ts";
 import type { BatchView } from "../../../common/records/batch.ts";
-import { controlKey, type ControlRecordType, readControlKey } from "../../../common/records/control_record.ts";
+import {
+  controlKey,
+  type ControlRecordType,
+  readControlKey,
+} from "../../../common/records/control_record.ts";
 import { recordsOf } from "../../../common/records/record.ts";
 
 /** The key and value bytes of a control record. */

@@ -118,7 +118,6 @@ function checkMeta(path: string, found: MetaProperties, expected: ExpectedMeta):
   }
 }
 
-/** Encodes `meta` as the content of `meta.properties`. */
 export function encodeMetaProperties(meta: MetaProperties): Uint8Array<ArrayBuffer> {
   return encodeUtf8(
     `#\nnode.id=${meta.nodeId}\ndirectory.id=${meta.directoryId}\nversion=1\ncluster.id=${meta.clusterId}\n`,

@@ -186,7 +186,6 @@ export class MetadataLog {
     return this.#log.appendAsFollower(bytes).error === null;
   }
 
-  /** Truncates the log to `endOffset`. */
   async truncateTo(endOffset: Offset): Promise<void> {
     await this.#log.truncateTo(endOffset);
     assert(

@@ -13,13 +13,13 @@
 import { DecodeError } from "../../../common/core/errors.ts";
 import { NO_NODE, type Offset, offset } from "../../../common/core/ids.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { EffectOf } from "../../raft/effects.ts";
+import type { EffectOf } from "../../raft/step.ts";
 import type { FetchRequest } from "../../raft/messages.ts";
 import type { Raft } from "../../raft/raft.ts";
 import { BatchCursor, verifyBatch } from "../../../common/records/batch.ts";
 import { OtherHistoryError } from "../files/commit_mark.ts";
 import type { MetadataLog } from "../files/metadata_log.ts";
-import type { PeerResponse } from "./wire.ts";
+import type { PeerResponse } from "./peer_requests.ts";
 
 type Ask = (effect: EffectOf<"send">) => Promise<PeerResponse | null>;
 

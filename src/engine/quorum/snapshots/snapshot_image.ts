@@ -4,13 +4,13 @@ import { concatenate } from "../../../common/core/bytes/bytes.ts";
 import type { Offset } from "../../../common/core/ids.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import type { PlainSteps } from "../../../common/core/work/steps.ts";
-import { MetadataDelta } from "../../../common/metadata/replay/delta.ts";
 import { emptyImage, type MetadataImage, metadataVersionOf } from "../../../common/metadata/image.ts";
 import {
   decodeMetadataRecord,
   encodeMetadataRecord,
   type MetadataRecordDraft,
 } from "../../../common/metadata/record_codec.ts";
+import { MetadataDelta } from "../../../common/metadata/replay/delta.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
 import type { OffsetAndEpoch } from "../../raft/types.ts";
 import { BatchBuilder } from "../../../common/records/batch_builder.ts";

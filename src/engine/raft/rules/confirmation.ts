@@ -8,9 +8,8 @@
  */
 
 import type { NodeId } from "../../../common/core/ids.ts";
-import { voterProgress } from "../state/progress.ts";
+import { type LeaderState, voterProgress } from "../state/role_state.ts";
 import type { Replica } from "../state/replica.ts";
-import type { LeaderState } from "../state/role_state.ts";
 import { majorityOf } from "../state/voters.ts";
 
 export class Confirmation {

@@ -4,8 +4,14 @@
  */
 
 import { NO_NODE } from "../../../common/core/ids.ts";
-import { FENCED_LEADER_EPOCH, INVALID_REQUEST, INVALID_VOTER_KEY, NONE } from "../error_codes.ts";
-import type { VoteRequest, VoteResponse } from "../messages.ts";
+import {
+  FENCED_LEADER_EPOCH,
+  INVALID_REQUEST,
+  INVALID_VOTER_KEY,
+  NONE,
+  type VoteRequest,
+  type VoteResponse,
+} from "../messages.ts";
 import type { Outstanding } from "../state/peers.ts";
 import type { Replica } from "../state/replica.ts";
 import type { CandidateState, ProspectiveState } from "../state/role_state.ts";

@@ -8,14 +8,17 @@
 
 import { DETECTION } from "../../../common/core/failure_detection.ts";
 import { NO_NODE, type NodeId, type Offset, offset } from "../../../common/core/ids.ts";
-import { FENCED_LEADER_EPOCH, INVALID_VOTER_KEY, NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
-import type {
-  BeginQuorumEpochRequest,
-  EndQuorumEpochRequest,
-  FetchedRecords,
-  FetchResponse,
-  FetchSnapshotResponse,
-  LeaderInfo,
+import {
+  type BeginQuorumEpochRequest,
+  type EndQuorumEpochRequest,
+  FENCED_LEADER_EPOCH,
+  type FetchedRecords,
+  type FetchResponse,
+  type FetchSnapshotResponse,
+  INVALID_VOTER_KEY,
+  type LeaderInfo,
+  NONE,
+  NOT_LEADER_OR_FOLLOWER,
 } from "../messages.ts";
 import type { Outstanding } from "../state/peers.ts";
 import type { Replica } from "../state/replica.ts";

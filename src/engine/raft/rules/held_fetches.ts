@@ -6,8 +6,7 @@
  * the earliest timeout expires, or when the log start, log end or high watermark has changed.
  */
 
-import { NONE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
-import type { FetchReply, FetchRequest } from "../messages.ts";
+import { type FetchReply, type FetchRequest, NONE, NOT_LEADER_OR_FOLLOWER } from "../messages.ts";
 import type { Replica } from "../state/replica.ts";
 import { keyText } from "../state/voters.ts";
 

@@ -9,10 +9,12 @@ import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import {
   BROKER_NOT_AVAILABLE,
   FENCED_LEADER_EPOCH,
+  type FetchRequest,
+  type FetchSnapshotRequest,
   NONE,
   NOT_LEADER_OR_FOLLOWER,
   UNKNOWN_LEADER_EPOCH,
-} from "../error_codes.ts";
+} from "../messages.ts";
 import {
   changeDeadlineMs,
   pollInitialDirectoryIds,
@@ -20,10 +22,14 @@ import {
   pollVoterUpdates,
 } from "./membership.ts";
 import { fetchReply, replyToFetch } from "./held_fetches.ts";
-import type { FetchRequest, FetchSnapshotRequest } from "../messages.ts";
 import type { Replica } from "../state/replica.ts";
-import { type Progress, progressOf, voterProgress } from "../state/progress.ts";
-import type { LeaderState, ResignedState } from "../state/role_state.ts";
+import {
+  type LeaderState,
+  type Progress,
+  progressOf,
+  type ResignedState,
+  voterProgress,
+} from "../state/role_state.ts";
 import { becomeResigned, becomeUnattached } from "./transitions.ts";
 import { keyOf, majorityOf } from "../state/voters.ts";
 

@@ -11,30 +11,27 @@
 import { present } from "../../../common/core/assert.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import {
+  type AddVoterRequest,
   DUPLICATE_VOTER,
   FENCED_LEADER_EPOCH,
   INVALID_REQUEST,
   INVALID_UPDATE_VERSION,
   NONE,
   NOT_LEADER_OR_FOLLOWER,
+  type RemoveVoterRequest,
   REQUEST_TIMED_OUT,
   UNKNOWN_LEADER_EPOCH,
   UNSUPPORTED_VERSION,
+  type UpdateVoterRequest,
+  type UpgradeKRaftVersionRequest,
   VOTER_NOT_FOUND,
-} from "../error_codes.ts";
-import type {
-  AddVoterRequest,
-  RemoveVoterRequest,
-  UpdateVoterRequest,
-  UpgradeKRaftVersionRequest,
 } from "../messages.ts";
-import { type Progress, progressOf } from "../state/progress.ts";
 import type { Replica } from "../state/replica.ts";
-import type { LeaderState, VoterChange } from "../state/role_state.ts";
-import { appendControl, becomeResigned } from "./transitions.ts";
-import type { ReplicaKey, Voter } from "../types.ts";
-import { changedEntry, isSameEntry } from "./voter_upkeep.ts";
+import { type LeaderState, type Progress, progressOf, type VoterChange } from "../state/role_state.ts";
 import { keyText, sameReplica } from "../state/voters.ts";
+import type { ReplicaKey, Voter } from "../types.ts";
+import { appendControl, becomeResigned } from "./transitions.ts";
+import { changedEntry, isSameEntry } from "./voter_upkeep.ts";
 
 type ChangeRequest = AddVoterRequest | RemoveVoterRequest | UpdateVoterRequest | UpgradeKRaftVersionRequest;
 type Refusal = readonly [errorCode: number, message: string];

@@ -6,14 +6,13 @@
 
 import { assert } from "../../../common/core/assert.ts";
 import { type LeaderEpoch, leaderEpoch, NO_NODE, type NodeId, offset } from "../../../common/core/ids.ts";
-import type { ControlRecord } from "../effects.ts";
-import { BROKER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER } from "../error_codes.ts";
+import type { ControlRecord } from "../step.ts";
+import { BROKER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER } from "../messages.ts";
 import { Confirmation } from "./confirmation.ts";
 import { HeldFetches } from "./held_fetches.ts";
 import type { Replica } from "../state/replica.ts";
-import type { LeaderState, RoleState } from "../state/role_state.ts";
+import { type LeaderState, type RoleState, VoteTally } from "../state/role_state.ts";
 import type { Endpoint, ReplicaKey } from "../types.ts";
-import { VoteTally } from "../state/vote_tally.ts";
 import { keyOf } from "../state/voters.ts";
 
 /** Starts the new role and forgets the requests of the old one. */

@@ -7,8 +7,8 @@
 import type { RaftRequest } from "../messages.ts";
 import type { Replica } from "../state/replica.ts";
 import type { FollowerState } from "../state/role_state.ts";
-import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../types.ts";
 import { isExactReplica, keyOf, keyText, sameReplica } from "../state/voters.ts";
+import { SUPPORTED_KRAFT_VERSIONS, type Voter } from "../types.ts";
 
 /** The entry that this replica should have in the voter set. */
 function localVoter(replica: Replica): Voter {

@@ -5,11 +5,17 @@
  */
 
 import { assert } from "../../../common/core/assert.ts";
-import { type LeaderEpoch, NO_EPOCH, NO_NODE, type NodeId, type Offset, offset } from "../../../common/core/ids.ts";
-import type { Effect } from "../effects.ts";
-import { NONE } from "../error_codes.ts";
+import {
+  type LeaderEpoch,
+  NO_EPOCH,
+  NO_NODE,
+  type NodeId,
+  type Offset,
+  offset,
+} from "../../../common/core/ids.ts";
+import type { Effect } from "../step.ts";
+import { type LeaderInfo, NONE, type RaftReply, type RaftRequest } from "../messages.ts";
 import { LogState } from "./log_state.ts";
-import type { LeaderInfo, RaftReply, RaftRequest } from "../messages.ts";
 import { type Outstanding, Peers } from "./peers.ts";
 import type { PendingWork, RoleState } from "./role_state.ts";
 import type { Endpoint, LogSummary, QuorumState, RaftConfig, ReplicaKey } from "../types.ts";

@@ -7,40 +7,55 @@
 
 import type { Logger } from "../../../common/core/logger.ts";
 import { outcomeOf } from "../../../common/core/work/steps.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { offsetCommit } from "../../../common/protocol/messages/08_offset_commit.ts";
-import { deleteRecords } from "../../../common/protocol/messages/21_delete_records.ts";
 import { initProducerId } from "../../../common/protocol/messages/22_init_producer_id.ts";
-import { writeTxnMarkers } from "../../../common/protocol/messages/27_write_txn_markers.ts";
-import type { Api } from "../../../common/protocol/schema.ts";
+import type { Api, Decoded, Encodable } from "../../../common/protocol/schema.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { ANONYMOUS, impersonatorOf, NODE, type Principal, principalText } from "../../../common/security/principal.ts";
-import { type ConnectionInfo, type Handler, isFromNode, type RequestContext } from "../handlers.ts";
+import {
+  ANONYMOUS,
+  impersonatorOf,
+  NODE,
+  type Principal,
+  principalText,
+} from "../../../common/security/principal.ts";
 import { isSluiceClient } from "../connection/connection_activity.ts";
+import { type ConnectionInfo, type Handler, isFromNode, type RequestContext } from "../handlers.ts";
 import type { Access, Asker } from "./access.ts";
-import { type AuditMetadata, CHANGED_RESOURCES, changedValues, IS_CHANGE } from "./audited_changes.ts";
-import { alterShareGroupOffsets } from "../../../common/protocol/messages/91_alter_share_group_offsets.ts";
 
 /** A request with more resources continues on further lines. */
 const NAMES_PER_LINE = 100;
 const MAX_NAME_LENGTH = 600;
 const MAX_VALUES_LENGTH = 8_000;
 
-/** Brokers send these requests to end transactions, and to copy the offsets and trims of mirrors. */
-const BROKER_APIS: ReadonlySet<Api> = new Set<Api>([
-  writeTxnMarkers,
-  offsetCommit,
-  alterShareGroupOffsets,
-  deleteRecords,
-]);
+/** The metadata that a line of the audit log needs. */
+export interface AuditMetadata {
+  topicName(id: string): string | undefined;
+  configs(resourceType: number, name: string): ReadonlyMap<string, string> | undefined;
+}
 
-/** The requests that delete records or committed offsets. */
-const DELETIONS: ReadonlySet<string> = new Set([
-  "DeleteTopics",
-  "DeleteRecords",
-  "DeleteGroups",
-  "OffsetDelete",
-  "DeleteShareGroupOffsets",
-]);
+/** How the requests of an API are audited. `before` is the metadata at the start of a request. */
+export interface Audit<
+  A extends Api = Api,
+  Request = Decoded<A["request"]>,
+  Response = Encodable<A["response"]>,
+> {
+  /** For an API that also carries the routine work of clients: whether a request is an administrative change. */
+  isChange?(request: Request): boolean;
+  /** Whether the requests delete records or committed offsets. */
+  readonly deletesData?: true;
+  /** Whether brokers send the requests too, to end transactions, or to copy the offsets and trims of mirrors. */
+  readonly isRoutineOfBrokers?: true;
+  /** Lists the resources that a request has changed. */
+  resources(request: Request, response: Response, before: AuditMetadata): readonly string[];
+  /** Lists the old and new values, without secrets. */
+  values?(request: Request, response: Response, before: AuditMetadata): readonly string[];
+}
+
+interface AuditedApi {
+  readonly api: Api;
+  readonly audit?: Audit | undefined;
+}
 
 interface AuditParts {
   readonly logger: Logger;
@@ -59,9 +74,10 @@ export class AuditLog {
   }
 
   /** Wraps a handler so that its changes are logged. */
-  watched(entry: Handler): Handler {
+  watched(entry: Handler, audit: Audit | undefined): Handler {
+    if (audit === undefined) return entry;
     const { api, handle } = entry;
-    if (CHANGED_RESOURCES[api.key] === undefined) return entry;
+    const declared = { api, audit };
     function* handleAndLog(request: object, context: RequestContext, log: (response: unknown) => void) {
       const response = yield* outcomeOf(handle(request, context));
       log(response);
@@ -70,7 +86,9 @@ export class AuditLog {
     return {
       ...entry,
       handle: (request, context) => {
-        const log = this.#isRoutine(api, request, context) ? null : this.begin(context, api, request);
+        const log = this.#isRoutine(declared, request, context)
+          ? null
+          : this.begin(context, declared, request);
         if (log === null) return handle(request, context);
         return handleAndLog(request, context, (response) => {
           if (log(response) && api === offsetCommit) this.#onCommit(context.connection, request.groupId);
@@ -83,25 +101,32 @@ export class AuditLog {
    * Call this before a request is executed. Returns null if the request needs no line. Otherwise returns a function
    * that takes the response, logs its changes, and returns whether there were any.
    */
-  begin(asker: Asker, api: Api, request: object): ((response: unknown) => boolean) | null {
-    const changed = CHANGED_RESOURCES[api.key];
+  begin(asker: Asker, { api, audit }: AuditedApi, request: object): ((response: unknown) => boolean) | null {
     if (
-      changed === undefined || !this.#isAudited(asker, api.name) || IS_CHANGE[api.key]?.(request) === false
+      audit === undefined || !this.#isAudited(asker, audit) || audit.isChange?.(request as never) === false
     ) {
       return null;
     }
     if ("validateOnly" in request && request.validateOnly === true) return null;
     const before = this.#parts.metadata();
     return (response) => {
-      const names = changed(request, response, before);
-      this.note(asker, api.name, names, changedValues(api.key, request, response, before));
+      const change = [request as never, response as never, before] as const;
+      const names = audit.resources(...change);
+      this.#write(asker, api.name, { names, values: audit.values?.(...change) ?? [] });
       return names.length > 0;
     };
   }
 
   /** Logs a change. Use it directly for a change that a request's API and response do not describe. */
-  note(asker: Asker, request: string, names: readonly string[], values: readonly string[] = []): void {
-    if (!this.#isAudited(asker, request)) return;
+  note(asker: Asker, request: string, names: readonly string[]): void {
+    if (this.#isAudited(asker)) this.#write(asker, request, { names, values: [] });
+  }
+
+  #write(
+    asker: Asker,
+    request: string,
+    { names, values }: Record<"names" | "values", readonly string[]>,
+  ): void {
     const { principal, remote } = asker.connection;
     const { viaHost, forwardedBy } = principal;
     const via = impersonatorOf(principal);
@@ -118,20 +143,20 @@ export class AuditLog {
     }
   }
 
-  #isAudited({ connection: { principal } }: Asker, request: string): boolean {
+  #isAudited({ connection: { principal } }: Asker, audit?: Audit): boolean {
     if (principal === NODE) return false;
-    return this.#access.isRestricted || DELETIONS.has(request) ||
+    return this.#access.isRestricted || audit?.deletesData === true ||
       [principal, principal.via, principal.forwardedBy].some(isAuthenticated);
   }
 
   /** Whether a request is the regular work of a client or a broker, which looks like that of an administrator. */
   #isRoutine(
-    api: Api,
+    { api, audit }: AuditedApi,
     request: { readonly groupId?: string },
     { connection }: RequestContext,
   ): boolean {
     if (
-      BROKER_APIS.has(api) && isFromNode(connection) &&
+      audit?.isRoutineOfBrokers && isFromNode(connection) &&
       this.#access.has({ connection }, ClusterPermission.CLUSTER_ACTION)
     ) return true;
     // Some stream processors start a new transactional producer for each checkpoint.
@@ -147,4 +172,47 @@ export class AuditLog {
 
 function isAuthenticated(principal: Principal | undefined): principal is Principal {
   return principal !== undefined && principal !== NODE && principal.name !== ANONYMOUS.name;
+}
+
+interface Outcome {
+  readonly errorCode?: number | undefined;
+}
+
+/** The names of the items that succeeded. */
+export function succeeded<T extends Outcome>(
+  items: readonly T[],
+  nameOf: (item: T, index: number) => unknown,
+): string[] {
+  return items.flatMap((item, index) =>
+    item.errorCode === ErrorCode.NONE ? [String(nameOf(item, index))] : []
+  );
+}
+
+/** A topic in a response. APIs have different names for the same field, and a refused topic may have none. */
+interface TopicOutcomes {
+  readonly name?: string | undefined;
+  readonly topicName?: string | undefined;
+  readonly topicId?: string | undefined;
+  readonly partitions: readonly (Outcome & { readonly partitionIndex: number })[];
+}
+
+/** Lists the partitions that succeeded, each as `topic-partition`. */
+export function succeededPartitions(
+  topics: readonly TopicOutcomes[] | undefined,
+  metadata: AuditMetadata,
+): string[] {
+  return (topics ?? []).flatMap(({ name, topicName, topicId, partitions }) =>
+    succeeded(
+      partitions,
+      (one) => `${name || topicName || metadata.topicName(topicId!)}-${one.partitionIndex}`,
+    )
+  );
+}
+
+export function succeededOffsets(
+  groupId: string,
+  topics: readonly TopicOutcomes[] | undefined,
+  metadata: AuditMetadata,
+): string[] {
+  return succeededPartitions(topics, metadata).map((partition) => `${partition} of ${groupId}`);
 }

@@ -29,7 +29,7 @@ import {
   stepLogin,
 } from "../../../common/security/sasl/login_state.ts";
 import type { ServerConnection } from "../connection/connection.ts";
-import { dispatch, type Dispatched, type Origin, WITHOUT_HEADER } from "../dispatcher.ts";
+import { Call, dispatch, type Origin } from "../dispatcher.ts";
 import { UNASKED } from "./login_handlers.ts";
 import { type HandlerTable, NO_RESPONSE, type RequestContext } from "../handlers.ts";
 import type { ServerStats } from "../stats.ts";
@@ -91,9 +91,9 @@ export class LoginGate {
   }
 
   /** Dispatches a frame if the state of the authentication allows it. Throws `DecodeError` to close the connection. */
-  dispatch(apis: HandlerTable, frame: ByteReader, origin: Origin): Dispatched {
+  dispatch(apis: HandlerTable, frame: ByteReader, origin: Origin): Call {
     const { phase, isBare, endsMs } = this.#state;
-    if (phase === "exchange" && isBare) return this.#handleRawToken(apis, frame);
+    if (phase === "exchange" && isBare) return this.#handleRawToken(apis, frame, origin);
     const { position } = frame;
     const apiKey = frame.readInt16();
     frame.position = position;
@@ -106,10 +106,10 @@ export class LoginGate {
       this.#applyEvent({ type: "request", api, nowMs });
       return dispatch(apis, frame, origin);
     }
-    const dispatched = dispatch(apis, frame, origin);
-    const { errorCode } = dispatched.result as ApiVersionsResponse;
+    const call = dispatch(apis, frame, origin);
+    const { errorCode } = call.result as ApiVersionsResponse;
     this.#applyEvent({ type: "versions", isServed: errorCode === ErrorCode.NONE });
-    return dispatched;
+    return call;
   }
 
   /** Handles SaslHandshake. */
@@ -161,8 +161,8 @@ export class LoginGate {
    * Handles a raw SASL token (after SaslHandshake v0). Responds with a raw token, or closes the connection if the
    * authentication fails.
    */
-  #handleRawToken(apis: HandlerTable, frame: ByteReader): Dispatched {
-    const handler = apis.get(saslAuthenticate.key)!;
+  #handleRawToken(apis: HandlerTable, frame: ByteReader, origin: Origin): Call {
+    const call = new Call({ ...apis.route(saslAuthenticate.key, 0)!, isRaw: true }, 0, origin);
     const token = new Uint8Array(frame.readView(frame.remaining));
     const respond = async () => {
       const effect = await this.#evaluate(token, this.#tools.clock.monotonicMs());
@@ -172,7 +172,8 @@ export class LoginGate {
         "reason" in effect ? effect.reason : "the request is out of sequence",
       );
     };
-    return { handler, version: WITHOUT_HEADER, correlationId: 0, result: respond() };
+    call.result = respond();
+    return call;
   }
 
   async #evaluate(token: Uint8Array, nowMs: number): Promise<LoginEffect> {

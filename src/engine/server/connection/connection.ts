@@ -6,28 +6,30 @@
 
 import type { ByteReader } from "../../../common/core/bytes/bytes.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
+import { deliver, isPending } from "../../../common/core/work/later.ts";
+import type { Loop } from "../../../common/core/work/runner.ts";
 import type { TurnGate } from "../../../common/core/work/turn_gate.ts";
 import { LONG_TURN_MS } from "../../../common/core/work/turns.ts";
 import type { Address, Connection } from "../../../common/platform/network/network.ts";
 import type { Timer } from "../../../common/platform/platform.ts";
 import type { Api } from "../../../common/protocol/schema.ts";
 import { ANONYMOUS, type Principal } from "../../../common/security/principal.ts";
+import { type NameCertificate, shakeHands } from "../access/handshake.ts";
+import { type ListenerLogin, LoginGate } from "../access/login_gate.ts";
 import { type NodeClaim, nodeClaimOf, type VerifyNodeClaim } from "../access/node_claim.ts";
+import { type Call, dispatch, type Origin } from "../dispatcher.ts";
+import { type ConnectionInfo, NO_RESPONSE, type Pushes } from "../handlers.ts";
+import { CLUSTER, holderOf } from "../limits/cluster_work.ts";
+import { FREE_REQUEST_BYTES } from "../limits/request_memory.ts";
+import type { ResponseRoom } from "../limits/unsent_responses.ts";
+import type { UserAccount } from "../user_accounts.ts";
 import { ConnectionActivity } from "./connection_activity.ts";
 import { type FailureTools, reportFailure, reportFault } from "./connection_failure.ts";
 import type { ConnectionTimes } from "./connection_times.ts";
-import { dispatch } from "../dispatcher.ts";
 import type { FairTurns } from "./fair_turns.ts";
-import { type NameCertificate, shakeHands } from "../access/handshake.ts";
-import { type ListenerLogin, LoginGate } from "../access/login_gate.ts";
 import { ReceiveBuffer } from "./receive_buffer.ts";
-import { type ConnectionInfo, type HandlerTable, NO_RESPONSE, type Pushes } from "../handlers.ts";
-import { FREE_REQUEST_BYTES } from "../limits/request_memory.ts";
 import { type FrameHandler, type ReaderTools, RequestReader } from "./request_reader.ts";
-import { type PendingResponse, ResponseQueue, type ResponseTools } from "./response_queue.ts";
-import type { ResponseRoom } from "../limits/unsent_responses.ts";
-import { CLUSTER, holderOf } from "../limits/cluster_work.ts";
-import type { UserAccount } from "../user_accounts.ts";
+import { ResponseQueue, type ResponseTools } from "./response_queue.ts";
 
 /** The maximum number of requests in progress on a connection whose client is not reading its responses fast enough. */
 const MAX_IN_FLIGHT_UNREAD = 4;
@@ -51,7 +53,6 @@ type Obstacle =
 
 /** The services that all connections of a listener share. */
 export interface ConnectionShared extends ReaderTools, ResponseTools, FailureTools {
-  readonly apis: HandlerTable;
   /** The SASL settings of the listener; null if it requires no SASL authentication. */
   readonly login: ListenerLogin | null;
   /** Maps client certificates to principals; null if the listener does not authenticate clients by certificate. */
@@ -85,7 +86,7 @@ export interface ConnectionIdentity {
   readonly mayStayAsUser?: () => boolean;
 }
 
-export class ServerConnection implements ConnectionInfo, FrameHandler {
+export class ServerConnection implements ConnectionInfo, FrameHandler, Origin {
   readonly id: number;
   readonly listener: string;
   readonly local: Address;
@@ -95,6 +96,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   readonly gate: LoginGate | null;
   readonly activity: ConnectionActivity;
   closed = false;
+  hasEnded = false;
   /** Whether the connection will close after it has responded to the requests already started. */
   isDraining = false;
   readonly #stream: Connection;
@@ -109,8 +111,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
    */
   #blockingRequests = 0;
   #blockingApiKey = -1;
-  /** The result of the latest of these requests; undefined if there is none. */
-  #latestBlocking: Promise<unknown> | undefined;
+  /** The latest of these requests; undefined if there is none. */
+  earlier: Call | undefined = undefined;
   /** The reason why the reader is waiting; null if it is not waiting. */
   #obstacle: Obstacle | null = null;
   /**
@@ -135,8 +137,6 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   /** The throttle that a quota imposes; undefined when there is none. */
   #muted: { readonly untilMs: number; readonly timer: Timer } | undefined;
   readonly #closeTasks = new Set<() => void>();
-  /** Whether the connection is closed, or the client has closed its sending side. */
-  #hasEnded = false;
   #onClosed: (() => void) | undefined;
   /** Undefined until the first request has arrived. */
   #nodeClaim: NodeClaim | null | undefined;
@@ -201,13 +201,16 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
    * If more data follows immediately, set `isLast` to false. Finished responses are then sent later instead of now.
    */
   handleFrames(isLast = true): boolean {
+    const fromMs = this.#times.nowMs;
+    let isDone;
     try {
-      if (!this.#startRequests()) return false;
+      isDone = this.#startRequests();
     } finally {
       this.#endPipelined();
     }
-    if (isLast) this.#responses.flush();
-    return true;
+    if (isDone && isLast) this.#responses.flush();
+    this.#shared.fairTurns?.onServed(this.#times.nowMs - fromMs);
+    return isDone;
   }
 
   #startRequests(): boolean {
@@ -303,6 +306,10 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
    */
   #takeTurn(): boolean {
     if (this.#granted === "turn") return true;
+    return (!this.activity.writesCompacted && this.#shared.fairTurns!.isCalm) || this.#queueForTurn();
+  }
+
+  #queueForTurn(): boolean {
     // Followers would take a leader that does not respond for a broken one.
     const { holder } = this;
     if (holder === CLUSTER) return true;
@@ -344,59 +351,48 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       counters.receivedBytes += frame.remaining;
     }
     const { apis } = this.#shared;
-    const { receivedMs } = this.#times;
-    const origin = { connection: this, receivedMs, earlier: this.#latestBlocking, loop: this.#shared };
     const startedMs = this.#times.nowMs;
     const requestBytes = frame.remaining;
-    const { handler, version, correlationId, result, call } = this.gate === null
-      ? dispatch(apis, frame, origin)
-      : this.gate.dispatch(apis, frame, origin);
-    const handledMs = this.#onHandled(handler.api.name);
-    const stats = this.#shared.stats.of(handler.api);
+    const call = this.gate === null ? dispatch(apis, frame, this) : this.gate.dispatch(apis, frame, this);
+    const { result, route: { handler: { api } } } = call;
+    call.startedMs = startedMs;
+    call.handledMs = call.readyMs = this.#onHandled(api.name);
+    const stats = this.#shared.stats.of(api);
     stats.requests++;
     stats.requestBytes += requestBytes;
     const { activity } = this;
     activity.requests++;
     activity.receivedBytes += requestBytes;
-    activity.lastApi = handler.api.name;
-    if (result === NO_RESPONSE) return call && this.#shared.requestLog.onNoResponse(call);
-    const isAwaited = result instanceof Promise;
-    const pending: PendingResponse = {
-      handler,
-      version,
-      correlationId,
-      call,
-      stats,
-      receivedMs,
-      startedMs,
-      handledMs,
-      readyMs: handledMs,
-      encodedMs: handledMs,
-      body: isAwaited ? undefined : result,
-      ready: !isAwaited,
-      isLong: !isAwaited && stats.isLong(result),
-    };
-    this.#responses.add(pending);
-    if (isAwaited) this.#awaitResult(pending, result);
+    activity.lastApi = api.name;
+    if (result === NO_RESPONSE) return this.#shared.requestLog.onNoResponse(call);
+    if (!isPending(result)) return this.#responses.addReady(call);
+    this.#responses.add(call);
+    if (!this.#shared.isShared) {
+      this.#blockingRequests++;
+      this.#blockingApiKey = api.key;
+      this.earlier = call;
+    }
+    deliver(result, call);
   }
 
-  #awaitResult(pending: PendingResponse, result: Promise<unknown>): void {
-    const { handler, call } = pending;
-    const blocksLaterRequests = !this.#shared.isShared;
-    if (blocksLaterRequests) {
-      this.#blockingRequests++;
-      this.#blockingApiKey = handler.api.key;
-      this.#latestBlocking = result;
-    }
-    result.then((body) => {
-      if (call !== undefined && (this.closed || body === NO_RESPONSE)) {
-        this.#shared.requestLog.onNoResponse(call);
-      }
-      if (this.closed) return;
-      if (this.#latestBlocking === result) this.#latestBlocking = undefined;
-      if (blocksLaterRequests && --this.#blockingRequests === 0) this.#end("order");
-      this.#responses.respond(pending, body);
-    }, (error) => this.fail(error));
+  get connection(): ConnectionInfo {
+    return this;
+  }
+
+  get receivedMs(): number {
+    return this.#times.receivedMs;
+  }
+
+  get loop(): Loop {
+    return this.#shared;
+  }
+
+  onResponse(call: Call): void {
+    if (this.closed || call.result === NO_RESPONSE) this.#shared.requestLog.onNoResponse(call);
+    if (this.closed) return;
+    if (this.earlier === call) this.earlier = undefined;
+    if (!this.#shared.isShared && --this.#blockingRequests === 0) this.#end("order");
+    this.#responses.respond(call);
   }
 
   /**
@@ -481,7 +477,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   onClose(task: () => void): () => void {
-    if (this.#hasEnded) task();
+    if (this.hasEnded) task();
     else this.#closeTasks.add(task);
     return () => void this.#closeTasks.delete(task);
   }
@@ -521,7 +517,7 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
       return;
     }
     this.isDraining = true;
-    if (this.idle || this.#hasEnded) this.close();
+    if (this.idle || this.hasEnded) this.close();
   }
 
   /** Called when the last request in progress has completed. */
@@ -550,7 +546,8 @@ export class ServerConnection implements ConnectionInfo, FrameHandler {
   }
 
   #runCloseTasks(): void {
-    this.#hasEnded = true;
+    this.hasEnded = true;
+    this.#responses.onClientEnded();
     for (const task of this.#closeTasks) task();
     this.#closeTasks.clear();
   }

@@ -16,8 +16,8 @@ import type { Clock, Timers } from "../../../common/platform/platform.ts";
 /** The time budget for serving connections in one iteration of the event loop, in milliseconds. */
 const MAX_TURN_MS = 12;
 /**
- * The minimum interval between two measurements of an event loop iteration, in milliseconds. Measuring every iteration
- * would be too expensive.
+ * How long connections are served between two measurements of an event loop iteration, in milliseconds. A measurement
+ * costs one more iteration, which is too expensive for a few small requests.
  */
 const CHECK_INTERVAL_MS = 3;
 /** The minimum number of connections served per iteration of the event loop, even if that exceeds the time budget. */
@@ -60,6 +60,8 @@ export class FairTurns {
   /** The start time of the current event loop iteration, and the number of connections served in it. */
   #startMs = -Infinity;
   #served = 0;
+  /** The time spent on connections since the last measurement. */
+  #unmeasuredMs = 0;
   /** Whether {@link #wakeQueued} is currently running. */
   #isWaking = false;
 
@@ -67,12 +69,23 @@ export class FairTurns {
     this.#parts = parts;
   }
 
+  /** Whether every request that writes to no compacted topic may be served now. */
+  get isCalm(): boolean {
+    return !this.#isWaking && this.#unmeasuredMs < CHECK_INTERVAL_MS;
+  }
+
+  onServed(tookMs: number): void {
+    this.#unmeasuredMs += tookMs;
+  }
+
   /** Returns true if a connection may be served now. Otherwise queues the connection, and calls `wake` later. */
   mayServe(nowMs: number, request: WaitingRequest, wake: () => void): boolean {
     const limitMs = request.compactedBytes < BULK_BYTES ? Infinity : this.#limitMsOf(request);
     if (!this.#isWaking) {
-      if (limitMs > 0 && nowMs - this.#startMs < Math.min(CHECK_INTERVAL_MS, limitMs)) return true;
-      this.#startMs = nowMs;
+      const isLimited = limitMs < Infinity;
+      if (isLimited ? nowMs - this.#startMs < Math.min(CHECK_INTERVAL_MS, limitMs) : this.isCalm) return true;
+      // The unmeasured work may have been done in this iteration.
+      this.#startMs = isLimited ? nowMs : nowMs - CHECK_INTERVAL_MS;
       void this.#wakeQueued();
     }
     if (limitMs === 0 || nowMs - this.#startMs > limitMs) {
@@ -127,5 +140,6 @@ export class FairTurns {
       }
     } while (this.#highPriority.size + this.#lowPriority.size + this.#bulk.size > 0);
     this.#isWaking = false;
+    this.#unmeasuredMs = 0;
   }
 }

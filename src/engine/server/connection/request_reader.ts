@@ -4,6 +4,7 @@
  * memory.
  */
 
+import { beginCallback, endCallback } from "../../../common/core/work/later.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
 import type { Connection } from "../../../common/platform/network/network.ts";
@@ -180,6 +181,7 @@ export class RequestReader implements Sender {
    * - The rest of a large request will be read with `readNow`.
    */
   readonly #onChunk = (chunk: Uint8Array<ArrayBuffer>): boolean => {
+    const runsTasks = beginCallback();
     try {
       this.#onReceived(chunk.length);
       this.#handleChunk(chunk);
@@ -188,6 +190,8 @@ export class RequestReader implements Sender {
     } catch (error) {
       this.#handler.fail(error);
       return false;
+    } finally {
+      endCallback(runsTasks);
     }
   };
 
@@ -269,9 +273,11 @@ export class RequestReader implements Sender {
     if (missingBytes === 0 || memory === undefined || memory === null || this.#handler.closed) return false;
     const { frameLength } = this.#received;
     if (frameLength <= FREE_REQUEST_BYTES) return false;
-    this.#claim ??= memory.claim(frameLength, this, () => this.#onMemoryGranted?.());
+    this.#claim ??= memory.claim(frameLength, this, this.#wakeForMemory);
     return this.#claim.wake !== null;
   }
+
+  readonly #wakeForMemory = (): void => this.#onMemoryGranted?.();
 
   /** Waits until the memory for the current request is granted, or the connection has closed. */
   async #waitForMemory(): Promise<void> {

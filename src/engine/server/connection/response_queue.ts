@@ -6,40 +6,35 @@
  */
 
 import { assert } from "../../../common/core/assert.ts";
-import type { WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import type { ByteWriter } from "../../../common/core/bytes/bytes.ts";
+import type { WarningLimiter } from "../../../common/core/warning_limiter.ts";
+import { soon, type SoonTask } from "../../../common/core/work/later.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
-import type { Connection } from "../../../common/platform/network/network.ts";
+import type { Connection, FileRange } from "../../../common/platform/network/network.ts";
+import { WRITE_PIECE_BYTES, writeInPieces } from "../../../common/platform/network/write_in_pieces.ts";
 import type { Clock, Timers } from "../../../common/platform/platform.ts";
 import { PUSHED } from "../../../common/protocol/own/forward.ts";
-import type { BufferPool } from "./buffer_pool.ts";
-import type { ConnectionTimes } from "./connection_times.ts";
-import type { ServerConnection } from "./connection.ts";
-import { type Dispatched, encodeLongResponse, encodeResponse } from "../dispatcher.ts";
-import { holdingFor, memoryOf, releaseHeld, writeParts } from "./outgoing.ts";
-import { type Handler, NO_RESPONSE, type Pushes } from "../handlers.ts";
-import type { ApiStats, RequestTimes, ServerStats } from "../stats.ts";
+import type { Api } from "../../../common/protocol/schema.ts";
+import { Call } from "../dispatcher.ts";
+import { type HandlerTable, NO_RESPONSE, type Pushes } from "../handlers.ts";
 import type { Reservation, UnsentResponse, UnsentResponses } from "../limits/unsent_responses.ts";
 import type { RequestLog } from "../request_log/request_log.ts";
-import { writeInPieces } from "../../../common/platform/network/write_in_pieces.ts";
+import type { ApiStats, ServerStats } from "../stats.ts";
+import type { BufferPool } from "./buffer_pool.ts";
+import type { ServerConnection } from "./connection.ts";
+import type { ConnectionTimes } from "./connection_times.ts";
+import {
+  type HeldFile,
+  type HeldMemory,
+  recordsCutOff,
+} from "../../../common/platform/network/held_bytes.ts";
 
 /** Responses are written together up to about this size, in bytes. */
 const COALESCED_BYTES = 256 * 1024;
 
-/** The state of a request in progress. Once the handler has finished, it also holds the response. */
-export interface PendingResponse extends Omit<Dispatched, "result">, RequestTimes {
-  readonly stats: ApiStats;
-  handledMs: number;
-  readyMs: number;
-  encodedMs: number;
-  body: unknown;
-  ready: boolean;
-  /** Whether the response is so large that it is encoded on its own and in steps. */
-  isLong: boolean;
-}
-
 /** The server components that the response queues of all connections share. */
 export interface ResponseTools {
+  readonly apis: HandlerTable;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly buffers: BufferPool;
@@ -50,18 +45,22 @@ export interface ResponseTools {
   readonly unsent?: UnsentResponses | null;
 }
 
-export class ResponseQueue implements Pushes {
+export class ResponseQueue implements Pushes, SoonTask {
   readonly #stream: Connection;
   readonly #connection: ServerConnection;
   readonly #tools: ResponseTools;
   readonly #times: ConnectionTimes;
-  readonly #pending: PendingResponse[] = [];
+  readonly #holding: ByteWriter["holding"];
+  /** The number of requests whose response is not written yet, and both ends of their list. */
+  size = 0;
+  #first: Call | null = null;
+  #last: Call | null = null;
   /** The reservations of the encoded responses. They last until those are written, or counted as unsent. */
   readonly #reservations: Reservation[] = [];
   #writing = false;
-  #isFlushDue = false;
-  #whenWritten: (() => void) | null = null;
-  /** The index of the first request that waits for the deferred task of pipelined requests; -1 if there is no task. */
+  #isRunDue = false;
+  #whenWritten: SoonTask | null = null;
+  /** The number of requests before those that wait for the deferred task of pipelined requests; -1 without a task. */
   #heldFrom = -1;
 
   constructor(
@@ -73,11 +72,7 @@ export class ResponseQueue implements Pushes {
     this.#connection = connection;
     this.#tools = tools;
     this.#times = times;
-  }
-
-  /** The number of requests whose response is not written yet. */
-  get size(): number {
-    return this.#pending.length;
+    this.#holding = holdingFor(stream);
   }
 
   /**
@@ -87,96 +82,117 @@ export class ResponseQueue implements Pushes {
     return this.#writing;
   }
 
-  /** Adds the latest request, with or without its response. */
-  add(pending: PendingResponse): void {
-    this.#pending.push(pending);
+  /** Adds the latest request, whose handler is still running. */
+  add(call: Call): void {
+    if (this.#last === null) this.#first = call;
+    else this.#last.next = call;
+    this.#last = call;
+    this.size++;
+  }
+
+  /** Adds the latest request, which has its response. */
+  addReady(call: Call): void {
+    this.#markReady(call);
+    this.add(call);
+  }
+
+  #markReady(call: Call): void {
+    call.state = this.#statsOf(call).isLong(call.result) ? "long" : "ready";
+  }
+
+  #statsOf({ route }: Call): ApiStats {
+    return this.#tools.stats.of(route.handler.api);
+  }
+
+  #remove(call: Call): void {
+    let before: Call | null = null;
+    for (let one = this.#first!; one !== call; one = one.next!) before = one;
+    if (before === null) this.#first = call.next;
+    else before.next = call.next;
+    if (this.#last === call) this.#last = before;
+    call.next = null;
+    this.size--;
   }
 
   /** The responses that are added from now on can still change, and must not be written before {@link release}. */
   hold(): void {
-    this.#heldFrom = this.#pending.length;
+    this.#heldFrom = this.size;
   }
 
   /** The task that the held requests share has ended at `handledMs`. Its time counts as their handlers' time. */
   release(handledMs: number): void {
-    for (let index = this.#heldFrom; index < this.#pending.length; index++) {
-      const pending = this.#pending[index]!;
-      pending.handledMs = pending.readyMs = handledMs;
+    for (let call = this.#first, index = 0; call !== null; call = call.next, index++) {
+      if (index >= this.#heldFrom) call.handledMs = call.readyMs = handledMs;
     }
     this.#heldFrom = -1;
   }
 
-  /** Sets the response of a request that was added without one, and writes the responses that are ready. */
-  respond(pending: PendingResponse, body: unknown): void {
-    if (body === NO_RESPONSE) {
-      pending.call?.context.reservation?.resize(0);
-      this.#pending.splice(this.#pending.indexOf(pending), 1);
+  /** Called when a request that was added without a response has one. Writes the responses that are ready. */
+  respond(call: Call): void {
+    if (call.result === NO_RESPONSE) {
+      call.reservation?.resize(0);
+      call.release();
+      this.#remove(call);
       this.#connection.onResponded();
       if (this.size === 0) this.#connection.onIdle();
     } else {
-      pending.body = body;
-      pending.ready = true;
-      pending.isLong = pending.stats.isLong(body);
-      pending.readyMs = this.#times.nowMs = this.#tools.clock.monotonicMs();
+      this.#markReady(call);
+      call.readyMs = this.#times.nowMs = this.#tools.clock.monotonicMs();
     }
-    if (this.size > 1) void this.#flushSoon();
+    // One event may complete several waiting requests, whose responses then share a write.
+    if (this.size > 1) this.#runLater();
     else this.flush();
   }
 
-  whenWritten(task: () => void): void {
-    assert(this.#whenWritten === null, "one task waits for the responses to be written");
-    this.#whenWritten = task;
-    void Promise.resolve().then(this.#runWhenWritten);
+  /** Tells the waiting requests that the client has gone, or sends no more. */
+  onClientEnded(): void {
+    for (let call = this.#first; call !== null; call = call.next) call.wait?.onClientEnded();
   }
 
-  readonly #runWhenWritten = (): void => {
+  whenWritten(task: SoonTask): void {
+    assert(this.#whenWritten === null, "one task waits for the responses to be written");
+    this.#whenWritten = task;
+    this.#runLater();
+  }
+
+  #runLater(): void {
+    if (this.#isRunDue) return;
+    this.#isRunDue = true;
+    soon(this);
+  }
+
+  /** Writes the responses that are ready, and runs the task of {@link whenWritten} if no other is left. */
+  runSoon(): void {
+    this.#isRunDue = false;
+    this.flush();
     const task = this.#whenWritten;
     if (task === null || this.size > 0 || this.#connection.closed) return;
     this.#whenWritten = null;
     try {
-      task();
+      task.runSoon();
     } catch (error) {
       this.#connection.fail(error);
     }
-  };
-
-  push(handler: Handler, body: unknown): void {
-    assert(this.size === 0, "a pushed response waits behind no other");
-    const nowMs = this.#tools.clock.monotonicMs();
-    this.#times.nowMs = nowMs;
-    this.add({
-      handler,
-      version: 0,
-      correlationId: PUSHED,
-      call: undefined,
-      stats: this.#tools.stats.of(handler.api),
-      receivedMs: nowMs,
-      startedMs: nowMs,
-      handledMs: nowMs,
-      readyMs: nowMs,
-      encodedMs: nowMs,
-      body,
-      ready: true,
-      isLong: false,
-    });
-    this.flush();
   }
 
-  /**
-   * Delays the flush briefly, so that several responses can be sent in one write. This helps when one event completes
-   * several waiting requests.
-   */
-  async #flushSoon(): Promise<void> {
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
-    await Promise.resolve();
-    this.#isFlushDue = false;
+  push(api: Api, body: unknown): void {
+    assert(this.size === 0, "a pushed response waits behind no other");
+    this.#times.nowMs = this.#tools.clock.monotonicMs();
+    const call = new Call(this.#tools.apis.route(api.key, 0)!, PUSHED, this.#connection);
+    call.receivedMs =
+      call.startedMs =
+      call.handledMs =
+      call.readyMs =
+        this.#times.nowMs;
+    call.result = body;
+    call.state = "ready";
+    this.add(call);
     this.flush();
   }
 
   /** Writes the ready responses at the head of the queue. Never throws. */
   flush(): void {
-    if (this.#writing || this.#connection.closed || this.#pending[0]?.ready !== true) return;
+    if (this.#first === null || this.#first.state === "running" || this.#writing) return;
     try {
       this.#writeReady();
     } catch (error) {
@@ -189,9 +205,9 @@ export class ResponseQueue implements Pushes {
    * later.
    */
   #writeReady(): void {
-    assert(this.#heldFrom === -1, "no response is written before the write of its group");
-    while (this.#pending[0]?.ready === true && !this.#connection.closed) {
-      if (this.#pending[0].isLong) return void this.#writeLong(this.#pending[0]);
+    while (this.#first !== null && this.#first.state !== "running" && !this.#connection.closed) {
+      assert(this.#heldFrom === -1, "no response is written before the write of its group");
+      if (this.#first.state === "long") return void this.#writeLong(this.#first);
       const writer = this.#tools.buffers.acquireWriter();
       const count = this.#encodeReady(writer);
       const isHeld = writer.held.length > 0;
@@ -205,16 +221,14 @@ export class ResponseQueue implements Pushes {
   /** Encodes the ready responses at the head of the queue into `writer`, and returns their number. */
   #encodeReady(writer: ByteWriter): number {
     let count = 0;
-    const encodedMs = this.#times.nowMs;
-    writer.holding = holdingFor(this.#stream);
+    writer.holding = this.#holding;
     try {
-      for (; this.#pending[count]?.ready === true && writer.length < COALESCED_BYTES; count++) {
-        const pending = this.#pending[count]!;
-        if (pending.isLong) break;
+      for (let call = this.#first; call?.state === "ready" && writer.length < COALESCED_BYTES; count++) {
         const start = writer.length;
-        pending.encodedMs = encodedMs;
-        encodeResponse(writer, pending, pending.body);
-        this.#onEncoded(pending, writer.length - start);
+        call.encodedMs = this.#times.nowMs;
+        call.encodeResponse(writer, call.result);
+        this.#onEncoded(call, writer.length - start);
+        call = call.next;
       }
     } catch (error) {
       releaseHeld(writer);
@@ -224,27 +238,26 @@ export class ResponseQueue implements Pushes {
   }
 
   /** Counts and logs a response, and releases the response and its request. */
-  #onEncoded(pending: PendingResponse, bytes: number): void {
-    const { stats, call, body } = pending;
-    const hasErrors = stats.onResponse(body);
-    if (call !== undefined) this.#tools.requestLog.onResponse(call, body, hasErrors);
-    if (call?.context.reservation !== undefined) this.#reservations.push(call.context.reservation);
-    pending.body = undefined;
-    pending.call = undefined;
+  #onEncoded(call: Call, bytes: number): void {
+    const stats = this.#statsOf(call);
+    const hasErrors = stats.onResponse(call.result);
+    if (call.request !== undefined) this.#tools.requestLog.onResponse(call, call.result, hasErrors);
+    if (call.reservation !== undefined) this.#reservations.push(call.reservation);
+    call.release();
     stats.responseBytes += bytes;
     this.#connection.onSent(bytes);
   }
 
   /** Encodes a long response in steps and writes it. Other connections are served between the steps. Never rejects. */
-  async #writeLong(pending: PendingResponse): Promise<void> {
+  async #writeLong(call: Call): Promise<void> {
     this.#writing = true;
     const writer = this.#tools.buffers.acquireWriter();
-    writer.holding = holdingFor(this.#stream);
-    pending.encodedMs = this.#times.nowMs;
+    writer.holding = this.#holding;
+    call.encodedMs = this.#times.nowMs;
     try {
-      const steps = encodeLongResponse(writer, pending, pending.body);
-      await runSteps(steps, { loop: this.#tools, what: pending.handler.api.name });
-      this.#onEncoded(pending, writer.length);
+      const steps = call.encodeLongResponse(writer, call.result);
+      await runSteps(steps, { loop: this.#tools, what: call.handler.api.name });
+      this.#onEncoded(call, writer.length);
     } catch (error) {
       releaseHeld(writer);
       return this.#connection.fail(error);
@@ -303,15 +316,74 @@ export class ResponseQueue implements Pushes {
    */
   #onWritten(writer: ByteWriter, count: number): void {
     const sentMs = this.#times.lastActiveMs = this.#times.nowMs = this.#tools.clock.monotonicMs();
-    for (let index = 0; index < count; index++) {
-      const pending = this.#pending[index]!;
-      pending.stats.onSent(pending, sentMs);
+    for (let left = count; left > 0; left--) {
+      const call = this.#first!;
+      this.#statsOf(call).onSent(call, sentMs);
+      this.#remove(call);
     }
-    if (count === this.#pending.length) this.#pending.length = 0;
-    else this.#pending.splice(0, count);
     this.#tools.buffers.releaseWriter(writer);
     this.#releaseReservations();
     this.#connection.onResponded();
-    if (this.#whenWritten !== null) void Promise.resolve().then(this.#runWhenWritten);
+    if (this.#whenWritten !== null) this.#runLater();
   }
+}
+
+// Writes responses to a socket without copying large record data into the response buffer. The response only references
+// the records. They are sent directly from the buffer that they were read into, or from their file if the network
+// supports that.
+
+const EMPTY = new Uint8Array(0);
+
+/** Returns the kinds of data that a writer for `stream` may reference instead of copying. */
+export function holdingFor(stream: Connection): ByteWriter["holding"] {
+  return stream.writeFile === undefined ? "memory" : "memory and files";
+}
+
+/** The memory that a response occupies until it is sent. */
+function memoryOf(stream: Connection, { position, held }: ByteWriter): number {
+  const rangeBytes = stream.writeFile === undefined ? WRITE_PIECE_BYTES : 0;
+  return held.reduce((sum, { bytes }) => sum + ("range" in bytes ? rangeBytes : bytes.byteLength), position);
+}
+
+/** Sends a response: the writer's buffer, with the referenced memory and file ranges inserted at their positions. */
+export async function writeParts(
+  stream: Connection,
+  { written, held }: ByteWriter,
+  onProgress: () => void,
+): Promise<void> {
+  let done = 0;
+  for (const [index, { at, bytes }] of held.entries()) {
+    const before = written.subarray(done, at);
+    const isLast = index === held.length - 1;
+    const part = bytes as HeldFile | HeldMemory;
+    done = at;
+    if ("range" in part && stream.writeFile !== undefined) {
+      await stream.writeFile(before, part.range, isLast ? written.subarray(at) : EMPTY);
+      if (isLast) return;
+      onProgress();
+      continue;
+    }
+    await writeInPieces(stream, before, onProgress);
+    await ("range" in part
+      ? copyRange(stream, part.range, onProgress)
+      : writeInPieces(stream, part.bytes, onProgress));
+  }
+  await writeInPieces(stream, written.subarray(done), onProgress);
+}
+
+/** Sends a file range through one small buffer, over a connection that cannot send files, such as one with TLS. */
+async function copyRange(stream: Connection, range: FileRange, onProgress: () => void): Promise<void> {
+  const buffer = new Uint8Array(WRITE_PIECE_BYTES);
+  for (let at = 0; at < range.byteLength; at += buffer.length) {
+    const piece = buffer.subarray(0, range.byteLength - at);
+    const isWhole = range.isIntact() && await range.file.read(piece, range.position + at) === piece.length;
+    if (!isWhole || !range.isIntact()) throw recordsCutOff();
+    await writeInPieces(stream, piece, onProgress);
+  }
+}
+
+/** Releases the memory and file ranges that `writer` references, whether or not they were sent. */
+export function releaseHeld(writer: ByteWriter): void {
+  for (const { bytes } of writer.held) bytes.release();
+  writer.held = [];
 }

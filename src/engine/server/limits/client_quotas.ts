@@ -7,6 +7,7 @@
 
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import type { LogFields, Logger } from "../../../common/core/logger.ts";
+import { isPending } from "../../../common/core/work/later.ts";
 import { metered } from "../../../common/core/work/meter.ts";
 import { isSteps, type Steps } from "../../../common/core/work/steps.ts";
 import type { NodeFinding } from "../../../common/metrics/samples.ts";
@@ -18,7 +19,12 @@ import type { Api } from "../../../common/protocol/schema.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import type { QuotaEntity, QuotaUse } from "../../../common/security/quota/limits.ts";
 import { HostAddresses, type HostSource } from "../../../common/security/quota/host_addresses.ts";
-import { FetchMeters, type MeasuredClient, Meters, RateMeters } from "../../../common/security/quota/meters.ts";
+import {
+  FetchMeters,
+  type MeasuredClient,
+  Meters,
+  RateMeters,
+} from "../../../common/security/quota/meters.ts";
 import type { QuotaWindows } from "../../../common/security/quota/sampled_rate.ts";
 import type { Access } from "../access/access.ts";
 import { isClusterWork, isForBrokers } from "./cluster_work.ts";
@@ -181,7 +187,7 @@ export class ClientQuotas {
     };
     const result = yield* metered(steps(), { measure, pause: () => null });
     const settle = (body: unknown) => this.#recordAndThrottle({ api, context, busyMs }, body);
-    return result instanceof Promise ? result.then(settle) : settle(result);
+    return isPending(result) ? result.then(settle) : settle(result);
   }
 
   /** Counts a request and its response against the quotas, and mutes the connection if one is exceeded. */

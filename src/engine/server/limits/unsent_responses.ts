@@ -79,12 +79,12 @@ export class ResponseRoom {
 
   /** The preferred maximum size of the next response. */
   get responseBytes(): number {
-    const freeBytes = this.#budget.freeBytesFor(this.#user.holder);
+    const freeBytes = this.#budget.freeBytesFor(this.#user);
     return Math.max(MIN_RESPONSE_BYTES, Math.floor(freeBytes * SHARE_OF_ROOM));
   }
 
   get isFull(): boolean {
-    return this.#budget.freeBytesFor(this.#user.holder) < 0;
+    return this.#budget.freeBytesFor(this.#user) < 0;
   }
 
   /** Calls `wake` when it is the caller's turn to use freed memory. Returns a function that ends the wait. */
@@ -108,6 +108,7 @@ export class ResponseRoom {
 }
 
 export class UnsentResponses {
+  readonly #maxBytes: number;
   readonly #bytes: FairSlots;
   readonly #parts: { readonly clock: Clock; readonly timers: Timers };
   /** The unsent responses, oldest first. */
@@ -117,6 +118,7 @@ export class UnsentResponses {
   #timer: Timer | null = null;
 
   constructor(maxBytes: number, parts: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#maxBytes = maxBytes;
     this.#bytes = new FairSlots(() => maxBytes);
     this.#parts = parts;
   }
@@ -125,8 +127,8 @@ export class UnsentResponses {
     return new ResponseRoom(user, this);
   }
 
-  freeBytesFor(holder: string): number {
-    return this.#bytes.taken === 0 ? this.#bytes.limit : this.#bytes.roomFor(holder);
+  freeBytesFor(user: RoomUser): number {
+    return this.#bytes.taken === 0 ? this.#maxBytes : this.#bytes.roomFor(user.holder);
   }
 
   /** See {@link ResponseRoom.whenFree}. */

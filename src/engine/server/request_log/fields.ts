@@ -4,8 +4,7 @@ import type { LogFields } from "../../../common/core/logger.ts";
 import type { MessageEntry } from "../../../common/protocol/message_subjects.ts";
 import { inRange } from "../../../common/protocol/versions.ts";
 import { ANONYMOUS, principalText } from "../../../common/security/principal.ts";
-import type { HandlerCall } from "../dispatcher.ts";
-import type { RequestContext } from "../handlers.ts";
+import type { Handler, RequestContext } from "../handlers.ts";
 
 /** The request fields that are logged. All others are omitted, so that a new field cannot leak a secret. */
 const SETTINGS = [
@@ -36,6 +35,12 @@ const SETTINGS = [
   "validateOnly",
 ];
 
+/** A request with its handler and its decoded body. */
+export interface LoggedCall extends RequestContext {
+  readonly handler: Handler;
+  readonly request: unknown;
+}
+
 export function clientFields({ clientId, connection: { remote, principal } }: RequestContext): LogFields {
   return {
     clientId: clientId ?? "",
@@ -45,11 +50,11 @@ export function clientFields({ clientId, connection: { remote, principal } }: Re
 }
 
 /** The important settings of a request, as far as its version has them. */
-export function settingsOf({ handler: { api }, context, request }: HandlerCall): LogFields {
+export function settingsOf({ handler: { api }, apiVersion, request }: LoggedCall): LogFields {
   const settings: Record<string, LogFields[string]> = {};
   for (const name of SETTINGS) {
     const field = api.request.fields[name];
-    if (field === undefined || !inRange(context.apiVersion, field.versions)) continue;
+    if (field === undefined || !inRange(apiVersion, field.versions)) continue;
     const value = (request as Record<string, LogFields[string] | bigint>)[name];
     if (value !== null && value !== "") settings[name] = typeof value === "bigint" ? String(value) : value;
   }

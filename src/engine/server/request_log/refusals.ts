@@ -104,6 +104,12 @@ export function causeOf(
   if (typeof message !== "string" || message === "" || (topic ?? group ?? transactionalId) === undefined) {
     return CAUSES[errorInfo(errorCode).name as ErrorName];
   }
-  // After the name of the schema, a validation error may quote the record.
-  return message.replace(/((?:match|checked with) schema [^:]*):.*/s, "$1");
+  // These messages quote the values of configs, which may come from a secret.
+  if (errorInfo(errorCode).name === "INVALID_CONFIG") {
+    const [, name] =
+      /^(?:Unknown \w+ config name:|Invalid value .* for configuration) ([\w.-]+)/s.exec(message) ?? [];
+    return `${name ?? "a config"} is unknown or has an invalid value`;
+  }
+  // After the name of the schema, a validation error may quote the record. A topic policy quotes a config.
+  return message.replace(/((?:match|checked with) schema [^:]*):.*|, and the topic would have .*/s, "$1");
 }

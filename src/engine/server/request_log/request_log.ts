@@ -19,9 +19,8 @@ import { findSchema } from "../../../common/protocol/own/find_schema.ts";
 import { errorVisitorOf } from "../../../common/protocol/response_errors.ts";
 import type { Message } from "../../../common/protocol/schema.ts";
 import { isSluiceClient } from "../connection/connection_activity.ts";
-import type { HandlerCall } from "../dispatcher.ts";
 import { isFromNode } from "../handlers.ts";
-import { clientFields, offsetOf, settingsOf } from "./fields.ts";
+import { clientFields, type LoggedCall, offsetOf, settingsOf } from "./fields.ts";
 import { causeOf, isLoggedRefusal } from "./refusals.ts";
 
 /** Only this many entries of a message are searched for names, so that a huge message does not block the broker. */
@@ -42,27 +41,27 @@ export class RequestLog {
   }
 
   /** Called when a response has been encoded. */
-  onResponse(call: HandlerCall, response: unknown, hasErrors: boolean): void {
+  onResponse(call: LoggedCall, response: unknown, hasErrors: boolean): void {
     if (hasErrors) this.#logRefusals(call, response);
     if (this.#threshold?.level === "trace") this.#trace(call, response);
   }
 
   /** Called for a request that gets no response, because of acks=0 or a closed connection. */
-  onNoResponse(call: HandlerCall): void {
-    const { unsentResponse } = call.context;
+  onNoResponse(call: LoggedCall): void {
+    const { unsentResponse } = call;
     if (call.request !== undefined) this.onResponse(call, unsentResponse, unsentResponse !== undefined);
   }
 
   /** Logs one line for each error code, with the first topic or group that has it. */
-  #logRefusals(call: HandlerCall, response: unknown): void {
-    const { handler: { api }, context } = call;
+  #logRefusals(call: LoggedCall, response: unknown): void {
+    const { handler: { api } } = call;
     // Nodes log their own failures. FindSchema has the error codes of the schema registry. An injected error has
     // a line of its own.
-    if (isFromNode(context.connection) || api.key === findSchema.key || context.hasInjectedError) return;
+    if (isFromNode(call.connection) || api.key === findSchema.key || call.hasInjectedError) return;
     const counts = new Map<number, number>();
     errorVisitorOf(api.response)(response, (code) => counts.set(code, (counts.get(code) ?? 0) + 1));
     // Sluice's tools routinely look up or create optional topics, and report these errors where they matter.
-    if (isSluiceClient(context.connection)) {
+    if (isSluiceClient(call.connection)) {
       counts.delete(ErrorCode.TOPIC_ALREADY_EXISTS);
       if (api.key === metadata.key) counts.delete(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     }
@@ -71,8 +70,8 @@ export class RequestLog {
     }
   }
 
-  #logRefusal(call: HandlerCall, response: unknown, { code, count }: { code: number; count: number }): void {
-    const { handler: { api }, context, request } = call;
+  #logRefusal(call: LoggedCall, response: unknown, { code, count }: { code: number; count: number }): void {
+    const { handler: { api }, request } = call;
     const refused = findEntry(
       this.#entries(api.response, response),
       ({ errorCodes }) => errorCodes.includes(code),
@@ -91,21 +90,21 @@ export class RequestLog {
       topic,
       partition,
       offset: requested && offsetOf(requested),
-      ...code === ErrorCode.OFFSET_OUT_OF_RANGE && context.validOffsets,
+      ...code === ErrorCode.OFFSET_OUT_OF_RANGE && call.validOffsets,
       group,
       transactionalId,
       alsoRefused: count > 1 ? count - 1 : undefined,
       reason: causeOf(code, entry),
-      ...clientFields(context),
-      listener: context.connection.listener,
+      ...clientFields(call),
+      listener: call.connection.listener,
       ...settingsOf(call),
-    }, { subject: [api.name, error, topic, group, transactionalId, context.clientId].join(" ") });
+    }, { subject: [api.name, error, topic, group, transactionalId, call.clientId].join(" ") });
   }
 
-  #trace(call: HandlerCall, response: unknown): void {
-    const { handler: { api }, context, request } = call;
+  #trace(call: LoggedCall, response: unknown): void {
+    const { handler: { api }, request } = call;
     const { clientId, topic, group } = this.#threshold?.requestFilter ?? {};
-    if (clientId === undefined ? isFromNode(context.connection) : clientId !== context.clientId) return;
+    if (clientId === undefined ? isFromNode(call.connection) : clientId !== call.clientId) return;
     // The response counts too, because the requests of a fetch session do not repeat their topics.
     const entries = [...this.#entries(api.request, request), ...this.#entries(api.response, response ?? {})];
     const { topics, groups, transactionalIds, errorCodes } = subjectsOf(entries);
@@ -113,18 +112,18 @@ export class RequestLog {
     const { logger, clock } = this.#parts;
     const fields = {
       api: api.name,
-      version: context.apiVersion,
-      ...clientFields(context),
-      port: context.connection.remote.port,
-      correlationId: context.correlationId,
+      version: call.apiVersion,
+      ...clientFields(call),
+      port: call.connection.remote.port,
+      correlationId: call.correlationId,
       topics: listed(topics),
       offsets: listed(entries.flatMap(offsetText)),
       group: listed(groups),
       transactionalId: listed(transactionalIds),
       ...settingsOf(call),
       errors: listed(Array.from(errorCodes, (code) => errorInfo(code).name)),
-      responded: response === context.unsentResponse ? false : undefined,
-      durationMs: Math.round((clock.monotonicMs() - context.receivedMs) * 10) / 10,
+      responded: response === call.unsentResponse ? false : undefined,
+      durationMs: Math.round((clock.monotonicMs() - call.receivedMs) * 10) / 10,
     };
     logger.trace?.("handled a request", truncatedFields(fields));
   }

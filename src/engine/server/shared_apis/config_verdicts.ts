@@ -1,6 +1,9 @@
 /** Splits a request to alter configs: this node handles some resources itself, and the controller handles the rest. */
 
-import type { alterConfigs, AlterConfigsResponse } from "../../../common/protocol/messages/33_alter_configs.ts";
+import type {
+  alterConfigs,
+  AlterConfigsResponse,
+} from "../../../common/protocol/messages/33_alter_configs.ts";
 import type { incrementalAlterConfigs } from "../../../common/protocol/messages/44_incremental_alter_configs.ts";
 import type { Decoded } from "../../../common/protocol/schema.ts";
 

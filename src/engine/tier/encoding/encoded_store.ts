@@ -24,10 +24,14 @@ import {
   StoreError,
 } from "../store/object_store.ts";
 import { StoreLayer } from "../store/store_layer.ts";
-import { type ChunkIndex, contentBytesOf } from "./chunk_index.ts";
-import { ChunkedContent, type ChunkFormat, decodeChunk } from "./chunks.ts";
-import { encodedManifest, plainManifest, type SegmentEncoding } from "./encoded_manifest.ts";
-import { encodingCopyIn, withEncodingCopy } from "./encoding_copy.ts";
+import { ChunkedContent, type ChunkFormat, type ChunkIndex, contentBytesOf, decodeChunk } from "./chunks.ts";
+import {
+  encodedManifest,
+  encodingCopyIn,
+  plainManifest,
+  type SegmentEncoding,
+  withEncodingCopy,
+} from "./encoded_manifest.ts";
 import type { KeyRing } from "./key_ring.ts";
 import { openObject, sealObject } from "./sealed_object.ts";
 import { KEY_BYTES, NONCE_BYTES, seal, type SegmentCipher, unseal } from "./segment_cipher.ts";

@@ -11,7 +11,7 @@ import {
   privateDecrypt,
   publicEncrypt,
 } from "node:crypto";
-import { fromBase64, toBase64 } from "../../../common/core/bytes/base64.ts";
+import { fromBase64 } from "../../../common/core/bytes/base64.ts";
 import { DecodeError, messageOf, UsageError } from "../../../common/core/errors.ts";
 
 /** The keys of one pair as PEM: the public key in SubjectPublicKeyInfo format, and the private key in PKCS #8. */
@@ -37,7 +37,7 @@ export class KeyRing {
 
   /** Encrypts a data key with the pair `id`, and returns it in the form used in manifests. */
   wrap(id: string, dataKey: Uint8Array): string {
-    return `${id}:${toBase64(publicEncrypt({ key: this.#pairOf(id).publicKey, ...OAEP }, dataKey))}`;
+    return `${id}:${publicEncrypt({ key: this.#pairOf(id).publicKey, ...OAEP }, dataKey).toBase64()}`;
   }
 
   /** Throws DecodeError if the encrypted data key `text` names a key pair that is not configured. */

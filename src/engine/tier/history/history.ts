@@ -14,7 +14,6 @@
  * Kafka and earlier releases of Sluice use version 4 UUIDs, which have no term. Every cluster accepts such objects.
  */
 
-import { toHex } from "../../../common/core/bytes/hex.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { isForgotten, NO_TERM } from "../../../common/core/store_terms.ts";
 import { uuidFromBytes, writeUuid } from "../../../common/core/bytes/uuid.ts";
@@ -32,8 +31,8 @@ export interface IdFields {
 }
 
 export function newObjectId({ term, lastCrc }: IdFields, random: Pick<Random, "bytes">): Uuid {
-  const hex = term + MARK + (lastCrc >>> 0).toString(16).padStart(8, "0") + toHex(random.bytes(4));
-  return uuidFromBytes(Uint8Array.from(hex.match(/../g)!, (pair) => parseInt(pair, 16)));
+  const hex = term + MARK + (lastCrc >>> 0).toString(16).padStart(8, "0") + random.bytes(4).toHex();
+  return uuidFromBytes(Uint8Array.fromHex(hex));
 }
 
 const scratch = new Uint8Array(16);
@@ -44,8 +43,8 @@ const scratch = new Uint8Array(16);
  */
 export function fieldsOfId(id: Uuid): IdFields | null {
   writeUuid(id, scratch);
-  if (toHex(scratch.subarray(6, 8)) !== MARK) return null;
-  return { term: toHex(scratch.subarray(0, 6)), lastCrc: new DataView(scratch.buffer).getUint32(8) };
+  if (scratch.subarray(6, 8).toHex() !== MARK) return null;
+  return { term: scratch.subarray(0, 6).toHex(), lastCrc: new DataView(scratch.buffer).getUint32(8) };
 }
 
 /**

@@ -12,7 +12,6 @@
  */
 
 import { DecodeError } from "../../../common/core/errors.ts";
-import { toHex } from "../../../common/core/bytes/hex.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import { isRecovery, NO_TERM, numberOfTerm } from "../../../common/core/store_terms.ts";
 import { NODE_GRACE_MS } from "../../../common/core/warning_limiter.ts";
@@ -335,7 +334,7 @@ export class WriterStore extends StoreLayer implements StorePermissions {
     const claim = {
       terms,
       state,
-      renewal: toHex(platform.random.bytes(8)),
+      renewal: platform.random.bytes(8).toHex(),
       renewalMs: renewalMs(),
       isIdle: this.#writesIdle({ state, takeover }),
       takeover,

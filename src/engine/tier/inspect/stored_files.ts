@@ -1,7 +1,7 @@
 /** Presents stored objects as files, so that the verification of local logs can also read them. */
 
 import { DiskError } from "../../../common/platform/disk.ts";
-import type { ReadableFile, SegmentFiles } from "../../log/inspect/segment_files.ts";
+import type { ReadableFile, SegmentFiles } from "../../log/inspect/corrupt_batches.ts";
 import {
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,

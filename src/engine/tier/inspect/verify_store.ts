@@ -9,22 +9,25 @@
  * uses the store.
  */
 
-import { DecodeError } from "../../../common/core/errors.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
+import { DecodeError } from "../../../common/core/errors.ts";
+import { decodeCheckpoint } from "../../log/files/checkpoint_file.ts";
 import { VerifyReport } from "../../log/inspect/finding.ts";
+import { verifyMetadataSnapshot } from "../../log/inspect/verify_partition.ts";
 import { verifySegment } from "../../log/inspect/verify_segment.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
-import { readHistories } from "../history/claim.ts";
+import { batches, verifyBatch } from "../../../common/records/batch.ts";
+import { BACKUP, isWholeBackup } from "../backup/backup_keys.ts";
 import { INDEXES, LOG, MANIFEST, offsetOfStart, topicIdOfFolder } from "../catalogue/object_keys.ts";
-import { type ObjectStore, StoreError } from "../store/object_store.ts";
 import type { SegmentPart } from "../catalogue/partition_objects.ts";
 import type { TieredSegment } from "../catalogue/segment_manifest.ts";
 import { ANY_LINEAGE, gapsIn, segmentsInForce } from "../catalogue/segments_in_force.ts";
+import { readHistories } from "../history/claim.ts";
+import { type ObjectStore, StoreError } from "../store/object_store.ts";
 import { missingIn, readStoredTopic, type StoredPartition } from "../stored_partition.ts";
 import { filesOfSegment } from "./stored_files.ts";
-import { verifyBackup } from "./verify_backup.ts";
 
-export interface VerifyStoreOptions {
+interface VerifyStoreOptions {
   readonly store: ObjectStore;
   readonly report: VerifyReport;
   /** Whether to also decompress and parse the records of each batch. */
@@ -138,4 +141,51 @@ async function isStored(store: ObjectStore, key: string): Promise<boolean> {
     if (!(error instanceof StoreError)) throw error;
     return !error.isMissing;
   }
+}
+
+async function verifyBackup(
+  { store, report }: { readonly store: ObjectStore; readonly report: VerifyReport },
+): Promise<void> {
+  for (const { key } of await store.list(BACKUP)) {
+    if (!isWholeBackup(key)) {
+      report.note(key, "is an upload that is in progress or was interrupted");
+      continue;
+    }
+    try {
+      await verifyObject(key, await store.get(key), report);
+    } catch (error) {
+      // A missing version is not an error, because a running cluster removes old versions as it writes new ones.
+      if (error instanceof StoreError && error.isMissing) continue;
+      if (!(error instanceof StoreError)) throw error;
+      report.damage(key, error.message);
+    }
+  }
+}
+
+async function verifyObject(key: string, bytes: Uint8Array, report: VerifyReport): Promise<void> {
+  const [, , kind] = key.split("/");
+  if (kind === "metadata") await verifyMetadataSnapshot({ disk: { open: () => fileOf(bytes) }, report }, key);
+  else if (kind === "positions" || kind === "shares" || kind === "schemas") {
+    report.attempt(key, () => checkBatches(bytes));
+  } else if (kind === "ends") report.attempt(key, () => decodeCheckpoint(bytes, 3));
+  else report.note(key, "is an unknown object");
+}
+
+function checkBatches(bytes: Uint8Array): void {
+  for (const { at } of batches(bytes)) {
+    const fault = verifyBatch(bytes, at);
+    if (fault !== null) throw new DecodeError(`${fault} at byte ${at}`);
+  }
+}
+
+function fileOf(bytes: Uint8Array) {
+  return {
+    size: bytes.length,
+    read(target: Uint8Array, position: number): Promise<number> {
+      const part = bytes.subarray(position, position + target.length);
+      target.set(part);
+      return Promise.resolve(part.length);
+    },
+    close() {},
+  };
 }

@@ -1,6 +1,6 @@
 /** Searches by timestamp in the records that are in remote storage and no longer on the disk. */
 
-import type { StoreReader } from "./holdings.ts";
+import type { StoreReader } from "./read_memory.ts";
 import type { Long } from "../../../common/core/bytes/long.ts";
 import type { Loop } from "../../../common/core/work/runner.ts";
 import type { OffsetRange } from "../../log/offset_range.ts";

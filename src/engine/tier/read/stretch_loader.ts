@@ -7,7 +7,13 @@ import { runSteps } from "../../../common/core/work/runner.ts";
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { abortedTransactions } from "../../log/producers/aborted_transactions.ts";
-import { batchBytes, BatchView, checkFrame, LOG_OVERHEAD_BYTES, verifyBatch } from "../../../common/records/batch.ts";
+import {
+  batchBytes,
+  BatchView,
+  checkFrame,
+  LOG_OVERHEAD_BYTES,
+  verifyBatch,
+} from "../../../common/records/batch.ts";
 import { fieldsOfId } from "../history/history.ts";
 import { LOG, segmentKey } from "../catalogue/object_keys.ts";
 import { CorruptObjectError, type ObjectRange, StoreError } from "../store/object_store.ts";

@@ -5,11 +5,10 @@
  * reports when they have arrived. The next range of records is also loaded in advance.
  */
 
-import type { StoreReader } from "./holdings.ts";
+import type { HeldStretch, ReadMemory, StoreReader } from "./read_memory.ts";
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";
 import type { Clock } from "../../../common/platform/platform.ts";
 import { StoreError } from "../store/object_store.ts";
-import type { HeldStretch, ReadMemory } from "./read_memory.ts";
 import type { Stretch } from "./stretch.ts";
 import { LONG_STRETCH_BYTES, STRETCH_BYTES, type StretchLoader } from "./stretch_loader.ts";
 

@@ -13,9 +13,9 @@ import { bodyOf, checkEnd } from "../../../common/platform/http_body.ts";
 import type { Clock, Platform, Random, Timers } from "../../../common/platform/platform.ts";
 import { CorruptObjectError, StoreError } from "../store/object_store.ts";
 import { type ChecksumKind, hexChecksum, isShared } from "../store/transfers.ts";
-import type { CredentialFinder } from "./credentials.ts";
-import { encodeKey, encodeQuery, signedHeaders } from "./signature.ts";
-import { elementsIn, isResponse } from "./xml.ts";
+import type { CredentialFinder } from "../../../common/security/aws/credentials.ts";
+import { encodeKey, encodeQuery, signedHeaders } from "../../../common/security/aws/signature.ts";
+import { rootOf, textIn } from "./xml.ts";
 
 const DEFAULT_REGION = "us-east-1";
 
@@ -176,7 +176,7 @@ export class S3Client {
       const { status, headers, body } = result;
       const { confirmation } = asked;
       const isConfirmed = confirmation === undefined ||
-        isResponse(new TextDecoder().decode(body), confirmation);
+        rootOf(new TextDecoder().decode(body))?.name === confirmation;
       if (isOk(status) && isConfirmed) {
         return {
           body,
@@ -252,9 +252,10 @@ export class S3Client {
    * region, clock offset or credentials for the retry.
    */
   #handleErrorResponse(what: string, { status, headers, text, target }: ErrorResponse): Failure {
+    const xml = rootOf(text);
     // Google Cloud Storage gives the reason in Details.
     const [code, message, details, region] = ["Code", "Message", "Details", "Region"]
-      .map((name) => elementsIn(text, name)[0]);
+      .map((name) => textIn(xml, name));
     const reason = [code, message, details].filter(Boolean).join(": ") ||
       (isOk(status) ? "without a confirmation of success" : "");
     if (status === 416) {

@@ -4,6 +4,11 @@
  */
 
 import { assert } from "../../../common/core/assert.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import type { Logger } from "../../../common/core/logger.ts";
+import type { Platform } from "../../../common/platform/platform.ts";
+import type { CredentialSources } from "../../../common/security/aws/credential_sources.ts";
+import { CredentialFinder, type Profile } from "../../../common/security/aws/credentials.ts";
 import {
   CorruptObjectError,
   type ListOptions,
@@ -14,10 +19,9 @@ import {
   type StoredObject,
   StoreError,
 } from "../store/object_store.ts";
-import type { S3Client } from "./s3_client.ts";
-import { S3Uploads, versionOfEtag } from "./s3_uploads.ts";
-import { type HousekeepingParts, UnfinishedUploads } from "./unfinished_uploads.ts";
-import { elementsIn, escaped, isResponse, sectionsIn } from "./xml.ts";
+import { S3Client } from "./s3_client.ts";
+import { type HousekeepingParts, S3Uploads, UnfinishedUploads, versionOfEtag } from "./s3_uploads.ts";
+import { elementsIn, escaped, rootOf, textIn, type XmlElement } from "./xml.ts";
 
 /**
  * The separator between the object key and the upload id. An unfinished multipart upload is listed under a name that
@@ -92,7 +96,7 @@ export class S3Store implements ObjectStore {
       prefix: this.#prefix + prefix,
     };
     for await (const page of this.#pages({ ...query, ...start })) {
-      pages.push(sectionsIn(page, "Contents").map((xml) => this.#objectIn(xml)));
+      pages.push(elementsIn(page, "Contents").map((xml) => this.#objectIn(xml)));
     }
     if (after !== undefined) return pages;
     for (const { key, uploadId } of await this.#unfinished?.list(this.#prefix + prefix) ?? []) {
@@ -102,8 +106,8 @@ export class S3Store implements ObjectStore {
     return pages;
   }
 
-  #objectIn(xml: string): StoredObject {
-    const [key, stored, size] = ["Key", "LastModified", "Size"].map((name) => elementsIn(xml, name)[0]);
+  #objectIn(xml: XmlElement): StoredObject {
+    const [key, stored, size] = ["Key", "LastModified", "Size"].map((name) => textIn(xml, name));
     if (key === undefined || stored === undefined) {
       throw new StoreError("cannot list objects: an object has no key or no modification time");
     }
@@ -117,28 +121,30 @@ export class S3Store implements ObjectStore {
   async folders(): Promise<string[]> {
     const found: string[] = [];
     for await (const page of this.#pages({ "list-type": "2", prefix: this.#prefix, delimiter: "/" })) {
-      for (const xml of sectionsIn(page, "CommonPrefixes")) {
-        found.push(elementsIn(xml, "Prefix")[0]!.slice(this.#prefix.length, -1));
+      for (const xml of elementsIn(page, "CommonPrefixes")) {
+        found.push(textIn(xml, "Prefix")!.slice(this.#prefix.length, -1));
       }
     }
     return found;
   }
 
-  async *#pages(query: Readonly<Record<string, string>>): AsyncGenerator<string> {
+  async *#pages(query: Readonly<Record<string, string>>): AsyncGenerator<XmlElement> {
     let next: string | undefined;
     let position = {};
     do {
-      const page = await this.#client.text({ method: "GET", key: "", query: { ...query, ...position } });
+      const page = rootOf(
+        await this.#client.text({ method: "GET", key: "", query: { ...query, ...position } }),
+      );
       // Older releases of Ceph respond with a version 1 listing, which has `NextMarker` instead of a continuation
       // token.
-      const [token] = elementsIn(page, "NextContinuationToken");
-      const following = token ?? elementsIn(page, "NextMarker")[0];
+      const token = textIn(page, "NextContinuationToken");
+      const following = token ?? textIn(page, "NextMarker");
       position = { [token === undefined ? "marker" : "continuation-token"]: following };
       // An incomplete listing must cause an error. Otherwise the caller would assume that the unlisted objects were
       // deleted.
-      const isLast = elementsIn(page, "IsTruncated")[0] !== "true";
+      const isLast = textIn(page, "IsTruncated") !== "true";
       if (
-        !isResponse(page, "ListBucketResult") || (!isLast && (following === undefined || following === next))
+        page?.name !== "ListBucketResult" || (!isLast && (following === undefined || following === next))
       ) {
         throw new StoreError(
           `cannot list s3://${
@@ -181,7 +187,7 @@ export class S3Store implements ObjectStore {
         body,
         confirmation,
       });
-      return new Set(sectionsIn(xml, "Deleted").flatMap((one) => elementsIn(one, "Key")));
+      return new Set(elementsIn(rootOf(xml), "Deleted").flatMap((one) => textIn(one, "Key") ?? []));
     } catch (error) {
       if (!(error instanceof StoreError) || error.isTransient) throw error;
       return new Set();
@@ -202,4 +208,58 @@ export class S3Store implements ObjectStore {
   async removeFolder(prefix: string): Promise<void> {
     for (const page of await this.#listPages(prefix)) await this.#removeBatch(page.map(({ key }) => key));
   }
+}
+
+export interface BucketSettings {
+  /** The location of the store, in the form `s3://BUCKET/PREFIX`. */
+  readonly url: string;
+  /**
+   * The bucket's region. If it is null, the region comes from the AWS profile, or else from Amazon's default. A null
+   * `endpoint` is resolved in the same way.
+   */
+  readonly region: string | null;
+  readonly endpoint: string | null;
+  readonly isPathStyle: boolean;
+  readonly credentials: CredentialSources;
+}
+
+export function openBucket(settings: BucketSettings, platform: Platform, { authorities, logger }: {
+  /** Certificates in PEM that are trusted beside those of the runtime. */
+  readonly authorities: string | null;
+  /**
+   * The logger for failures of credential renewals and of the cleanup of unfinished uploads. Read-only callers pass
+   * null, which disables that cleanup.
+   */
+  readonly logger: Pick<Logger, "info" | "warn"> | null;
+}): S3Store {
+  const { http, aws, clock } = platform;
+  if (http === undefined || aws === undefined) {
+    throw new UsageError(
+      `remote.storage.url: ${settings.url} needs HTTP, which this platform does not support`,
+    );
+  }
+  const { host: bucket, pathname } = new URL(settings.url);
+  const credentials = new CredentialFinder(settings.credentials, { ...platform, aws, logger });
+  const client = new S3Client({
+    ...platform,
+    bucket,
+    credentials,
+    isPathStyle: settings.isPathStyle,
+    http,
+    trust: authorities === null ? null : { authorities },
+    async locate() {
+      const profile = await credentials.profile();
+      if (settings.endpoint === null && profile !== null) checkEndpoint(profile);
+      return { region: settings.region ?? profile?.region, endpoint: settings.endpoint ?? profile?.endpoint };
+    },
+  });
+  const prefix = pathname.replace(/^\/+|\/+$/g, "");
+  return new S3Store(client, prefix === "" ? "" : `${prefix}/`, logger && { logger, clock });
+}
+
+function checkEndpoint({ name, endpoint }: Profile): void {
+  if (endpoint === undefined || /^https?:\/\/[^\/?#@\s]+\/?$/.test(endpoint)) return;
+  throw new StoreError(
+    `endpoint_url of the profile "${name}": invalid URL "${endpoint}", expected https://HOST[:PORT]`,
+  );
 }

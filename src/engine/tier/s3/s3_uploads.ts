@@ -6,12 +6,13 @@
 
 import { Buffer } from "node:buffer";
 import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import type { Logger } from "../../../common/core/logger.ts";
+import type { Clock } from "../../../common/platform/platform.ts";
 import { LOG } from "../catalogue/object_keys.ts";
 import { contentOf, isTransientError, type ObjectContent, StoreError } from "../store/object_store.ts";
 import { acquireBuffer, type ChecksumKind, releaseBuffer, TRANSFER_BYTES } from "../store/transfers.ts";
 import { BadChecksumError, CHECKSUM_HEADERS, type S3Client, type S3Request } from "./s3_client.ts";
-import type { HousekeepingParts, UnfinishedUploads } from "./unfinished_uploads.ts";
-import { elementsIn } from "./xml.ts";
+import { elementsIn, rootOf, textIn } from "./xml.ts";
 
 /**
  * The size of a part in a multipart upload; objects up to this size are uploaded in one request. A segment of 2 GiB
@@ -27,7 +28,7 @@ const COMPLETION = { confirmation: "CompleteMultipartUploadResult", timeoutMs: 6
 const PROBE_KEY = "checksum-probe";
 const PROBE = encodeUtf8("Sluice uploads this object to find out whether the service verifies checksums.\n");
 
-export interface UploadParts {
+interface UploadParts {
   readonly client: S3Client;
   readonly prefix: string;
   readonly unfinished: UnfinishedUploads | null;
@@ -136,7 +137,7 @@ export class S3Uploads {
       headers: isCrc ? { "x-amz-checksum-algorithm": "CRC32C" } : {},
       body: new Uint8Array(0),
     });
-    const [uploadId] = elementsIn(begun, "UploadId");
+    const uploadId = textIn(rootOf(begun), "UploadId");
     if (uploadId === undefined) throw new StoreError(`POST ${key}: the response has no UploadId`);
     try {
       const parts: string[] = [];
@@ -152,7 +153,7 @@ export class S3Uploads {
       }
       const body = encodeUtf8(`<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`);
       const completed = await client.text({ method: "POST", key, query: { uploadId }, body, ...COMPLETION });
-      return elementsIn(completed, "ETag")[0] ?? null;
+      return textIn(rootOf(completed), "ETag") ?? null;
     } catch (error) {
       await unfinished?.abort({ key, uploadId });
       // Does not report an "unknown upload id" error as a missing object, because a new upload can succeed. MinIO and
@@ -188,4 +189,79 @@ export class S3Uploads {
 /** Services differ in whether they quote an ETag in XML. */
 export function versionOfEtag(etag: string): string {
   return etag.replaceAll('"', "");
+}
+
+/** The listing of uploads gets only one attempt and a short timeout, because reads from remote storage wait for it. */
+const LISTING = { tries: 1, timeoutMs: 5_000 };
+/** How long the listing of uploads is paused after a failure. */
+const PAUSE_MS = 3_600_000;
+
+export interface HousekeepingParts {
+  readonly logger: Pick<Logger, "info" | "warn">;
+  readonly clock: Clock;
+}
+
+interface Upload {
+  readonly key: string;
+  readonly uploadId: string;
+}
+
+/**
+ * Lists and aborts incomplete multipart uploads. The parts of such uploads appear in no other listing. A failure is
+ * only logged, because many services and permission settings do not fully support this cleanup.
+ */
+export class UnfinishedUploads {
+  readonly #client: S3Client;
+  readonly #parts: HousekeepingParts;
+  #pausedUntilMs = -Infinity;
+
+  constructor(client: S3Client, parts: HousekeepingParts) {
+    this.#client = client;
+    this.#parts = parts;
+  }
+
+  /**
+   * Lists the unfinished uploads under `prefix`. Reads only the first page of the listing. That is enough, because the
+   * caller aborts these uploads, and a later call then returns the next ones.
+   */
+  async list(prefix: string): Promise<Upload[]> {
+    if (this.#isPaused) return [];
+    try {
+      const query = { uploads: "", prefix };
+      const page = rootOf(await this.#client.text({ method: "GET", key: "", query, ...LISTING }));
+      if (page?.name !== "ListMultipartUploadsResult") {
+        throw new StoreError(`cannot list uploads of ${prefix}: the response is not a listing`);
+      }
+      return elementsIn(page, "Upload").flatMap((xml) => {
+        const key = textIn(xml, "Key");
+        const uploadId = textIn(xml, "UploadId");
+        return key?.startsWith(prefix) && uploadId !== undefined ? [{ key, uploadId }] : [];
+      });
+    } catch (error) {
+      this.#pause("list", error);
+      return [];
+    }
+  }
+
+  async abort({ key, uploadId }: Upload): Promise<void> {
+    try {
+      await this.#client.send({ method: "DELETE", key, query: { uploadId } });
+    } catch (error) {
+      // An upload that no longer exists is not an error. It may have been removed by a lifecycle rule of the bucket, or
+      // by an earlier request whose response was lost.
+      if (!(error instanceof StoreError && error.isMissing)) this.#pause("abort", error);
+    }
+  }
+
+  get #isPaused(): boolean {
+    return this.#parts.clock.monotonicMs() < this.#pausedUntilMs;
+  }
+
+  #pause(action: string, error: unknown): void {
+    if (!(error instanceof StoreError)) throw error;
+    if (this.#isPaused) return;
+    this.#pausedUntilMs = this.#parts.clock.monotonicMs() + PAUSE_MS;
+    const message = `failed to ${action} unfinished uploads in remote storage; retrying in an hour`;
+    this.#parts.logger.warn(message, { reason: error.message });
+  }
 }

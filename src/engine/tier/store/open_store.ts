@@ -1,7 +1,6 @@
 /** Opens the object store for tiered storage: a directory or an S3 bucket, wrapped with compression and encryption. */
 
 import { UsageError } from "../../../common/core/errors.ts";
-import { toHex } from "../../../common/core/bytes/hex.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import { pathOfFileUrl } from "../../../common/core/text/file_url.ts";
 import { textOfFile } from "../../../common/core/text/text_file.ts";
@@ -11,7 +10,7 @@ import { EncodedStore, type SegmentFormat } from "../encoding/encoded_store.ts";
 import { KeyRing } from "../encoding/key_ring.ts";
 import { FolderStore } from "./folder_store.ts";
 import type { ObjectStore } from "./object_store.ts";
-import type { BucketSettings } from "../s3/open_bucket.ts";
+import type { BucketSettings } from "../s3/s3_store.ts";
 
 const KEY_PAIRS = "rsm.config.encryption.key.pairs";
 
@@ -42,17 +41,21 @@ export async function openStore(
   platform: Platform,
   logger: Pick<Logger, "info" | "warn"> | null = null,
 ): Promise<ObjectStore> {
-  const keys = new KeyRing(
-    new Map(
-      [...settings.keyPairs].map(([id, { publicKey, privateKey }]) => [id, {
-        publicKey: readPem(KEY_PAIRS, publicKey, platform.disk),
-        privateKey: readPem(KEY_PAIRS, privateKey, platform.disk),
-      }]),
-    ),
-  );
+  const keys = keyRingOf(settings, platform.disk);
   const randomBytes = (length: number) => platform.random.bytes(length);
   const store = await openPlainStore(settings, platform, logger);
   return new EncodedStore(store, { loop: platform, randomBytes, keys, format: settings.format });
+}
+
+export function keyRingOf({ keyPairs }: StoreSettings, disk: Disk): KeyRing {
+  return new KeyRing(
+    new Map(
+      [...keyPairs].map(([id, { publicKey, privateKey }]) => [id, {
+        publicKey: readPem(KEY_PAIRS, publicKey, disk),
+        privateKey: readPem(KEY_PAIRS, privateKey, disk),
+      }]),
+    ),
+  );
 }
 
 function readPem(config: string, path: string, disk: Disk): string {
@@ -64,7 +67,8 @@ function readPem(config: string, path: string, disk: Disk): string {
   }
 }
 
-async function openPlainStore(
+/** Like {@link openStore}, without the compression and encryption of segments. */
+export async function openPlainStore(
   settings: StoreSettings,
   platform: Platform,
   logger: Pick<Logger, "info" | "warn"> | null,
@@ -72,13 +76,13 @@ async function openPlainStore(
   const { protocol } = new URL(settings.url);
   if (protocol === "file:") {
     const folder = pathOfFileUrl(settings.url).replace(/\/+$/, "");
-    return new FolderStore(platform.disk, folder, { writerId: `-${toHex(platform.random.bytes(4))}` });
+    return new FolderStore(platform.disk, folder, { writerId: `-${platform.random.bytes(4).toHex()}` });
   }
   const { caFile } = settings;
   const authorities = caFile === null ? null : readPem("remote.storage.ca.file", caFile, platform.disk);
   if (authorities?.includes("-----BEGIN CERTIFICATE-----") === false) {
     throw new UsageError(`remote.storage.ca.file: ${caFile} contains no certificate in PEM format`);
   }
-  const { openBucket } = await import("../s3/open_bucket.ts");
+  const { openBucket } = await import("../s3/s3_store.ts");
   return openBucket(settings, platform, { authorities, logger });
 }

@@ -1,7 +1,11 @@
 /** Logs the failures of work on remote storage that is retried. */
 
 import type { LogFields } from "../../../common/core/logger.ts";
-import { NODE_GRACE_MS, WarningLimiter, type WarningLimiterParts } from "../../../common/core/warning_limiter.ts";
+import {
+  NODE_GRACE_MS,
+  WarningLimiter,
+  type WarningLimiterParts,
+} from "../../../common/core/warning_limiter.ts";
 import { isLocalError, isTransientError } from "./object_store.ts";
 
 export interface StoreWarning {

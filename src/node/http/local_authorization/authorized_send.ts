@@ -2,7 +2,7 @@
  * Authorizes the requests of an HTTP user for a broker that cannot do so: Apache Kafka, or a release of Sluice without
  * the Impersonate API. That broker executes each request with the permissions of this node.
  *
- * With an authorizer, a request that has a rule in rules.ts is checked here, and its response is filtered. Other
+ * With an authorizer, a request that has a `localRule` is checked here, and its response is filtered. Other
  * requests need no particular broker, so they go to this node's own. A controller-only node has none, and forwards them
  * only for users who may act as a node.
  */
@@ -10,17 +10,17 @@
 import type { ClusterOptions } from "../../../client/cluster.ts";
 import { ClientConnection, type Send } from "../../../client/connection/connection.ts";
 import { UnreachableError } from "../../../client/errors.ts";
-import type { MetadataImage } from "../../../common/metadata/image.ts";
-import { MEMORY_HOST } from "../../../common/platform/network/compose_networks.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { ByteReader, ByteWriter } from "../../../common/core/bytes/bytes.ts";
+import { lookupsOf, type MetadataImage } from "../../../common/metadata/image.ts";
+import { MEMORY_HOST } from "../../../common/platform/network/compose_networks.ts";
 import { codecOf } from "../../../common/protocol/codec.ts";
-import { refusalOf } from "../../../common/protocol/refusals.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { apiVersions } from "../../../common/protocol/messages/18_api_versions.ts";
 import type { Api, Decoded, Encodable, Message } from "../../../common/protocol/schema.ts";
 import type { Access, Asker } from "../../../engine/server/access/access.ts";
 import type { AuditLog } from "../../../engine/server/access/audit_log.ts";
-import { Permissions } from "./permissions.ts";
-import { ruleFor } from "./rules.ts";
+import { type LocalRule, Permissions } from "../../../engine/server/access/local_rules.ts";
+import { APIS } from "../../apis.ts";
 
 interface LocalAuthorization {
   readonly asker: Asker;
@@ -37,7 +37,7 @@ export function authorizedSend(send: Send, parts: LocalAuthorization): Send {
   const ownBroker = clientOptions.bootstrap.find(({ host }) => host === MEMORY_HOST);
 
   const sendAndAudit: Send = async (api, request, options) => {
-    const log = audit.begin(asker, api, request as object);
+    const log = audit.begin(asker, APIS.get<Api>(api), request as object);
     const response = await send(api, request, options);
     log?.(response);
     return response;
@@ -61,12 +61,12 @@ export function authorizedSend(send: Send, parts: LocalAuthorization): Send {
     const received = asReceived<A["request"]>(api.request, options.version, request);
     const rule = ruleFor(api, received);
     if (rule === undefined) return await sendToOwnBroker(api, request, options);
-    const user = new Permissions(access, asker, parts.image());
+    const user = new Permissions(access, asker, lookupsOf(parts.image()).topicName);
     const refusal = (errorCode: number) =>
       asReceived<A["response"]>(
         api.response,
         options.version,
-        refusalOf(api, received, { errorCode, errorMessage: null }),
+        APIS.refusalOf(api, received, { errorCode, errorMessage: null }),
       );
     const errorCode = rule.check?.(received, user) ?? ErrorCode.NONE;
     if (errorCode !== ErrorCode.NONE) return refusal(errorCode);
@@ -76,6 +76,13 @@ export function authorizedSend(send: Send, parts: LocalAuthorization): Send {
     if (lateCode !== ErrorCode.NONE) return refusal(lateCode);
     return rule.filter === undefined ? response : { ...response, ...rule.filter(response, user) };
   };
+}
+
+/** Returns the rule for a request; undefined if the request must not be sent with the permissions of the node. */
+export function ruleFor<A extends Api>(api: A, request: Decoded<A["request"]>): LocalRule<A> | undefined {
+  // ApiVersions tells a client whether a broker is alive.
+  const found: LocalRule<A> | undefined = api.key === apiVersions.key ? {} : APIS.get(api).localRule;
+  return found?.applies?.(request) === false ? undefined : found;
 }
 
 /** Returns a message as its receiver decodes it: with defaults, and only with the fields of its version. */

@@ -7,10 +7,14 @@
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
-import { BrokerError, mustSucceed } from "../../../client/errors.ts";
+import { BrokerError, isConnectionError, mustSucceed } from "../../../client/errors.ts";
 import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
 import { DEAD, GroupAdmin, type GroupListing, listGroups } from "../../../client/group/group_admin.ts";
-import { type CommittedOffset, fetchOffsets } from "../../../client/group/group_offsets.ts";
+import {
+  type CommittedOffset,
+  fetchOffsets,
+  fetchOffsetsOfGroups,
+} from "../../../client/group/group_offsets.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
@@ -18,16 +22,19 @@ import { EARLIEST, LATEST, reachableOffsets } from "../../../client/offsets.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { matchesWildcard } from "../../../common/core/text/wildcards.ts";
 import { OFFSETS_TOPIC } from "../../../common/core/topic_names.ts";
+import { lazily } from "../../../common/core/work/lazily.ts";
 import { LimitedRuns } from "../../../common/core/work/limited_runs.ts";
 import { mirroredPartition, type Range } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { isFailure, type MirrorNotice, type SyncPurpose, withCause } from "../../../common/protocol/own/mirrors.ts";
+import {
+  isFailure,
+  type MirrorNotice,
+  type SyncPurpose,
+  withCause,
+} from "../../../common/protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
-import { lazily } from "../../../common/core/work/lazily.ts";
 import { failedResult, noticeOf, type Severity, type SyncResult } from "./notices.ts";
-import { HAS_MEMBERS, type IsUncompared, OffsetRenewals } from "./offset_renewals.ts";
 import { StartOffsetSync } from "./start_offsets.ts";
-import { unchangedGroups } from "./unchanged_groups.ts";
 
 const GROUPS_AT_ONCE = 16;
 /** A user who may describe the cluster sees all groups in the list, also those whose offsets it may not read. */
@@ -342,4 +349,157 @@ async function reportActiveMembers(
     if (!range || (committed.get(keyOf(place)) ?? range.from) >= range.to) continue;
     notify("pending", { name, topic: place.topic, reason: ACTIVE_MEMBERS });
   }
+}
+
+// Finds the groups whose committed offsets are the same on both sides of a mirror, with a few requests for all of them.
+// Any other group is then read on its own, with retries and with a notice for each error.
+
+interface Sides {
+  readonly source: Cluster;
+  readonly local: Cluster;
+  /** The local start and end offset of each partition whose commits are copied; null if its leader did not respond. */
+  readonly ranges: ReadonlyMap<string, Range | null>;
+}
+
+/** Returns the offsets in copied partitions of those `groups` of the source that need no commit, by group id. */
+async function unchangedGroups(
+  groups: readonly GroupListing[],
+  { source, local, ranges }: Sides,
+): Promise<Map<string, CommittedOffset[]>> {
+  const unchanged = new Map<string, CommittedOffset[]>();
+  if (groups.length <= 1) return unchanged;
+  try {
+    const atSource = await offsetsOf(source, groups);
+    const here = await offsetsOf(
+      local,
+      (await listGroups(local)).filter(({ groupId }) => atSource.has(groupId)),
+    );
+    for (const [groupId, all] of atSource) {
+      const offsets = all.filter((one) => ranges.has(keyOf(one)));
+      const copies = new Map(here.get(groupId)?.map((one) => [keyOf(one), one]));
+      const isCopied = ({ topic, partition, offset, metadata }: CommittedOffset) => {
+        const key = keyOf({ topic, partition });
+        const [copy, range] = [copies.get(key), ranges.get(key)];
+        return copy?.offset === offset && copy.metadata === metadata && range && offset >= range.from &&
+          offset <= range.to;
+      };
+      if (offsets.every(isCopied)) unchanged.set(groupId, offsets);
+    }
+  } catch (error) {
+    // The groups of the other coordinators must still be copied.
+    if (!isConnectionError(error) && !(error instanceof BrokerError)) throw error;
+  }
+  return unchanged;
+}
+
+async function offsetsOf(
+  cluster: Cluster,
+  groups: readonly GroupListing[],
+): Promise<Map<string, CommittedOffset[]>> {
+  const listed = groups.filter(({ protocolType }) => protocolType !== SHARE_PROTOCOL);
+  const found = await Promise.all(
+    Array.from(
+      Map.groupBy(listed, ({ coordinator }) => coordinator),
+      ([coordinator, ofBroker]) =>
+        fetchOffsetsOfGroups(cluster, coordinator, ofBroker.map(({ groupId }) => groupId)),
+    ),
+  );
+  return new Map(found.flatMap((offsets) => [...offsets]));
+}
+
+// Keeps the copied offsets of a mirror from expiring, because they would be missing in a failover. While the source
+// responds, the mirror commits again the unchanged offsets that the source still has. Offsets that it cannot compare
+// with the source are committed again as they are.
+
+/** The errors with which a group that has members refuses the commit of a mirror. */
+const HAS_MEMBERS: readonly number[] = [ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.NON_EMPTY_GROUP];
+
+/** A renewal may therefore fail for nine tenths of the retention period. */
+const RENEWALS_PER_RETENTION = 10;
+
+/** Whether a pass has failed to learn if the source has an offset of a group in a partition. */
+type IsUncompared = (groupId: string, place: TopicPartition) => boolean;
+
+class OffsetRenewals {
+  readonly #mirror: MirrorContext;
+  readonly #local: Cluster;
+  /** By group id. Retention follows the wall clock, so these times do too. */
+  readonly #renewedMs = new Map<string, number>();
+  /** The last time at which all offsets were compared, or the uncompared ones were renewed. */
+  #coveredMs = -Infinity;
+
+  constructor(mirror: MirrorContext, local: Cluster) {
+    this.#mirror = mirror;
+    this.#local = local;
+  }
+
+  /** Returns the ids of the groups that need a renewal, and forgets those that the source no longer lists. */
+  dueAmong(groups: readonly GroupListing[]): Set<string> {
+    const due = new Set(groups.filter(mayExpire).map((one) => one.groupId));
+    for (const [groupId, renewedMs] of this.#renewedMs) {
+      if (!due.has(groupId)) this.#renewedMs.delete(groupId);
+      else if (!this.#isDue(renewedMs)) due.delete(groupId);
+    }
+    return due;
+  }
+
+  onRenewed(groupId: string): void {
+    this.#renewedMs.set(groupId, this.#nowMs);
+  }
+
+  onAllCompared(): void {
+    this.#coveredMs = this.#nowMs;
+  }
+
+  /**
+   * Does nothing in a short outage, so that the offsets of abandoned groups still expire. Returns a notice for each
+   * failure, after which the next call repeats the renewal.
+   */
+  async renewUncompared(isUncompared: IsUncompared): Promise<MirrorNotice[]> {
+    if (!this.#isDue(this.#coveredMs)) return [];
+    const patterns = this.#mirror.settings.groups;
+    const failures: MirrorNotice[] = [];
+    const onFailure = (name: string, error: unknown) => {
+      const reason = withCause("the copied offsets may expire, because they cannot be renewed", error);
+      failures.push(noticeOf("pending", { kind: "group", name, topic: null, reason }));
+    };
+    try {
+      for (const { groupId } of (await listGroups(this.#local)).filter(mayExpire)) {
+        if (!patterns.some((pattern) => matchesWildcard(pattern, groupId))) continue;
+        await this.#renew(groupId, isUncompared).catch((error) => onFailure(groupId, error));
+      }
+    } catch (error) {
+      onFailure("", error);
+    }
+    if (failures.length === 0) this.#coveredMs = this.#nowMs;
+    return failures;
+  }
+
+  async #renew(groupId: string, isUncompared: IsUncompared): Promise<void> {
+    const admin = new GroupAdmin(this.#local, groupId);
+    const offsets = (await admin.committed())
+      .filter((one) => this.#mirror.isMirroring(one.topic) && isUncompared(groupId, one))
+      .map(({ topic, partition, offset, metadata }) => ({ topic, partition, offset, metadata }));
+    if (offsets.length === 0 || !this.#mirror.isRunning) return;
+    for (const result of await admin.commit(offsets)) {
+      // The group is in use here, or the topic's promotion has begun.
+      if (HAS_MEMBERS.includes(result.errorCode) || result.errorCode === ErrorCode.POLICY_VIOLATION) continue;
+      // A client of this cluster has just committed a later offset.
+      if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) continue;
+      mustSucceed("cannot commit them in this cluster", result);
+    }
+  }
+
+  #isDue(renewedMs: number): boolean {
+    const retentionMs = this.#mirror.broker.config.get("offsets.retention.minutes") * 60_000;
+    return Math.abs(this.#nowMs - renewedMs) >= retentionMs / RENEWALS_PER_RETENTION;
+  }
+
+  get #nowMs(): number {
+    return this.#mirror.broker.platform.clock.wallMs();
+  }
+}
+
+function mayExpire({ protocolType }: GroupListing): boolean {
+  return protocolType !== SHARE_PROTOCOL;
 }

@@ -5,12 +5,18 @@
 
 import { carryOut } from "../../../tools/admin/plan.ts";
 import { matchStored } from "../../../tools/admin/schemas/equivalence.ts";
-import { type ExportedSchema, exportOf } from "../../../tools/admin/schemas/export.ts";
+import {
+  encryptedSubjects,
+  type ExportedSchema,
+  exportOf,
+  KEYS_NOT_COPIED,
+} from "../../../tools/admin/schemas/export.ts";
 import { planImport } from "../../../tools/admin/schemas/import.ts";
 import {
   idKey,
   levelOf,
   type RegistryApi,
+  type SchemaEntry,
   type SchemaVersion,
   seen,
   settingOwnersOf,
@@ -18,16 +24,22 @@ import {
   unlessMissing,
   versionKey,
 } from "../../../tools/admin/schemas/registry_api.ts";
-import { RegistryReader, type SubjectConfig } from "../../../tools/admin/schemas/registry_reader.ts";
-import { versionsOf } from "../../../tools/admin/schemas/versions.ts";
+import {
+  RegistryReader,
+  type SubjectConfig,
+  versionsOf,
+} from "../../../tools/admin/schemas/registry_reader.ts";
+import type { SourceProbe } from "../../../engine/broker/mirror_host.ts";
 import { messageOf } from "../../../common/core/errors.ts";
+import { firstOf } from "../../../common/core/text/amounts.ts";
 import { printExact } from "../../../common/core/text/exact_json.ts";
+import type { Timers } from "../../../common/platform/platform.ts";
+import { within } from "../../../common/platform/time/within.ts";
 import { type MirrorNotice, withCause } from "../../../common/protocol/own/mirrors.ts";
 import { contextOf, DEFAULT_CONTEXT, topicOf } from "../../../tools/registry/subjects.ts";
 import type { MirrorContext, MirrorNode } from "../context.ts";
 import { openSourceRegistry } from "../source_client.ts";
 import { subjectNotice, type SyncResult } from "./notices.ts";
-import { encryptionNotices } from "./schema_probe.ts";
 
 /** Bounds the load on a registry without new ids. A rate limit there is shared with the source's own clients. */
 const REREADS_PER_PASS = 20;
@@ -251,4 +263,42 @@ function missingFrom(stored: readonly SchemaVersion[], wanted: readonly SchemaVe
   return wanted.filter((one) =>
     one.deleted ? !ids.has(idKey(one)) : idsByVersion.get(versionKey(one)) !== one.id
   );
+}
+
+// Checks the schemas of a source before its mirror is created.
+
+/** A large registry must not prevent the creation. The running mirror makes the same checks without a time limit. */
+const READ_TIMEOUT_MS = 5_000;
+const MAX_NAMED_IDS = 10;
+
+function encryptionNotices(versions: readonly SchemaEntry[]): MirrorNotice[] {
+  return encryptedSubjects(versions).sort().map((name) =>
+    subjectNotice("note", { name, reason: KEYS_NOT_COPIED })
+  );
+}
+
+/** Throws if an id has different schemas on the two sides. `local` is null if this cluster has no schemas. */
+export async function probeSchemas(
+  source: RegistryApi,
+  { local, timers }: { readonly local: RegistryApi | null; readonly timers: Timers },
+): Promise<Pick<SourceProbe, "notices" | "subjects">> {
+  const entries = await within(timers, READ_TIMEOUT_MS, seen<SchemaEntry[]>(versionsOf(source, "")));
+  if (!Array.isArray(entries)) {
+    const reason = `not checked yet for colliding ids and encryption rules; see "sluice mirror status"`;
+    return { notices: [subjectNotice("note", { name: "", reason })], subjects: new Map() };
+  }
+  if (local !== null) {
+    const { collisions } = await matchStored(local, { entries, stored: await versionsOf(local, "") });
+    const ids = [...new Set(collisions.map(({ id }) => String(id)))];
+    if (ids.length > 0) {
+      throw new Error(
+        `these schema ids collide with other schemas in this cluster: ${firstOf(ids, MAX_NAMED_IDS)}; ` +
+          "delete the local schemas permanently, or create the mirror without a registry",
+      );
+    }
+  }
+  return {
+    notices: encryptionNotices(entries),
+    subjects: new Map(entries.map(({ subject }) => [subject, topicOf(subject)])),
+  };
 }

@@ -4,8 +4,10 @@ import { holdsOwnState } from "../../../tools/admin/topics/own_state.ts";
 import type { MirrorBroker } from "../../../engine/broker/mirror_host.ts";
 import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
+import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { validateTopicSettings } from "../../../common/config/changes/alter.ts";
 import { ConfigSource, describeTopic } from "../../../common/config/changes/describe.ts";
+import { isBackupState } from "../../../common/core/backups.ts";
 import { matchesWildcard } from "../../../common/core/text/wildcards.ts";
 import { ConfigResourceType } from "../../../common/metadata/image.ts";
 import { mirroredTopic, mirrorsOf } from "../../../common/metadata/mirrors.ts";
@@ -137,6 +139,23 @@ function withCurrentNames<Config extends { readonly name: string; readonly confi
   });
 }
 
+export function topicDefaultsOf(config: BrokerConfig): ReadonlyMap<string, string | null> {
+  return new Map(describeTopic(config, new Map()).map(({ name, value }) => [name, value]));
+}
+
+/** Selects the configs that a copy of a topic needs in a cluster with these `defaults`. */
+export function configsToCopy(
+  configs: readonly { readonly name: string; readonly value: string | null; readonly configSource: number }[],
+  defaults: ReadonlyMap<string, string | null>,
+): [name: string, value: string][] {
+  return withCurrentNames(configs).flatMap(({ name, value: given, configSource }) => {
+    const value = name === "delete.retention.ms" && given === "-1" ? THOUSAND_YEARS_MS : given;
+    const isSet = configSource === ConfigSource.topic ||
+      (INHERITED_CONFIGS.has(name) && value !== defaults.get(name));
+    return value === null || !isSet || LOCAL_CONFIG.test(name) || isBackupState(name) ? [] : [[name, value]];
+  });
+}
+
 /** Omits a topic whose configs cannot be read, because the local default retention could delete its records. */
 async function withConfigs(
   source: Cluster,
@@ -147,7 +166,7 @@ async function withConfigs(
   const { results } = await source.sendToAny(describeConfigs, {
     resources: topics.map(({ name }) => ({ resourceType, resourceName: name, configurationKeys: null })),
   });
-  const defaults = new Map(describeTopic(broker.config, new Map()).map(({ name, value }) => [name, value]));
+  const defaults = topicDefaultsOf(broker.config);
   const byName = new Map(results.map((one) => [one.resourceName, one]));
   return topics.flatMap((topic) => {
     const result = byName.get(topic.name);
@@ -158,12 +177,7 @@ async function withConfigs(
       return [];
     }
     const configs: Record<string, string> = {};
-    for (const { name, value: given, configSource } of withCurrentNames(result.configs)) {
-      const value = name === "delete.retention.ms" && given === "-1" ? THOUSAND_YEARS_MS : given;
-      const differs = INHERITED_CONFIGS.has(name) && value !== defaults.get(name);
-      if (value === null || !(configSource === ConfigSource.topic || differs) || LOCAL_CONFIG.test(name)) {
-        continue;
-      }
+    for (const [name, value] of configsToCopy(result.configs, defaults)) {
       const problem = validateTopicSettings(new Map([[name, value]]));
       if (problem === null) configs[name] = value;
       else {notices.push(

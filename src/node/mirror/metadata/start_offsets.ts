@@ -3,8 +3,7 @@
  * start offset, and reports records that were deleted only here.
  */
 
-import { type ComparedLog, compareLogs } from "../../../tools/admin/mirrors/comparison.ts";
-import { committedLog } from "../../../tools/admin/mirrors/partition_comparison.ts";
+import { committedLog, type ComparedLog, compareLogs } from "../../../tools/admin/mirrors/comparison.ts";
 import { trimPartitions } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
@@ -12,7 +11,12 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import { EARLIEST, reachableOffsets } from "../../../client/offsets.ts";
 import { BoundedMap } from "../../../common/core/collections/bounded_map.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
-import { followsTrims, mirroredPartition, mirroredTopic, type Range } from "../../../common/metadata/mirrors.ts";
+import {
+  followsTrims,
+  mirroredPartition,
+  mirroredTopic,
+  type Range,
+} from "../../../common/metadata/mirrors.ts";
 import {
   type MirrorDescription,
   type MirrorNotice,

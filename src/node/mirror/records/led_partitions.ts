@@ -6,25 +6,35 @@
  * source's end offsets for the lag, stop the partitions of recreated topics, and warn about stalled partitions.
  */
 
+import {
+  committedLog,
+  type ComparedLog,
+  compareLogs,
+  firstRecordOffset,
+} from "../../../tools/admin/mirrors/comparison.ts";
+import { progressOf, progressText } from "../../../tools/admin/mirrors/progress.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
 import { LATEST, reachableOffsets } from "../../../client/offsets.ts";
+import { InvariantError } from "../../../common/core/assert.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
+import type { Logger } from "../../../common/core/logger.ts";
 import { NODE_GRACE_MS, WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import { LimitedRuns } from "../../../common/core/work/limited_runs.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import { SharedRuns } from "../../../common/core/work/shared_runs.ts";
 import type { PlainSteps } from "../../../common/core/work/steps.ts";
 import { topicsOfMirror } from "../../../common/metadata/mirrors.ts";
-import type { Timer } from "../../../common/platform/platform.ts";
+import type { Clock, Timer } from "../../../common/platform/platform.ts";
 import { Alarm } from "../../../common/platform/time/alarm.ts";
 import { every } from "../../../common/platform/time/repeater.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { type PartitionProgress, withCause } from "../../../common/protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
-import { GapChecks } from "./gap_checks.ts";
+import { retentionOf } from "../retention.ts";
 import { MirroredPartition } from "./mirrored_partition.ts";
-import { ProgressMeter } from "./progress_meter.ts";
 import { RecordCopier } from "./record_copier.ts";
 
 const CHECK_INTERVAL_MS = 5_000;
@@ -259,5 +269,172 @@ export class LedPartitions {
       await this.#copier.probe(partition, await this.#mirror.source("probes"));
     }
     return waiting.length > 0;
+  }
+}
+
+// Decides whether the source offsets that a partition has skipped were harmless.
+//
+// Such a gap may have held a tombstone, so the records before it may no longer hold at the source. The partition is
+// unknown until all those records have been compared with the source's. Its leader does that as soon as it has copied
+// the gap, because retention at the source can later delete the evidence.
+
+const COMPARISONS_AT_ONCE = 4;
+const COPY_AGAIN = "delete the local topic to copy it again";
+
+interface GapCheckOptions {
+  /** Returns a client of this cluster. */
+  local(): Cluster;
+  /** Counts bytes from the source, and waits for the mirror's rate limit. */
+  pace(bytes: number): Promise<void>;
+}
+
+class GapChecks {
+  readonly #mirror: MirrorContext;
+  readonly #options: GapCheckOptions;
+  readonly #runs = new LimitedRuns(COMPARISONS_AT_ONCE);
+  readonly #running = new Map<MirroredPartition, Promise<void>>();
+  /** The number of calls for `verify` or `promote`, which are not subject to the rate limit. */
+  #requests = 0;
+
+  constructor(mirror: MirrorContext, options: GapCheckOptions) {
+    this.#mirror = mirror;
+    this.#options = options;
+  }
+
+  /** Compares the unknown partitions. An unsuccessful comparison is repeated only if that `isRequested`. */
+  async run(
+    partitions: Iterable<MirroredPartition>,
+    { isRequested }: { readonly isRequested: boolean },
+  ): Promise<void> {
+    const due = [...partitions].filter(({ log: { uncomparedTo, replica }, finding, sourceProblem }) =>
+      uncomparedTo !== null && replica.highWatermark >= uncomparedTo &&
+      (isRequested || (finding === null && sourceProblem === null))
+    );
+    if (isRequested) this.#requests++;
+    await Promise.all(due.map((partition) => this.#running.get(partition) ?? this.#start(partition)));
+    if (isRequested) this.#requests--;
+  }
+
+  #start(partition: MirroredPartition): Promise<void> {
+    const run = this.#runs.run(() => this.#check(partition)).finally(() => this.#running.delete(partition));
+    this.#running.set(partition, run);
+    return run;
+  }
+
+  async #check(partition: MirroredPartition): Promise<void> {
+    const { topic, log, log: { uncomparedTo } } = partition;
+    if (uncomparedTo === null || !this.#mirror.isRunning || !partition.isMirroring) return;
+    const place = { topic, partition: partition.partition };
+    try {
+      const mirror = await committedLog(this.#options.local(), place);
+      const { source: client } = await this.#mirror.refreshedSource("verification", [topic]);
+      if (isRecreated(log.replica.settings.mirror!, (await client.topic(topic)).topicId)) return;
+      const source = this.#paced(await committedLog(client, place));
+      // An open transaction still hides some of the records.
+      if (Math.min(mirror.endOffset, source.endOffset) < uncomparedTo) return;
+      partition.finding = await this.#findingOf(place, { source, mirror }, uncomparedTo);
+      if (partition.finding === null) await log.report({ comparedTo: uncomparedTo });
+    } catch (error) {
+      if (error instanceof InvariantError) throw error;
+      partition.finding = withCause(
+        'it has skipped source offsets, and the comparison has failed; "sluice mirror verify" repeats it',
+        error,
+      );
+    }
+  }
+
+  /** Returns null if the local records before `gapEnd` still hold at the source, or have expired. */
+  async #findingOf(
+    place: TopicPartition,
+    logs: Record<"source" | "mirror", ComparedLog>,
+    gapEnd: number,
+  ): Promise<string | null> {
+    const work = { loop: this.#mirror.broker.platform, what: "verifying a mirror" };
+    const firstOffset = await runSteps(firstRecordOffset(logs.mirror, work), work);
+    if (firstOffset >= gapEnd) return null;
+    const { startOffset } = logs.source;
+    const { deletes, expiredTo } = retentionOf(this.#mirror, place.topic);
+    if (firstOffset < startOffset && (await expiredTo(this.#options.local(), [place]))[0]! < startOffset) {
+      return `it has skipped source offsets, and its records before offset ${startOffset} cannot be compared, because ` +
+        "the source has deleted them. They may include deleted keys, or may belong to an earlier topic with this " +
+        `name; ${deletes ? "trim the local partition to that offset, or " : ""}${COPY_AGAIN}`;
+    }
+    const { difference } = await runSteps(compareLogs(logs, { isCompacted: true, work }), work);
+    return difference &&
+      `it may keep deleted keys, because it has skipped source offsets and ${difference}; ${COPY_AGAIN}; ` +
+        '"sluice mirror verify" repeats the comparison';
+  }
+
+  #paced(source: ComparedLog): ComparedLog {
+    const read = async (offset: number) => {
+      const result = await source.read(offset);
+      if (this.#requests === 0) await this.#options.pace(sum(result.batches.map((one) => one.sizeBytes)));
+      return result;
+    };
+    return { ...source, read };
+  }
+}
+
+// Estimates how fast one broker catches up with a mirror's source, and logs the progress of a backlog.
+
+const WINDOW_MS = 30_000;
+const MIN_SAMPLE_INTERVAL_MS = 1_000;
+const LOG_INTERVAL_MS = 10_000;
+
+interface Sample {
+  readonly atMs: number;
+  readonly copiedBytes: number;
+  readonly lag: number;
+  readonly partitionCount: number;
+}
+
+class ProgressMeter {
+  /** In bytes per second and milliseconds; -1 if unknown. */
+  estimate = { copyRate: -1, remainingMs: -1 };
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  #samples: Sample[] = [];
+  #loggedMs = -Infinity;
+  #hasLoggedEnd = false;
+
+  constructor(clock: Clock, logger: Logger) {
+    this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  /** The remaining time follows from how fast the lag shrinks, so it allows for the source's new records. */
+  record(partitions: readonly PartitionProgress[], copiedBytes: number): void {
+    const atMs = this.#clock.monotonicMs();
+    const lags = partitions.map(({ lag }) => lag).filter((lag) => lag >= 0);
+    const now = { atMs, copiedBytes, lag: sum(lags), partitionCount: lags.length };
+    this.#samples = this.#samples.filter((one) =>
+      atMs - one.atMs <= WINDOW_MS && one.partitionCount === now.partitionCount
+    );
+    if (atMs - (this.#samples.at(-1)?.atMs ?? -Infinity) >= MIN_SAMPLE_INTERVAL_MS) this.#samples.push(now);
+    const first = this.#samples[0]!;
+    const elapsedMs = atMs - first.atMs;
+    const isMeasured = elapsedMs >= MIN_SAMPLE_INTERVAL_MS;
+    const remainingMs = isMeasured && first.lag > now.lag
+      ? Math.ceil(elapsedMs * now.lag / (first.lag - now.lag))
+      : -1;
+    this.estimate = {
+      copyRate: isMeasured ? Math.round(1_000 * (copiedBytes - first.copiedBytes) / elapsedMs) : -1,
+      remainingMs: now.lag === 0 ? 0 : remainingMs,
+    };
+  }
+
+  /** Logs the progress until all partitions have caught up once. Problems have their own warning. */
+  log(partitions: readonly PartitionProgress[], { hasCaughtUp }: { readonly hasCaughtUp: boolean }): void {
+    if (partitions.length === 0 || partitions.some(({ problem }) => problem !== null)) return;
+    const nowMs = this.#clock.monotonicMs();
+    if (hasCaughtUp ? this.#hasLoggedEnd : nowMs - this.#loggedMs < LOG_INTERVAL_MS) return;
+    this.#loggedMs = nowMs;
+    this.#hasLoggedEnd = hasCaughtUp;
+    const fields = {
+      partitions: partitions.length,
+      progress: progressText(progressOf({ partitions, ...this.estimate })),
+    };
+    if (hasCaughtUp) this.#logger.info("a mirror has caught up with its source", fields);
+    else this.#logger.info("a mirror is catching up with its source", fields);
   }
 }

@@ -11,8 +11,7 @@ import { batches, BatchView, NO_SEQUENCE } from "../../../common/records/batch.t
 import { BatchBuilder, emptyBatchOf, headerOf } from "../../../common/records/batch_builder.ts";
 import { compressPayload } from "../../../common/records/compression/in_slices.ts";
 import { payloadOf } from "../../../common/records/payload.ts";
-import { compressionOf, RecordCursor } from "../../../common/records/record.ts";
-import { isSameRecord } from "../../../common/records/same_record.ts";
+import { compressionOf, isSameRecord, RecordCursor } from "../../../common/records/record.ts";
 
 /** Producer sequences wrap around at this number. */
 const SEQUENCE_LIMIT = 2 ** 31;

@@ -26,18 +26,17 @@ function regroup(
   const { application, label } = table;
   table.sendPrevious(true);
   const name = application.nameOf(options.name, `${label}-grouped`);
-  const topic: TopicName = { name, repartition: { partitions: null } };
   const { keySerde, valueSerde } = chosenSerdes(options, {
     keySerde: serdeAfter(table.keySerde),
     valueSerde: serdeAfter(table.valueSerde),
   });
+  const topic: TopicName = { name, repartition: { partitions: null }, keySerde };
   const serdes = {
     keySerde: innerKeyOf(keySerde),
     valueSerde: changeSerde<Change<unknown>>(innerValueOf(valueSerde)),
   };
   const grouped = application.add([table.node], {
     roles: ["regroup"],
-    remakes: mapper,
     make: regrouping(mapper, serdes.keySerde),
   });
   application.add([grouped], { roles: ["pass"], sink: topic, make: writing(topic, serdes) });

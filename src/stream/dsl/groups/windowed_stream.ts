@@ -7,10 +7,13 @@ import { UsageError } from "../../../common/core/errors.ts";
 import type { MakeStep } from "../../graph/node.ts";
 import { innerOf } from "../../serdes/serde.ts";
 import { type Aggregation, checkedInitializer, firstOf } from "../../steps/aggregates.ts";
-import { aggregatingSessions, type SessionAggregation } from "../../steps/windows/session_windows.ts";
-import { aggregatingSlidingWindows } from "../../steps/windows/sliding_windows.ts";
-import type { WindowState } from "../../steps/windows/open_windows.ts";
-import { aggregatingWindows } from "../../steps/windows/time_windows.ts";
+import {
+  aggregatingSessions,
+  aggregatingSlidingWindows,
+  aggregatingWindows,
+  type SessionAggregation,
+  type WindowState,
+} from "../../steps/windows.ts";
 import { passing } from "../../steps/stateless.ts";
 import { timeStore, type TimeStoreOptions } from "../../stores/time_store.ts";
 import { classes } from "../classes.ts";
@@ -117,7 +120,6 @@ function aggregate<K, A>(made: StreamParts, of: WindowAggregate<K, A>): KTable<W
     };
     return application.add([one], {
       kind,
-      code: aggregation.add,
       roles: [kind === "count" ? "pass" : "fold", "window", windows.onClose ? "close" : "pass"],
       meets: members.filter((other) => other !== one),
       stores: [state.store],

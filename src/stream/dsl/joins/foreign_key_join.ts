@@ -15,8 +15,8 @@ import {
   responseSerde,
   type SubscriptionResponse,
   subscriptionSerde,
-} from "../../stores/subscription_serdes.ts";
-import { subscriptionStore } from "../../stores/subscription_store.ts";
+  subscriptionStore,
+} from "../../stores/subscription_store.ts";
 import type { AnyOptions, TableParts } from "../parts.ts";
 import { movedKeysOf } from "../repartition.ts";
 import { tableOf } from "./table_of.ts";

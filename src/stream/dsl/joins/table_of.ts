@@ -9,7 +9,7 @@ import { rereadingView } from "../../steps/built_keys.ts";
 import type { Joiner } from "../../steps/joins/stream_joins.ts";
 import { joiningRows } from "../../steps/joins/table_joins.ts";
 import { keeping, keepingVersions, storeView, type TableState, type TableStore } from "../../steps/tables.ts";
-import type { GlobalKTable } from "../global_ktable.ts";
+import type { GlobalKTable } from "../sources.ts";
 import type { KTable } from "../ktable.ts";
 import { checked, HISTORY_OPTIONS } from "../options.ts";
 import {
@@ -45,7 +45,6 @@ export function aggregateOf(
     ...made,
     ...serdes,
     node: made.application.add([made.node], {
-      code: aggregation.add,
       kind,
       roles: [role],
       stores: [store],

@@ -7,24 +7,37 @@
 
 import { createMissingTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
+import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
+import { APPLICATION_ENTRY, readEntries, writeEntry } from "../../../client/stream_application.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { UsageError } from "../../../common/core/errors.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
 import { applicationTopic } from "../../../common/core/topic_names.ts";
-import { type KnownStore, knownStores, storeChanges } from "../../graph/store_changes.ts";
-import { changelogsOf, internalTopics, joinedIn, type Topology } from "../../graph/topology.ts";
-import { APPLICATION_ENTRY, readEntries, writeEntry } from "../../../client/stream_application.ts";
-import { KeyPlacements } from "./key_placements.ts";
-import { movedKeys, strandedRecords } from "./route_changes.ts";
 import {
+  isPlacedAlike,
+  type KnownStore,
+  knownStores,
+  type Placement,
+  placementInWords,
+  type StoreChanges,
+  storeChanges,
+} from "../../graph/store_changes.ts";
+import { changelogsOf, internalTopics, joinedIn, type Topology } from "../../graph/topology.ts";
+import { KeyPlacements } from "./key_placements.ts";
+import { type ApplicationFile, checkOwnerFile, saveOwnerFile } from "./owner_file.ts";
+import {
+  committedRecords,
+  hasCommittedRecord,
   hasLostGroup,
   isDenied,
   isUnread,
   lostTopics,
   positionsOf,
+  rangesOf,
   retentionLosses,
+  roundedKeys,
   trimmedStarts,
 } from "./state_checks.ts";
-import { type ApplicationFile, checkOwnerFile, saveOwnerFile } from "./owner_file.ts";
 
 export interface Remembered {
   readonly stores: readonly KnownStore[];
@@ -363,13 +376,15 @@ export class Application {
       );
     }
     const versions = { former, stores, positions, topology: this.#topology };
-    const found = [await strandedRecords(cluster, versions), await movedKeys(cluster, versions)];
+    const stranded = await strandedRecords(cluster, versions);
     // One refusal names all problems, because one flag accepts them all.
-    const moves = found.flatMap((one) => one.conflicts);
-    if (moves.length > 0) this.#throwUnlessAccepted(moves.join("; "));
-    for (const note of [...conflicts, ...notes, ...found.flatMap((one) => one.notes)]) {
-      cluster.options.logger.warn(note);
-    }
+    const problems = [
+      ...stranded.conflicts,
+      ...await movedKeys(cluster, versions),
+      ...await roundedKeys(cluster, former.stores),
+    ];
+    if (problems.length > 0) this.#throwUnlessAccepted(problems.join("; "));
+    for (const note of [...conflicts, ...notes, ...stranded.notes]) cluster.options.logger.warn(note);
   }
 
   async #write(remembered: Remembered): Promise<void> {
@@ -382,4 +397,107 @@ export class Application {
     ]);
     this.#saved = JSON.stringify(remembered);
   }
+}
+
+// Startup checks for a new version of an application that routes records differently. They find unprocessed records
+// that would be stranded in repartition topics, and keys that would go to another partition than their state. A
+// conflict prevents the start unless the user accepts it; a note is a warning. `positions` are the group's committed
+// offsets.
+
+/** How many records of a topic are read to count them. */
+const MAX_COUNTED = 10_000;
+
+const SUFFIX = "-repartition";
+
+interface Versions {
+  readonly former: Remembered;
+  readonly topology: Topology;
+  readonly stores: readonly KnownStore[];
+  readonly positions: readonly CommittedOffset[];
+}
+
+/** Describes the unprocessed records of repartition topics that would not get to where they were sent. */
+async function strandedRecords(
+  cluster: Cluster,
+  { former, topology, stores, positions }: Versions,
+): Promise<StoreChanges> {
+  const { applicationId } = topology;
+  const internal = internalTopics(topology);
+  // `ids` has the topics of the last version. Without it, the topic may have been abandoned long ago.
+  const isLastKnown = Object.keys(former.ids).length > 0;
+  const problems: string[] = [];
+  for (const topic of former.topics.filter((one) => one.endsWith(SUFFIX))) {
+    const missed = stores.find(({ name, repartitions }) =>
+      !repartitions?.includes(topic) &&
+      former.stores.some((one) => one.name === name && one.repartitions?.includes(topic))
+    );
+    if ((internal.has(topic) && missed === undefined) || (isLastKnown && !(topic in former.ids))) continue;
+    const amount = await unprocessedIn(cluster, topic, positions);
+    if (amount === null) continue;
+    const name = topic.slice(applicationId.length + 1, -SUFFIX.length);
+    problems.push(
+      `repartition topic "${topic}" has ${amount}, which ` +
+        (internal.has(topic)
+          ? `would not reach store "${missed!.name}"`
+          : "this application would never read") +
+        `; to keep them, give the step that wrote them the option { name: "${name}" }, or stop the producers ` +
+        `and run the previous version until group "${applicationId}" has no lag`,
+    );
+  }
+  return isLastKnown ? { conflicts: problems, notes: [] } : { conflicts: [], notes: problems };
+}
+
+/** The number of records after the group's committed offsets, in words; null if there are none. */
+async function unprocessedIn(
+  cluster: Cluster,
+  topic: string,
+  positions: Versions["positions"],
+): Promise<string | null> {
+  await cluster.refresh([topic]);
+  if (cluster.known(topic) === undefined) return null;
+  let count = 0;
+  let unread = 0;
+  for (const range of await rangesOf(cluster, topic)) {
+    const position = positions.find((one) => one.topic === topic && one.partition === range.partition);
+    const startOffset = Math.max(range.startOffset, Number(position?.offset ?? 0));
+    // An open transaction hides the records behind it, and some of these may be committed.
+    unread += range.highWatermark - range.endOffset;
+    for await (const { offset } of committedRecords(cluster, { ...range, startOffset })) {
+      if (++count < MAX_COUNTED) continue;
+      unread += range.endOffset - offset - 1;
+      break;
+    }
+  }
+  if (count + unread === 0) return null;
+  return `${unread > 0 ? "up to " : ""}${counted(count + unread, "unprocessed record")}`;
+}
+
+/** Describes the stores with rows whose keys would get their partitions in another way than before. */
+async function movedKeys(
+  cluster: Cluster,
+  { former, stores, positions }: Versions,
+): Promise<string[]> {
+  const problems: string[] = [];
+  for (const { name, topic, placements: now = [] } of stores) {
+    const before = placementsIn(former, name);
+    const isIn = (all: readonly Placement[], one: Placement) =>
+      all.some((other) => other.topic === one.topic && isPlacedAlike(one, other));
+    const [move] = before.filter((from) => from.by !== "producers" || !isUnread(positions, from.topic))
+      .flatMap((from) => now.map((to) => ({ from, to })))
+      .filter(({ from, to }) => !isPlacedAlike(from, to) && !(isIn(now, from) && isIn(before, to)));
+    if (move === undefined || (cluster.known(topic)?.partitions.length ?? 0) <= 1) continue;
+    if (!await hasCommittedRecord(cluster, topic)) continue;
+    problems.push(
+      `keys may be separated from their rows in store "${name}": their partitions were chosen by ` +
+        `${placementInWords(move.from)}, and are now chosen by ${placementInWords(move.to)}`,
+    );
+  }
+  return problems;
+}
+
+/** Earlier releases have not recorded placements. Without repartition topics, they were those of the sources. */
+function placementsIn({ topics, stores }: Remembered, name: string): readonly Placement[] {
+  const { placements, sources = [] } = stores.find((one) => one.name === name) ?? {};
+  if (placements !== undefined || topics.some((topic) => topic.endsWith(SUFFIX))) return placements ?? [];
+  return sources.map((topic) => ({ topic, by: "producers" }));
 }

@@ -3,18 +3,19 @@
 import { Cluster, type TopicMetadata } from "../../../client/cluster.ts";
 import { Fetcher } from "../../../client/consumer/fetcher.ts";
 import { startingPoints } from "../../../client/consumer/positions.ts";
+import { RangeReader } from "../../../client/consumer/range_reader.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { Timer } from "../../../common/platform/platform.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { SourceRecord } from "../../records.ts";
-import type { GlobalTables } from "../../task/global_tables.ts";
-import type { Failure } from "../../task/attempts.ts";
-import { endsTask } from "../../task/task_error.ts";
 import type { GlobalTable } from "../../graph/topology.ts";
+import type { SourceRecord } from "../../records.ts";
+import type { Failure } from "../../task/attempts.ts";
+import type { GlobalTables } from "../../task/global_tables.ts";
+import { endsTask } from "../../task/task_error.ts";
 import { repeat } from "../background.ts";
-import { readMerged } from "./merged_partitions.ts";
+import { Input } from "../input.ts";
 
 const DELETED_ROWS =
   "the topic of a global table has lost its first records to retention or a trim, so an instance " +
@@ -129,5 +130,41 @@ export class GlobalReader {
     } catch (error) {
       return onError(error);
     }
+  }
+}
+
+// Reads the partitions of a topic up to given offsets, merged by time. Each partition keeps its own order.
+//
+// Used for the initial load of global tables.
+
+/**
+ * Passes the committed records from `offset` up to `endOffset` of each partition to `take`, and awaits the promise that
+ * it may return. Holds one fetch of each partition in memory.
+ */
+async function readMerged(
+  cluster: Cluster,
+  ranges: readonly (TopicPartition & { readonly offset: number; readonly endOffset: number })[],
+  take: (record: SourceRecord, partition: number) => Promise<void> | undefined,
+): Promise<void> {
+  const open = ranges.map((range) => ({
+    input: new Input(range, range.offset),
+    reader: new RangeReader(cluster, range, {
+      from: range.offset,
+      to: range.endOffset,
+      isolation: "read_committed",
+      awaitsTransactions: true,
+    }),
+  }));
+  for (;;) {
+    let oldest: Input | null = null;
+    for (const { input, reader } of open) {
+      while (input.head === null && !reader.isAtEnd) input.add((await reader.next())!);
+      if (input.head === null) continue;
+      if (oldest === null || input.head.timestamp < oldest.head!.timestamp) oldest = input;
+    }
+    if (oldest === null) return;
+    const pending = take(oldest.head!, oldest.partition);
+    if (pending !== undefined) await pending;
+    oldest.advance();
   }
 }

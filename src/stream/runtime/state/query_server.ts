@@ -20,8 +20,7 @@ import {
 import { messageOf, UsageError } from "../../../common/core/errors.ts";
 import { Repeater } from "../../../common/platform/time/repeater.ts";
 import type { GlobalTables } from "../../task/global_tables.ts";
-import { shownJson } from "../../key_texts.ts";
-import { type QueriedRow, rowsOf } from "../../store_queries.ts";
+import { type QueriedRow, rowsOf, shownJson } from "../../store_queries.ts";
 import type { ReadKeys } from "../../serdes/read_keys.ts";
 import type { Store } from "../../stores/store.ts";
 import { endsTask } from "../../task/task_error.ts";

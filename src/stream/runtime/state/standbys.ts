@@ -17,7 +17,7 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { markIn } from "../../task/marks.ts";
 import type { Subtopology } from "../../graph/topology.ts";
 import { LocalState, type StateParts } from "./local_state.ts";
-import { ACCEPTABLE_LAG, type Lags, type StandbyPlan } from "../standby_assignor.ts";
+import { ACCEPTABLE_LAG, type Lags, type StandbyPlan } from "../task_assignor.ts";
 
 /** How often to fetch new records, in milliseconds. */
 const INTERVAL_MS = 500;

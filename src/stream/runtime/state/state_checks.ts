@@ -11,8 +11,12 @@ import { DEAD, GroupAdmin } from "../../../client/group/group_admin.ts";
 import { type CommittedOffset, fetchOffsets } from "../../../client/group/group_offsets.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../../client/offsets.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import type { KnownStore } from "../../graph/store_changes.ts";
+import { idOfBytes } from "../../stores/rows/key_codec.ts";
 import type { Changelog } from "../../graph/topology.ts";
 import { BrokerError } from "../../../client/errors.ts";
+
+const JSON_STRINGS_AND_NUMBERS = /"(?:[^"\\]|\\.)*"|-?\d[\d.]{15,}(?:e[+-]\d+)?/g;
 
 export function isDenied(error: unknown): boolean {
   return error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
@@ -91,6 +95,34 @@ export async function hasCommittedRecord(cluster: Cluster, topic: string): Promi
     for await (const _ of committedRecords(cluster, range)) return true;
   }
   return false;
+}
+
+/**
+ * Describes the stores in which an earlier release has kept a key with an integer from 2^53 on. That release rounded
+ * such a key, so the exact key would start a new row. Only the descriptions of those releases lack a `route`.
+ */
+export async function roundedKeys(cluster: Cluster, former: readonly KnownStore[]): Promise<string[]> {
+  const problems: string[] = [];
+  for (const { name, topic, route, keys, isFilled } of former) {
+    if (route !== undefined || isFilled || keys !== "json" || cluster.known(topic) === undefined) continue;
+    const number = await firstRoundedKeyIn(cluster, topic);
+    if (number === undefined) continue;
+    problems.push(
+      `store "${name}" has a key with the rounded number ${number}, which exact keys would not find`,
+    );
+  }
+  return problems;
+}
+
+async function firstRoundedKeyIn(cluster: Cluster, topic: string): Promise<string | undefined> {
+  for (const range of await rangesOf(cluster, topic)) {
+    for await (const { key } of committedRecords(cluster, range)) {
+      const tokens = key === null ? null : idOfBytes(key).match(JSON_STRINGS_AND_NUMBERS);
+      const number = tokens?.find((token) => Math.abs(Number(token)) > Number.MAX_SAFE_INTEGER);
+      if (number !== undefined) return number;
+    }
+  }
+  return undefined;
 }
 
 /** Describes the stores that keep their rows forever, although retention deletes records from their changelogs. */

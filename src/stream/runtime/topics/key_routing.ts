@@ -1,61 +1,69 @@
 /**
- * Checks that topics whose equal keys must reach one task are co-partitioned, and chooses a matching partitioner
- * ("hash") for the application's `own` repartition topics among them. The partitioner of a source topic comes from its
- * config or from a sample of its keys. If several fit the sources, the choice is repeated at the first record.
+ * Makes sure that equal keys reach one task. The topics that feed one join or keyed store need the same number of
+ * partitions, and one partitioner must put each of their keys where it is. Every record is checked before it is
+ * processed, and one that breaks the rule stops the application. The newest records of each source are also checked at
+ * the start, so that most mistakes are refused before anything is written.
  *
- * A mismatch is reported, not corrected. It prevents the start if the key schemas differ, if the group has several
- * topics and the application has no committed offsets, or if a new join source causes it. Otherwise it is a warning.
- * While the application runs, keys in unexpected partitions are only counted for a warning.
+ * The application's `own` repartition topics among these topics follow the partitioner of the sources. If several fit
+ * the sources, the choice is repeated at the first record.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
-import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
-import { NO_KEYS, prevailingPartitioningOf, sharedHashes } from "../../../client/key_placement.ts";
-import { type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
+import {
+  NO_KEYS,
+  type Partitioning,
+  partitioningOf,
+  type PlacedKey,
+  sharedHashes,
+  statedPartitionerOf,
+} from "../../../client/key_placement.ts";
+import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
+import { partsWithSubject } from "../../../client/topic_schemas.ts";
 import { UsageError } from "../../../common/core/errors.ts";
-import { type KeyGroup, keyGroupsOf } from "../../graph/key_groups.ts";
-import { knownStores } from "../../graph/store_changes.ts";
-import { internalTopics, joinedIn, placingSerdeOf, type Topology } from "../../graph/topology.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
+import { Flow, type KeyGroup, keyGroupsOf } from "../../graph/flow.ts";
+import { internalTopics, placingSerdeOf, type Topology } from "../../graph/topology.ts";
+import type { KeyPrefix } from "../../serdes/application_schemas.ts";
 import { learnKeySchemas } from "../../serdes/key_examples.ts";
-import type { RecordWarnings } from "../record_warnings.ts";
-import { Flow } from "../../graph/flow.ts";
-import { choosePartitioner } from "../state/stored_partitioner.ts";
-import { unprocessedIn } from "../state/route_changes.ts";
-import { isUnread, positionsOf } from "../state/state_checks.ts";
+import {
+  type AnySerde,
+  jsonSerde,
+  partitionKeyOf,
+  plainSerde,
+  serdeOf,
+  textSerde,
+} from "../../serdes/serde.ts";
+import { shownValue, sortedKey, storedText } from "../../serdes/values.ts";
+import { TaskError } from "../../task/task_error.ts";
+import { choosePartitioner } from "../state/key_placements.ts";
 import { countExisting } from "./internal_topics.ts";
 import { countPartitions, type PartitionCounts } from "./partition_counts.ts";
-import { checkSinks } from "./sinks.ts";
-import { adviceOn, type Placed, type SourceKeys, type Split, splitOf } from "./split_keys.ts";
 
-const MISPLACED =
-  "a key is not in the partition that the partitioner selects, so it may miss equal keys in a join or an aggregate; if " +
-  'producers use different partitioners, or the topic has grown, read it with repartition() and run "sluice stream ' +
-  'reset"; if they choose partitions themselves, set the topic config key.partitioner=custom';
+/** The application's config `key.partitioner`. With "custom", the user vouches for the partitions of all sources. */
+export type StatedPartitioner = PartitionerName | "custom" | null;
 
 interface Routing extends KeyGroup {
-  hash: PartitionerName | null;
-  /** The partitioners that fit all keys so far. Empty if keys are not checked. */
-  expected: readonly PartitionerName[];
+  /** The partitioner of the `own` topics. */
+  hash: PartitionerName;
+  /** The partitioners that fit all keys so far; null if keys are not checked. */
+  fitting: readonly PartitionerName[] | null;
+  /** The schema id with which the keys of the sources begin, and the topic in which it was first seen. */
+  schema: { readonly prefix: KeyPrefix | null; readonly topic: string } | null;
   /** While the sources leave the partitioner open: the topics whose first record decides it. */
   decidedBy: readonly string[];
 }
 
-/** The application's progress in the sources of one key group. */
-interface Progress {
-  /** All committed offsets of the application. */
-  readonly committed: readonly CommittedOffset[];
-  /** For each source, a sample of the last keys before the committed offsets. */
-  readonly processed: readonly SourceKeys[];
-}
-
 interface RoutingOptions {
-  /** The application's config `key.partitioner`. */
-  readonly partitioner: PartitionerName | null;
-  readonly warn: (text: string) => void;
+  readonly partitioner: StatedPartitioner;
   /** The planned partition counts. Set only for the dry run of {@link checkSources}, which saves no choice. */
   readonly planned?: PartitionCounts;
 }
+
+type Source = Partitioning & { readonly topic: string };
+
+/** Stands for a key that its serde refuses. Such a key fails its record, which reports the error. */
+const UNREADABLE = Symbol("unreadable");
 
 /**
  * Throws if the sources are missing or do not fit together. Call it first, so that a refused start creates no topic.
@@ -64,13 +72,13 @@ interface RoutingOptions {
 export async function checkSources(
   cluster: Cluster,
   topology: Topology,
-  partitioner: PartitionerName | null,
+  partitioner: StatedPartitioner,
 ): Promise<void> {
   const counts = await countExisting(cluster, topology);
   const internal = [...internalTopics(topology)];
   if (internal.length === 0 || internal.some((topic) => counts.has(topic))) return;
-  const planned = countPartitions(topology, counts);
-  await new KeyRouting(cluster, topology, { partitioner, planned, warn: () => {} }).start();
+  await new KeyRouting(cluster, topology, { partitioner, planned: countPartitions(topology, counts) })
+    .start();
 }
 
 export class KeyRouting {
@@ -87,8 +95,9 @@ export class KeyRouting {
     this.#options = options;
     this.#routings = keyGroupsOf(topology).map((group) => ({
       ...group,
-      hash: null,
-      expected: [],
+      hash: "java",
+      fitting: null,
+      schema: null,
       decidedBy: [],
     }));
     this.#byTopic = new Map(
@@ -99,173 +108,271 @@ export class KeyRouting {
   /** The partitioner for a topic that the application writes. */
   readonly hashOf = (topic: string): PartitionerName => {
     const routing = this.#byTopic.get(topic);
-    return routing?.own.includes(topic) ? routing.hash ?? "java" : this.#ofSinks.get(topic) ?? "java";
+    return routing?.own.includes(topic) ? routing.hash : this.#ofSinks.get(topic) ?? "java";
   };
 
-  /** Chooses the hashes, when all topics exist. Throws {@link UsageError} if equal keys cannot meet. */
+  /** Chooses the partitioners, when all topics exist. Throws {@link UsageError} if equal keys cannot meet. */
   async start(): Promise<void> {
     this.#ofSinks = await checkSinks(this.#cluster, this.#topology);
-    for (const routing of this.#routings) await this.#chooseAndCheck(routing, { isStart: true });
+    for (const routing of this.#routings) await this.#choose(routing, { isStart: true });
   }
 
-  /**
-   * Call it before a task processes `fetched`. Counts the keys that are in unexpected partitions. Also makes the final
-   * choice of a partitioner that was still open.
-   */
-  async check(fetched: FetchedRecords, warnings: RecordWarnings): Promise<void> {
+  /** Call it before a task processes `fetched`. Throws {@link UsageError} if a key may miss its equals. */
+  async check(fetched: FetchedRecords): Promise<void> {
     const { topic, partition } = fetched;
     for (const routing of this.#routings) {
-      if (routing.decidedBy.includes(topic)) await this.#chooseAndCheck(routing, { isStart: false });
+      if (routing.decidedBy.includes(topic)) await this.#choose(routing, { isStart: false });
     }
     const routing = this.#byTopic.get(topic);
-    if (routing === undefined || routing.expected.length === 0 || routing.own.includes(topic)) return;
-    const count = this.#countOf(topic);
+    if (routing === undefined || routing.fitting === null || routing.own.includes(topic)) return;
+    const hasSchema = this.#serdeOf(topic).reading !== undefined;
+    const keys: PlacedKey[] = [];
     fetched.forEach((record) => {
-      const { key } = record;
-      if (!key?.length) return true;
-      const fitting = routing.expected.filter((hash) => PARTITIONERS[hash](key, count) === partition);
-      if (fitting.length > 0) routing.expected = fitting;
-      else warnings.onProblem({ topic, record, problem: MISPLACED }, partition);
+      // librdkafka spreads the records with an empty key.
+      if (record.key?.length) {
+        keys.push({ key: record.key, partition, headers: hasSchema ? record.headers : [] });
+      }
       return true;
     });
+    await this.#checkKeys(routing, topic, keys);
   }
 
   #countOf(topic: string): number {
     return this.#options.planned?.get(topic) ?? this.#cluster.known(topic)?.partitions.length ?? 1;
   }
 
-  /**
-   * Samples the sources of a key group and chooses its partitioner. Then checks co-partitioning, if the group has state
-   * and several partitions.
-   */
-  async #chooseAndCheck(routing: Routing, { isStart }: { readonly isStart: boolean }): Promise<void> {
-    const { own, hasState } = routing;
-    const { partitioner: configured, planned } = this.#options;
-    const topology = this.#topology;
-    const isDryRun = planned !== undefined;
-    const count = Math.max(...[...routing.sources, ...own].map((topic) => this.#countOf(topic)));
-    const sources = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic)));
-    if (isStart) this.#inheritProtobufKeyType(own, sources);
-    if (count === 1) return;
+  #serdeOf(topic: string): AnySerde {
+    return placingSerdeOf(this.#topology, topic)!;
+  }
 
+  /** Chooses the partitioner of a group's own topics, and checks the newest keys of its sources. */
+  async #choose(routing: Routing, { isStart }: { readonly isStart: boolean }): Promise<void> {
+    const { own } = routing;
+    const { partitioner, planned } = this.#options;
+    const sources = await Promise.all(routing.sources.map((topic) => this.#sample(routing, topic)));
+    const counts = new Set([...routing.sources, ...own].map((topic) => this.#countOf(topic)));
+    if (Math.max(...counts) === 1) return;
+
+    const configured = partitioner === "custom" ? null : partitioner;
     const fitting = sharedHashes(sources);
-    if (own.length === 0) {
-      routing.hash = fitting[0] ?? null;
-    } else if (isDryRun) {
-      routing.hash = configured ?? fitting[0] ?? "java";
-    } else {
-      routing.hash = await choosePartitioner(this.#cluster, topology, { topics: own, configured, fitting });
+    const isOpen = planned !== undefined || own.length === 0;
+    if (!isOpen) {
+      routing.hash = await choosePartitioner(this.#cluster, this.#topology, {
+        topics: own,
+        configured,
+        fitting,
+      });
     }
     // Later records may narrow the choice, but only in a group that has sources.
     const isProvisional = isStart && configured === null && sources.length > 0 && fitting.length > 1;
     routing.decidedBy = isProvisional
-      ? own.flatMap((topic) => [topic, ...new Flow(topology).before(topic)])
+      ? own.flatMap((topic) => [topic, ...new Flow(this.#topology).before(topic)])
       : [];
-    if (!hasState) return;
+    if (!routing.hasState) return;
 
-    // The key schema of a repartition topic is chosen only once the topic exists. Until then, it is too early to
-    // compare serialized keys.
-    const awaitsKeySchema = isDryRun && own.some((one) => placingSerdeOf(topology, one)?.beforeWriting);
-    const placed = { sources, own, count, hash: routing.hash, awaitsKeySchema };
-    const problem = await this.#problemOf(routing, placed);
-    if (problem === null) {
-      routing.expected = own.length === 0 || isProvisional ? fitting : [routing.hash!];
-      return;
+    if (counts.size > 1) {
+      throw this.#refusal(routing, "their numbers of partitions differ", "call repartition() after merge()");
     }
-    if (isStart && problem.preventsStart) throw new UsageError(problem.text);
-    routing.expected = [];
-    this.#options.warn(problem.text);
+    const custom = sources.filter(({ config }) => partitioner === "custom" || config === "custom");
+    if (own.length === 0 && custom.length === sources.length) return;
+    if (custom.length > 0) {
+      const { topic } = custom[0]!;
+      throw this.#refusal(routing, `"${topic}" has key.partitioner=custom`, repartitioning([topic]));
+    }
+    const stated = sharedHashes(sources.filter(({ isConfigured }) => isConfigured));
+    routing.fitting = stated.filter((hash) => isOpen || isProvisional || hash === routing.hash);
+    if (routing.fitting.length === 0) {
+      const reason = "they and the application do not agree on key.partitioner";
+      throw this.#refusal(routing, reason, repartitioning(routing.sources));
+    }
+    for (const { topic, keys } of sources) await this.#checkKeys(routing, topic, keys);
+    await this.#compareSources(routing, sources);
   }
 
-  /**
-   * Makes the Protobuf message type of the sampled source keys the default for the repartition topics. The type is
-   * encoded in the key bytes, so equal keys of different types would hash differently.
-   */
-  #inheritProtobufKeyType(repartitionTopics: readonly string[], sources: readonly SourceKeys[]): void {
-    const messageType = sources.flatMap(({ examples }) => examples)[0]?.message;
-    if (messageType === undefined) return;
-    const { schemas } = this.#topology;
-    const added = repartitionTopics.map((topic) => [topic, messageType] as const);
-    schemas.joinedMessages = new Map([...schemas.joinedMessages ?? [], ...added]);
+  /** Reads the newest keys of a source, and the partitioners that fit them. */
+  async #sample({ own }: Routing, topic: string): Promise<Source> {
+    const needsSample = this.#countOf(topic) > 1 || this.#serdeOf(topic).reading !== undefined;
+    const found = needsSample ? await partitioningOf(this.#cluster, topic, { needsSample }) : NO_KEYS;
+    const message = (await learnKeySchemas(this.#topology, topic, found.keys))[0]?.message;
+    // The Protobuf message type is part of a key's bytes, so the own topics follow that of the sources too.
+    if (message !== undefined) {
+      const { schemas } = this.#topology;
+      const added = own.map((one) => [one, message] as const);
+      schemas.joinedMessages = new Map([...added, ...schemas.joinedMessages ?? []]);
+    }
+    return { topic, ...found };
   }
 
-  /** Explains why the topics are not co-partitioned, and how to correct that. Returns null if no mismatch is found. */
-  async #problemOf(routing: Routing, placed: Placed) {
-    const topics = [...routing.sources, ...placed.own];
-    const split = topics.some((topic) => this.#countOf(topic) !== placed.count)
-      ? { reason: "their numbers of partitions differ", cause: "counts" } as const
-      : await splitOf(this.#topology, placed);
-    if (split === null) return null;
-    const committed = await positionsOf(this.#cluster, this.#topology.applicationId);
-    const processed = await Promise.all(routing.sources.map((topic) => this.#keysOf(topic, committed)));
-    const progress = { committed, processed };
-    // A single topic is exempt, because the application may intend to keep separate state for each partition.
-    const isFirstRunOfSeveralTopics = topics.length > 1 && committed.length === 0;
-    const preventsStart = split.cause === "schemas" || isFirstRunOfSeveralTopics ||
-      await this.#isCausedByNewJoinSource(placed, progress);
-    const remedy = await this.#remedyFor(split, placed, { ...progress, preventsStart });
-    const names = topics.join('" and "');
-    const text = `equal keys of "${names}" are not co-partitioned: ${split.reason}; ${remedy}`;
-    return { text, preventsStart };
+  /** Throws unless one partitioner puts all keys where they are, in the form that each topic of the group gives them. */
+  async #checkKeys(routing: Routing, topic: string, keys: readonly PlacedKey[]): Promise<void> {
+    const count = this.#countOf(topic);
+    const serde = this.#serdeOf(topic);
+    await this.#checkSchemas(routing, topic, keys);
+    const others = await this.#othersOf(routing, topic);
+    const fits = (bytes: Uint8Array, partition: number): boolean => {
+      const fitting = routing.fitting!.filter((hash) => PARTITIONERS[hash](bytes, count) === partition);
+      if (fitting.length > 0) routing.fitting = fitting;
+      return fitting.length > 0;
+    };
+    for (const placed of keys) {
+      const { partition } = placed;
+      const isInPlace = serde.partitionKey === undefined && fits(placed.key, partition);
+      if (isInPlace && others.length === 0) continue;
+      const key = await this.#decode(topic, placed);
+      if (key === UNREADABLE) continue;
+      const place = () => `key ${shownValue(key)} is in partition ${partition} of "${topic}"`;
+      // A windowed key is placed without its window.
+      if (!isInPlace && !(serde.partitionKey && fits(serde.partitionKey(key, topic), partition))) {
+        throw this.#refusal(
+          routing,
+          `${place()}, but the partitioner in use (${routing.fitting!.join(" or ")}) selects another`,
+          `if producers use different partitioners, or the topic has grown, ${repartitioning([topic])}`,
+          "If producers choose the partitions and keep equal keys together, set key.partitioner=custom on the " +
+            "topics or on the application.",
+        );
+      }
+      for (const other of others) {
+        const bytes = bytesIn(other, key);
+        if (bytes === null || fits(bytes, partition)) continue;
+        const reason = `${place()}, and has other bytes in "${other.topic}"`;
+        throw this.#refusal(routing, reason, repartitioning(routing.sources, AS_JSON));
+      }
+    }
   }
 
-  /**
-   * Whether a join has an unread source with keys, while the keys processed so far were co-partitioned. A new source
-   * that is only merged does not count, because it may share no key with the other topics.
-   */
-  async #isCausedByNewJoinSource(placed: Placed, { committed, processed }: Progress): Promise<boolean> {
-    const isNewJoinSource = ({ topic, keys }: SourceKeys) =>
-      joinedIn(this.#topology).flat().includes(topic) && keys.length > 0 && isUnread(committed, topic);
-    if (!placed.sources.some(isNewJoinSource)) return false;
-    const previousHash = this.#isPinnedByState(placed)
-      ? placed.hash
-      : sharedHashes(processed)[0] ?? placed.hash;
-    const previousSplit = await splitOf(this.#topology, {
-      ...placed,
-      sources: processed,
-      hash: previousHash,
-    });
-    return previousSplit === null;
+  /** The schema id is part of the hashed bytes. Each table of a CDC connector has an id of its own. */
+  async #checkSchemas(routing: Routing, topic: string, keys: readonly PlacedKey[]): Promise<void> {
+    for (const { prefix } of await learnKeySchemas(this.#topology, topic, keys)) {
+      const first = routing.schema ??= { prefix, topic };
+      if (prefix === first.prefix) continue;
+      const ids = [first, { prefix, topic }].map((one) => `"${one.topic}" has ${one.prefix ?? "none"}`);
+      const reason = `the schema ids of their keys differ (${ids.join(", ")})`;
+      throw this.#refusal(routing, reason, repartitioning(routing.sources, AS_JSON));
+    }
   }
 
-  /** Whether the sources agree on a partitioner, but the repartition topics keep another one for their state stores. */
-  #isPinnedByState({ sources, own, hash }: Placed): boolean {
-    const fitting = sharedHashes(sources);
-    return own.length > 0 && this.#options.partitioner === null && fitting.length > 0 &&
-      !fitting.includes(hash!);
-  }
-
-  /** Advises which sources to repartition, and whether to reset the application afterwards or instead. */
-  async #remedyFor(
-    split: Split,
-    placed: Placed,
-    { committed, processed, preventsStart }: Progress & { readonly preventsStart: boolean },
-  ): Promise<string> {
-    const topology = this.#topology;
-    const { advice, losesState } = adviceOn(split, placed, {
-      read: processed,
-      stores: knownStores(topology),
-    });
-    // Following the advice can change the partitioner of the repartition topics. Their unprocessed records would then
-    // be in the wrong partitions.
-    const backlogs = await Promise.all(
-      placed.own.map((topic) => unprocessedIn(this.#cluster, topic, committed)),
+  /** Returns the topics of the group that may have other bytes for a key of `topic`, and whose bytes are known. */
+  async #othersOf({ sources, own }: Routing, topic: string): Promise<Placing[]> {
+    const serde = this.#serdeOf(topic);
+    const others = [...own, ...sources].map((one) => ({ topic: one, serde: this.#serdeOf(one) })).filter((
+      other,
+    ) =>
+      own.includes(other.topic)
+        // The key schema of a repartition topic is chosen only once the topic exists.
+        ? !(serde === textSerde && other.serde === serde) &&
+          !(this.#options.planned && other.serde.beforeWriting)
+        // Only its producers know the bytes of a source that has the same serde, or a schema.
+        : other.serde !== serde && other.serde.reading === undefined
     );
-    const reset = `run "sluice stream reset ${topology.applicationId}"`;
-    if (this.#isPinnedByState(placed)) return `${advice}, or only ${reset}`;
-    // An application that runs despite the mismatch builds its state from misplaced keys.
-    const needsReset = losesState || !preventsStart || backlogs.some(Boolean);
-    return needsReset ? `${advice}; then ${reset}` : advice;
+    for (const other of others) await other.serde.beforeWriting?.(other.topic);
+    return others;
   }
 
-  /** Samples the newest keys of a source, or the last ones before the `committed` offsets. */
-  async #keysOf(topic: string, committed?: readonly CommittedOffset[]): Promise<SourceKeys> {
-    const needsSample = this.#countOf(topic) > 1 ||
-      placingSerdeOf(this.#topology, topic)?.reading !== undefined;
-    const partitioning = needsSample
-      ? await prevailingPartitioningOf(this.#cluster, topic, { part: committed, needsSample })
-      : NO_KEYS;
-    const examples = committed ? [] : await learnKeySchemas(this.#topology, topic, partitioning.keys);
-    return { topic, examples, ...partitioning };
+  /** Finds a key that producers have written in two ways, such as JSON with its fields in two orders. */
+  async #compareSources(routing: Routing, sources: readonly Source[]): Promise<void> {
+    const seen = new Map<string, { readonly topic: string; readonly partition: number }>();
+    for (const { topic, keys } of sources) {
+      for (const placed of keys) {
+        const key = await this.#decode(topic, placed);
+        const id = key === UNREADABLE ? null : rowOf(key);
+        if (id === null) continue;
+        const { partition } = placed;
+        const first = seen.get(id) ?? { topic, partition };
+        seen.set(id, first);
+        if (first.partition === partition) continue;
+        const reason =
+          `key ${shownValue(key)} is in partition ${partition} of "${topic}", and with other bytes in ` +
+          `partition ${first.partition} of "${first.topic}"`;
+        throw this.#refusal(routing, reason, repartitioning(routing.sources, AS_JSON));
+      }
+    }
   }
+
+  async #decode(topic: string, { key, headers = [] }: PlacedKey): Promise<unknown> {
+    const serde = this.#serdeOf(topic);
+    try {
+      await serde.beforeReading?.(key, topic, headers);
+      return serde.deserialize(key, topic, headers);
+    } catch (error) {
+      if (error instanceof TaskError) throw error;
+      return UNREADABLE;
+    }
+  }
+
+  #refusal({ sources, own }: Routing, reason: string, remedy: string, otherwise?: string): UsageError {
+    const names = [...sources, ...own].join('" and "');
+    const reset =
+      `if the application has run before, also run "sluice stream reset ${this.#topology.applicationId}"`;
+    const text = `equal keys of "${names}" are not co-partitioned: ${reason}; ${remedy}; ${reset}`;
+    return new UsageError(otherwise === undefined ? text : `${text}. ${otherwise}`);
+  }
+}
+
+/** A topic, and the serde whose bytes choose the partitions of its keys. */
+interface Placing {
+  readonly topic: string;
+  readonly serde: AnySerde;
+}
+
+const AS_JSON = '{ key: "json" }';
+
+function repartitioning(topics: readonly string[], options = ""): string {
+  return `read "${
+    topics.join('" and "')
+  }" with stream(topic).repartition(${options}), and add toTable() for a table`;
+}
+
+/** Returns null if the topic cannot have the key, so that the key has no equal there. */
+function bytesIn({ topic, serde }: Placing, key: unknown): Uint8Array | null {
+  try {
+    return partitionKeyOf(serde, key, topic);
+  } catch {
+    return null;
+  }
+}
+
+/** Returns the text by which stores tell keys apart; null for a key that only its own serde can store. */
+function rowOf(key: unknown): string | null {
+  try {
+    return storedText(sortedKey(key));
+  } catch {
+    return null;
+  }
+}
+
+// Checks the sinks of an application against what their topics state: their subjects, and `key.partitioner`.
+
+const TEXT_SERDES: readonly unknown[] = [plainSerde, textSerde, jsonSerde, serdeOf("json-bigint")];
+
+/**
+ * Returns the partitioners that the sink topics state. Throws {@link UsageError} if a sink would write plain text to a
+ * topic with a schema, or has no partitioner for a topic with a custom one.
+ */
+async function checkSinks(
+  cluster: Cluster,
+  topology: Topology,
+): Promise<Map<string, PartitionerName>> {
+  const hashes = new Map<string, PartitionerName>();
+  const nodes = topology.subtopologies.flatMap(({ nodes }) => nodes);
+  await mapConcurrently(nodes, async ({ sink, serdes }) => {
+    if (sink === undefined || sink.repartition !== undefined || serdes === undefined) return;
+    const topic = sink.name;
+    await cluster.lookUp([topic]);
+    const [parts, stated] = await Promise.all([
+      partsWithSubject(cluster, topic),
+      statedPartitionerOf(cluster, topic),
+    ]);
+    const plain = parts.find((part) => TEXT_SERDES.includes(serdes[`${part}Serde`]));
+    if (plain !== undefined) {
+      throw new UsageError(
+        `topic "${topic}" has the subject "${topic}-${plain}"; pass { ${plain}: "schema" } to to() to encode its ${plain}s`,
+      );
+    }
+    if (stated === "custom" && sink.partitioner === undefined) {
+      throw new UsageError(`topic "${topic}" has key.partitioner=custom; pass a partitioner to to()`);
+    }
+    const hash = PARTITIONER_NAMES.find((name) => name === stated);
+    if (hash !== undefined) hashes.set(topic, hash);
+  });
+  return hashes;
 }

@@ -33,7 +33,6 @@ const CONFIGS = [
   "message.timestamp.after.max.ms",
 ] as const;
 
-/** The limits of one topic. */
 interface Limits {
   readonly maxBatchBytes: number;
   readonly isCompacted: boolean;

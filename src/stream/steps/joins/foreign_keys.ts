@@ -14,8 +14,11 @@ import { settled } from "../../promises.ts";
 import type { AnySerde } from "../../serdes/serde.ts";
 import type { ReadKeys } from "../../serdes/read_keys.ts";
 import type { StoreSpec } from "../../stores/store.ts";
-import type { Subscription, SubscriptionResponse } from "../../stores/subscription_serdes.ts";
-import type { SubscriptionStore } from "../../stores/subscription_store.ts";
+import type {
+  Subscription,
+  SubscriptionResponse,
+  SubscriptionStore,
+} from "../../stores/subscription_store.ts";
 import { isSameKey } from "../aggregates.ts";
 import { inBothForms, rereadingView } from "../built_keys.ts";
 import type { Joiner } from "./stream_joins.ts";

@@ -4,12 +4,12 @@
  * evicted in between.
  */
 
+import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import type { Table } from "../../../common/platform/database.ts";
 import type { Journal } from "../../task/journal.ts";
 import { bytesOfHeld, type Cell, type Held, heldBytes } from "./cell.ts";
 import { bytesOfId, idOfBytes } from "./key_codec.ts";
 import type { StateMemory } from "./memory.ts";
-import { SortedIds } from "./sorted_ids.ts";
 
 /** Writes a row to the changelog. `value` is null if the row was removed. */
 export type LogRow = (id: string, value: Uint8Array | null, timestamp: number) => void;
@@ -73,7 +73,6 @@ export class Rows {
   readonly #journal: Journal | null;
   #table: Table | null = null;
   #entries = new Map<string, Entry>();
-  /** Whether all rows are in memory. */
   #isFullyInMemory = true;
   /** The sorted ids of all rows. Built at the first scan, and only if the rows are in memory. */
   #sorted: SortedIds | null = null;
@@ -304,5 +303,52 @@ export class Rows {
     this.#addUsedBytes(-this.usedBytes);
     this.#entries = new Map();
     this.#sorted = null;
+  }
+}
+
+// A sorted set of row ids. It is split into chunks, so that an insertion or removal moves only a few ids.
+
+const CHUNK_LENGTH = 256;
+
+const placeIn = (chunk: readonly string[], id: string) =>
+  partitionPoint(chunk.length, (at) => chunk[at]! < id);
+
+class SortedIds {
+  /** The ids in ascending order, split into chunks. No chunk is empty. */
+  readonly #chunks: string[][] = [];
+
+  constructor(ids: string[]) {
+    ids.sort();
+    for (let at = 0; at < ids.length; at += CHUNK_LENGTH) this.#chunks.push(ids.slice(at, at + CHUNK_LENGTH));
+  }
+
+  /** Adds an id that is not in the set. */
+  add(id: string): void {
+    const index = Math.min(this.#chunkOf(id), this.#chunks.length - 1);
+    const chunk = this.#chunks[index];
+    if (chunk === undefined) return void this.#chunks.push([id]);
+    chunk.splice(placeIn(chunk, id), 0, id);
+    if (chunk.length >= 2 * CHUNK_LENGTH) this.#chunks.splice(index + 1, 0, chunk.splice(CHUNK_LENGTH));
+  }
+
+  /** Removes an id that is in the set. */
+  remove(id: string): void {
+    const index = this.#chunkOf(id);
+    const chunk = this.#chunks[index]!;
+    chunk.splice(placeIn(chunk, id), 1);
+    if (chunk.length === 0) this.#chunks.splice(index, 1);
+  }
+
+  /** Up to `limit` ids starting at `id`; fewer at the end of a chunk. */
+  from(id: string, limit: number): string[] {
+    const chunk = this.#chunks[this.#chunkOf(id)] ?? [];
+    const place = placeIn(chunk, id);
+    return chunk.slice(place, place + limit);
+  }
+
+  /** Returns the index of the first chunk whose last id is at or after `id`. */
+  #chunkOf(id: string): number {
+    const chunks = this.#chunks;
+    return partitionPoint(chunks.length, (at) => chunks[at]![chunks[at]!.length - 1]! < id);
   }
 }

@@ -1,11 +1,13 @@
 /** Loads the schemas of records lazily, for commands that may never need a schema. */
 
 import type { Cluster } from "../../../client/cluster.ts";
-import type { Sandbox } from "../../registry/sandbox/sandbox.ts";
-import type { Caller } from "../caller.ts";
-import { openSandbox } from "./sandbox.ts";
-import type { RegistryOptions } from "./registry.ts";
+import { parseHumanValue } from "../../../common/config/sources/human_values.ts";
+import { schemaRegistryConfigs } from "../../../common/config/table/schema_registry.ts";
+import { UsageError } from "../../../common/core/errors.ts";
+import { Sandbox } from "../../registry/sandbox/sandbox.ts";
 import type { SchemaFinder } from "../../registry/schema_finder.ts";
+import type { Caller } from "../caller.ts";
+import type { RegistryOptions } from "./registry.ts";
 
 /** Returns a `SchemaFinder` that connects on its first request. If connecting fails, the next request tries again. */
 export function openSchemasLazily(
@@ -34,4 +36,25 @@ export function openSchemasLazily(
       source?.then((one) => one.close(), () => {});
     },
   };
+}
+
+// Creates the `Sandbox` of a command, which runs schema jobs in a helper process with time and memory limits. The
+// limits come from the same environment variables as on a broker.
+
+/**
+ * Creates a `Sandbox`, which runs schema jobs in a helper process. That process starts with the first job. The caller
+ * must close the sandbox.
+ */
+export function openSandbox({ platform, process }: Caller): Sandbox {
+  const limit = (name: "schema.job.max.ms" | "schema.job.max.memory.bytes") => {
+    const variable = `SLUICE_${name.replaceAll(".", "_").toUpperCase()}`;
+    const definition = schemaRegistryConfigs[name];
+    const text = process.env(variable);
+    if (!text) return definition.fallback;
+    const parsed = parseHumanValue(name, definition, text);
+    if (!parsed.ok) throw new UsageError(`${variable}: ${parsed.problem}`);
+    return parsed.value as number;
+  };
+  const limits = { maxMs: limit("schema.job.max.ms"), maxMemoryBytes: limit("schema.job.max.memory.bytes") };
+  return new Sandbox({ platform, limits });
 }

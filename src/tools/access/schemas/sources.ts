@@ -7,22 +7,24 @@ import { registerSchema } from "../../admin/schemas/change.ts";
 import { type SchemaEntry, unlessMissing, versionsPath } from "../../admin/schemas/registry_api.ts";
 import { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { VERSION } from "../../../common/core/version.ts";
 import { lazily } from "../../../common/core/work/lazily.ts";
-import type { Platform } from "../../../common/platform/platform.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { Sandbox } from "../../registry/sandbox/sandbox.ts";
-import type { FoundSchema } from "../../registry/reading/found_schemas.ts";
+import { apiVersions } from "../../../common/protocol/messages/18_api_versions.ts";
+import { findSchema } from "../../../common/protocol/own/find_schema.ts";
 import { ParsedSchemas } from "../../registry/parsed.ts";
+import type { FoundSchema } from "../../registry/reading/found_schemas.ts";
+import { foundSchema, type SchemaFinder, schemaNamed } from "../../registry/schema_finder.ts";
 import type { SchemaReference, StoredSchema } from "../../registry/records.ts";
+import type { Sandbox } from "../../registry/sandbox/sandbox.ts";
+import { SandboxedSchema } from "../../registry/sandbox/sandboxed_schema.ts";
 import { RegistryState } from "../../registry/state.ts";
-import { schemaNamed } from "../../registry/reading/schema_named.ts";
-import { foundSchema, type SchemaFinder } from "../../registry/schema_finder.ts";
 import { SchemasTopic } from "../../registry/topic.ts";
 import type { SchemaType } from "../../../common/schemas/schema.ts";
 import type { Caller } from "../caller.ts";
-import { clusterSchemas } from "./cluster_source.ts";
 import { hasNamedRegistry, openRegistry, type RegistryOptions } from "./registry.ts";
-import type { RegistryClient } from "./registry_client.ts";
+import { type RegistryClient, RegistryRefusal } from "./registry_client.ts";
 
 /** Opens the schemas of the registry that the user has named, or else the schemas of the cluster. */
 export async function openSchemas(
@@ -37,7 +39,7 @@ export async function openSchemas(
   const own = new Cluster(cluster.options);
   try {
     return await clusterSchemas(own, sandbox) ??
-      topicSchemas(own, { schemas, overHttp, platform: context.platform });
+      topicSchemas(own, { schemas, overHttp });
   } catch (error) {
     own.close();
     throw error;
@@ -50,18 +52,12 @@ export async function openSchemas(
  */
 function topicSchemas(
   cluster: Cluster,
-  { schemas, overHttp, platform }: {
+  { schemas, overHttp }: {
     readonly schemas: ParsedSchemas;
     readonly overHttp: () => Promise<SchemaFinder>;
-    readonly platform: Platform;
   },
 ): SchemaFinder {
-  const topic = new SchemasTopic({
-    loop: platform,
-    reading: () => cluster,
-    writing: () => cluster,
-    replicationFactor: () => 1,
-  });
+  const topic = SchemasTopic.forReading(cluster);
   let isRefused = false;
   const tryReadTopic = async () => {
     try {
@@ -150,4 +146,45 @@ async function addReferences(
     state.apply({ type: "SCHEMA", subject, version, value });
     await addReferences(registry, schema.references, state);
   }
+}
+
+// Looks up and registers schemas over broker connections, with Sluice's own FindSchema API instead of HTTP.
+
+/**
+ * Returns a `SchemaFinder` that requests schemas from the brokers. Returns null if the brokers lack that API, which is
+ * the case for Apache Kafka.
+ */
+async function clusterSchemas(cluster: Cluster, sandbox: Sandbox): Promise<SchemaFinder | null> {
+  const software = { clientSoftwareName: "sluice", clientSoftwareVersion: VERSION };
+  const { apiKeys } = await cluster.sendToAny(apiVersions, software);
+  if (!apiKeys.some(({ apiKey }) => apiKey === findSchema.key)) return null;
+  const ask = async (
+    question: { subject: string; id?: number; guid?: string; schemaType?: string },
+    text = "",
+  ): Promise<FoundSchema | null> => {
+    const response = await cluster.sendToAny(findSchema, { ...question, schema: encodeUtf8(text) });
+    const code = response.errorCode === 0 ? response.registryCode : 50001;
+    if (Math.floor(code / 100) === 404) return null;
+    if (code !== 0) {
+      throw new RegistryRefusal(
+        response.errorMessage ?? `the broker failed with error ${response.errorCode}`,
+        code,
+      );
+    }
+    const textOf = (bytes: Uint8Array) => decodeUtf8(bytes, 0, bytes.length);
+    const references = response.references.map(({ name, schema }) => [name, textOf(schema)] as const);
+    const source = { type: response.schemaType as SchemaType, text: textOf(response.schema), references };
+    return {
+      id: response.id,
+      schema: new SandboxedSchema(source, sandbox),
+      subjects: () => response.subjects,
+    };
+  };
+  return {
+    find: (name, { topic, part }) =>
+      ask({ subject: `${topic}-${part}`, ...typeof name === "string" ? { guid: name } : { id: name | 0 } }),
+    newest: (subject) => ask({ subject }),
+    register: async (subject, { schemaType, schema }) => (await ask({ subject, schemaType }, schema))!.id,
+    close: () => cluster.close(),
+  };
 }

@@ -5,15 +5,26 @@
 
 import * as client from "../../../client/admin/access/acls.ts";
 import { anyBrokerConfigValue } from "../../../client/admin/configs.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { compareTexts } from "../../../common/core/collections/lists.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import { parseIp } from "../../../common/core/text/ip.ts";
-import { compareTexts } from "../../../common/core/collections/lists.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import { type Acl, aclKey } from "../../../common/security/acl/acl.ts";
-import { AclOperation, nameOf, PatternType, PermissionType, WILDCARD } from "../../../common/security/acl/names.ts";
-import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { changeOperation, operation, userOf } from "../operation.ts";
+import { matchesFilter } from "../../../common/security/acl/filter.ts";
+import {
+  AclOperation,
+  nameOf,
+  PatternType,
+  PermissionType,
+  ResourceType,
+  WILDCARD,
+} from "../../../common/security/acl/names.ts";
+import { ClusterPermission, operationsOf } from "../../../common/security/acl/permissions.ts";
+import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
+import { changeOperation, operation, userOf } from "../operation.ts";
+import { batch, needing, planOf, type Step } from "../plan.ts";
 import {
   boolean,
   type Infer,
@@ -26,14 +37,9 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
+import { mustKeepNodePermissions } from "./lockout.ts";
 import { storedNames, withoutType, withType } from "./principal.ts";
 import { ANY_ACL, parseResource, resourceText, type ResourceWord, storedResources } from "./resource.ts";
-import { type Change } from "../change.ts";
-import { batch, needing, planOf, type Step } from "../plan.ts";
-import { mustKeepNodePermissions } from "./lockout.ts";
-import { whyUnmatchable } from "./unmatchable.ts";
-import type { Cluster } from "../../../client/cluster.ts";
-import { matchesFilter } from "../../../common/security/acl/filter.ts";
 
 /** Returns the command-line name of an ACL operation code, such as `describe-configs`. */
 export function operationText(code: number): string {
@@ -356,4 +362,34 @@ async function openResources(
     return !has(patternType, resourceName) && !has(PatternType.LITERAL, WILDCARD) &&
       !prefixes.some((prefix) => has(PatternType.PREFIXED, prefix));
   };
+}
+
+// Detects ACLs that brokers accept but that are almost certainly mistakes, so that a plan can warn of them.
+
+/** Returns why an ACL cannot match as its author intended; null if no reason is known. */
+function whyUnmatchable(
+  { principal, operation, resourceType, resourceName, patternType }: Acl,
+): string | null {
+  const user = principal.slice(principal.indexOf(":") + 1);
+  const operations: readonly number[] = operationsOf[resourceType] ?? [];
+  if (operation !== AclOperation.ALL && !operations.includes(operation)) {
+    const resource = nameOf(ResourceType, resourceType).toLowerCase().replace("_", " ");
+    return `a ${resource} has no operation ${nameOf(AclOperation, operation)}`;
+  }
+  // A literal name ends in a star only if its author has escaped it.
+  const unescaped = patternType === PatternType.LITERAL ? resourceName.replace(/\*$/, "") : resourceName;
+  if (resourceName !== WILDCARD && unescaped.includes("*")) {
+    return 'a "*" is a wildcard only at the end of a name; elsewhere it stands for itself';
+  }
+  if (resourceType === ResourceType.TOPIC && !/^(\*|[\w.-]{1,249})$/.test(resourceName)) {
+    return 'the name of a topic has only letters, digits, ".", "_" and "-"';
+  }
+  if (user !== WILDCARD && user.includes("*")) return 'a "*" is a wildcard only as the whole name of a user';
+  if (user !== user.trim()) return "the name of the user begins or ends with a space";
+  if (/^User:(user|group):/i.test(principal) || /^(?!User:)user:/i.test(principal)) {
+    return 'the type of a user is spelled "User:", and user groups are not supported';
+  }
+  return principal.startsWith("User:")
+    ? null
+    : 'clients have the type "User", unless principal.builder.class gives them another';
 }

@@ -1,5 +1,7 @@
 /** The rows of the table of quotas, for the command and the dashboard. */
 
+import { parseSize } from "../../../common/config/units.ts";
+import { UsageError } from "../../../common/core/errors.ts";
 import type { OutputOf } from "../operation.ts";
 import type { listQuotas } from "./quotas.ts";
 
@@ -27,4 +29,13 @@ export function quotaRows({ quotas, unmeasured }: Listed) {
       };
     })
   );
+}
+
+/** Parses a quota limit: a plain number, or a size such as `10MiB`. */
+export function parseLimit(name: string, text: string): number {
+  const value = /^\d+(\.\d+)?$/.test(text) ? Number(text) : parseSize(text);
+  if (value === null) {
+    throw new UsageError(`${name}: invalid limit "${text}"; expected a number such as 1000 or 10MiB`);
+  }
+  return value;
 }

@@ -4,7 +4,6 @@ import { NetworkError } from "../../../common/platform/network/network.ts";
 import { runningBrokers } from "../cluster/brokers.ts";
 import { brokerId } from "../fields.ts";
 import * as client from "../../../client/admin/access/quotas.ts";
-import { parseSize } from "../../../common/config/units.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import { QUOTA_KEYS } from "../../../common/security/quota/entities.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
@@ -77,15 +76,6 @@ function entityText({ user, clientId, ip }: ShapeOf<typeof entity>): string {
   return Object.entries({ user, clientId, ip }).flatMap(([part, name]) =>
     name === undefined ? [] : `${part}=${name}`
   ).join();
-}
-
-/** Parses a quota limit: a plain number, or a size such as `10MiB`. */
-export function parseLimit(name: string, text: string): number {
-  const value = /^\d+(\.\d+)?$/.test(text) ? Number(text) : parseSize(text);
-  if (value === null) {
-    throw new UsageError(`${name}: invalid limit "${text}"; expected a number such as 1000 or 10MiB`);
-  }
-  return value;
 }
 
 type Limits = Readonly<Record<string, number>>;
@@ -207,7 +197,8 @@ export const setQuota = changeOperation({
   input: {
     ...entity,
     limits: mapOf(nullable(number()), {
-      description: "Limits under Kafka's names, such as `producer_byte_rate`; null removes one.",
+      description:
+        "Limits for each broker under Kafka's names, such as `producer_byte_rate` and `consumer_byte_rate` in bytes per second, or `request_percentage`; null removes one.",
       maxProperties: 20,
     }),
   },

@@ -2,7 +2,6 @@
 
 import { callController } from "../../../client/admin/call.ts";
 import { mustSucceed } from "../../../client/errors.ts";
-import { toBase64 } from "../../../common/core/bytes/base64.ts";
 import { createDelegationToken as createApi } from "../../../common/protocol/messages/38_create_delegation_token.ts";
 import { UserPermission } from "../../../common/security/acl/permissions.ts";
 import { parsePrincipal } from "../../../common/security/delegation_tokens.ts";
@@ -33,7 +32,7 @@ export const createDelegationToken = changeOperation({
       const response = await callController(cluster, createApi, request);
       mustSucceed(`cannot get a delegation token for ${owner}`, response);
       const lifetimeMs = Number(response.expiryTimestampMs) - Number(response.issueTimestampMs);
-      created = { tokenId: response.tokenId, password: toBase64(response.hmac), lifetimeMs };
+      created = { tokenId: response.tokenId, password: response.hmac.toBase64(), lifetimeMs };
     };
     const steps = [
       needing(

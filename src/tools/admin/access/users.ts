@@ -1,7 +1,12 @@
 /** The operations on users who authenticate with a password (SCRAM). */
 
 import * as client from "../../../client/admin/access/users.ts";
+import { deleteCredential, type UserSummary } from "../../../client/admin/access/users.ts";
 import type { Cluster } from "../../../client/cluster.ts";
+import { BrokerError, isRetriable } from "../../../client/errors.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { describeDelegationToken } from "../../../common/protocol/messages/41_describe_delegation_token.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import {
   DEFAULT_ITERATIONS,
@@ -9,15 +14,13 @@ import {
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
 } from "../../../common/security/sasl/scram/scram_keys.ts";
-import { changeOperation, operation, userOf } from "../operation.ts";
+import { pauseStepsOf } from "../applications.ts";
+import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
-import { boolean, integer, list, optional, type ShapeOf, string, struct, withDefault } from "../schema.ts";
-import { type Change } from "../change.ts";
+import { changeOperation, operation, userOf } from "../operation.ts";
 import { needing, planOf, type Step, step } from "../plan.ts";
-import { BrokerError } from "../../../client/errors.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { mustNotBeNodeUser, queryNodeUsers } from "./lockout.ts";
-import { userDeletionSteps } from "./user_deletion.ts";
+import { boolean, integer, list, optional, type ShapeOf, string, struct, withDefault } from "../schema.ts";
+import { mustNotBeNodeUser, queryConnections, queryNodeUsers } from "./lockout.ts";
 
 const user = string({
   description: "The name of a user.",
@@ -150,3 +153,45 @@ export const deleteUser = changeOperation({
     );
   },
 });
+
+/** The ids of the tokens that a user owns or has created, as far as the client may see them. */
+async function tokenIds(cluster: Cluster, user: string): Promise<string[]> {
+  const { tokens } = await cluster.sendToAny(describeDelegationToken, { owners: null });
+  return tokens.filter((token) => token.principalName === user || token.tokenRequesterPrincipalName === user)
+    .map(({ tokenId }) => tokenId);
+}
+
+/** Lists what the brokers revoke with a user. Apache Kafka revokes nothing. Throws for the user of the nodes. */
+async function revocations(cluster: Cluster, user: string): Promise<string[]> {
+  const responses = await queryConnections(cluster, {});
+  mustNotBeNodeUser(user, "delete", responses);
+  if (responses.length === 0) return [];
+  const connections = responses.flatMap((response) => response.connections)
+    .filter((one) => one.user === user || one.via?.user === user).length;
+  return [
+    ...connections > 0 ? [`closes ${counted(connections, "connection")}`] : [],
+    ...(await tokenIds(cluster, user)).map((id) => `expires token ${id}`),
+  ];
+}
+
+/** The steps that delete a user's password for every mechanism, and pause its deployed applications. */
+export async function userDeletionSteps(
+  cluster: Cluster,
+  { name, mechanisms }: UserSummary,
+  more: Partial<Pick<Change, "details" | "warning">>,
+): Promise<Step[]> {
+  const change: Change = { action: "delete", kind: "user", name, details: [], risk: "access", ...more };
+  const shown = { ...change, details: [...change.details, ...await revocations(cluster, name)] };
+  // An offline partition must not prevent the deletion.
+  const pauses = await pauseStepsOf(cluster, name).catch((error) =>
+    isRetriable(error) ? null : Promise.reject(error)
+  );
+  const deletion = needing([ClusterPermission.ALTER], {
+    ...step(shown, mechanisms.map((one) => () => deleteCredential(cluster, name, one.name))),
+    // Connections come and go, which must not make the plan stale.
+    pinnedChanges: [change],
+    ...pauses === null && { caveat: "not checked: whether this user has deployed applications" },
+  });
+  // Users who delete themselves lose access at once, so their applications are paused first.
+  return name === userOf(cluster) ? [...pauses ?? [], deletion] : [deletion, ...pauses ?? []];
+}

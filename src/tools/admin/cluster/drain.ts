@@ -7,7 +7,11 @@
 import { balanceFacts } from "../../../client/admin/moves/balance_input.ts";
 import { cordonBroker } from "../../../client/admin/brokers.ts";
 import { mustSucceed } from "../../../client/errors.ts";
-import { type BalanceInput, type BalancePartition, planDrain } from "../../../common/placement/balance_plan.ts";
+import {
+  type BalanceInput,
+  type BalancePartition,
+  planDrain,
+} from "../../../common/placement/balance_plan.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { brokerId } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
@@ -92,7 +96,7 @@ export const drainBroker = changeOperation({
   tag: "Cluster",
   summary: "Begins to move all replicas away from a broker",
   description:
-    "A running broker gets no new replicas until its config `cordoned.log.dirs` is reset. `/cluster/status` shows " +
+    "A running broker gets no new replicas until its config `cordoned.log.dirs` is reset. The cluster status shows " +
     "the progress.",
   needs: [ClusterPermission.ALTER, ClusterPermission.ALTER_CONFIGS, TopicPermission.DESCRIBE],
   input: {

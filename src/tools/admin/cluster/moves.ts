@@ -44,8 +44,10 @@ export type PlannedMove = Infer<typeof plannedMove>;
 export type WantedMove = Omit<PlannedMove, "to"> & { readonly to: PlannedMove["to"] | null };
 
 export const throttle = optional(integer({
-  description: "Bytes per second that each broker may copy. The limit stays until `removeThrottles` is run.",
+  description:
+    "Bytes per second that each broker may copy. The throttle stays after the reassignments, until it is removed.",
   minimum: 1,
+  format: "byte-rate",
 }));
 
 export const warnings = optional(
@@ -136,6 +138,12 @@ interface MoveOptions {
   readonly lacksBrokers?: boolean;
 }
 
+/** The bytes that a move copies; null when the size of the partition is unknown. */
+export function bytesToCopy({ from, to, sizeBytes }: WantedMove): number | null {
+  const added = to?.filter((id) => !from.includes(id)).length ?? 0;
+  return sizeBytes === null ? null : sizeBytes * added;
+}
+
 /** The steps that set the throttle, if there is one, and then start or cancel the moves. */
 export async function moveSteps(
   cluster: Cluster,
@@ -153,7 +161,7 @@ export async function moveSteps(
       details: [
         to === null ? "cancel its reassignment" : `replicas: ${from.join() || "unknown"} -> ${to.join()}`,
       ],
-      ...sizeBytes !== null && { sizeBytes },
+      ...sizeBytes !== null && to !== null && { sizeBytes, copyBytes: bytesToCopy(move)! },
       ...to !== null && to.length < from.length && { risk: "data" },
       ...warning !== undefined && { risk: "data", warning },
     };

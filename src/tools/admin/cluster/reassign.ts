@@ -54,12 +54,15 @@ export const reassignPartitions = changeOperation({
 
 export const cancelReassignments = changeOperation({
   name: "cancelReassignments",
+  route: "POST /admin/reassignments/cancel",
   tag: "Cluster",
   summary: "Cancels running reassignments",
+  description: "The partitions keep their former replicas, and the copied data is deleted. A throttle stays.",
   needs: [ClusterPermission.ALTER],
   input: {
     partitions: optional(list(struct(place), { description: "By default all.", maxItems: MAX_PARTITIONS })),
   },
+  isBodyOptional: true,
   async plan(cluster, { partitions }) {
     const places = partitions ?? await client.listReassignments(cluster);
     const moves = places.map(({ topic, partition }) => ({

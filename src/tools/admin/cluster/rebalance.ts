@@ -87,9 +87,9 @@ export const rebalance = changeOperation({
   name: "rebalance",
   route: "POST /admin/rebalance",
   tag: "Cluster",
-  summary: "Starts reassigning partitions",
-  description: "Without `moves`, runs the current plan. A reassignment that was rejected has a `problem`. " +
-    "`/cluster/status` shows the progress.",
+  summary: "Starts or cancels reassignments of partitions",
+  description:
+    "Without `moves`, spreads the partitions evenly over the brokers. The cluster status shows the progress.",
   needs: [ClusterPermission.ALTER],
   input: {
     maxMoves,
@@ -107,12 +107,15 @@ export const rebalance = changeOperation({
   isBodyOptional: true,
   output: struct({
     dryRun: boolean(),
-    moves: list(struct({
-      topic: string(),
-      partition: partitionIndex,
-      to: nullable(list(integer())),
-      problem: optional(problemSchema),
-    })),
+    moves: list(
+      struct({
+        topic: string(),
+        partition: partitionIndex,
+        to: nullable(list(integer())),
+        problem: optional(problemSchema),
+      }),
+      { description: "A reassignment that was rejected has a `problem`." },
+    ),
     warnings,
   }),
   isDryRun: ({ dryRun }) => dryRun,

@@ -164,6 +164,7 @@ export const describeLayout = operation({
         replicas: list(integer()),
         isr: list(integer()),
         adding: optional(list(integer(), { description: "The replicas that a reassignment is adding." })),
+        removing: optional(list(integer(), { description: "The replicas that a reassignment will remove." })),
       })),
     })),
   }),
@@ -185,15 +186,15 @@ export const describeLayout = operation({
     const moves = incomplete.length === 0
       ? null
       : await unlessRefused(cluster, listReassignments(cluster.forSlowRequests));
-    const adding = new Map(moves?.map((one) => [keyOf(one), one.adding]));
+    const moving = new Map(moves?.map((one) => [keyOf(one), one]));
     return {
       brokers,
       topics: topics.map(({ name, partitions }) => ({
         name,
         minInsyncReplicas: Number(minIsr.get(name) ?? 1),
         partitions: partitions.map((one) => {
-          const added = adding.get(keyOf({ topic: name, partition: one.index }));
-          return added === undefined ? one : { ...one, adding: added };
+          const move = moving.get(keyOf({ topic: name, partition: one.index }));
+          return move === undefined ? one : { ...one, adding: move.adding, removing: move.removing };
         }),
       })),
     };

@@ -10,6 +10,7 @@ import { listReassignments } from "../../../client/admin/moves/reassignments.ts"
 import {
   DISK_RATE,
   diskThrottleConfigs,
+  FOLLOWER_RATE,
   isMarked,
   operatorSettings,
   resourceOf,
@@ -25,9 +26,9 @@ import { messageOf } from "../../../common/core/errors.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { Change } from "../change.ts";
 import { brokerId, topicName, warnings, warningsOf } from "../fields.ts";
-import { changeOperation, type GivenInput } from "../operation.ts";
+import { changeOperation, type GivenInput, operation } from "../operation.ts";
 import { batch, concurrent, errorOf, type Step } from "../plan.ts";
-import { list, oneOf, optional, string, struct } from "../schema.ts";
+import { integer, list, nullable, oneOf, optional, string, struct } from "../schema.ts";
 import { BrokerError, isConnectionError } from "../../../client/errors.ts";
 import { otherBrokers } from "./brokers.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
@@ -221,12 +222,19 @@ export async function readEarlierThrottles(
   }
 }
 
+/** The brokers or topics on which a reassignment has set a throttle. */
+function markedOwners(settings: readonly ThrottleSetting[], kind: ThrottleConfig["kind"]): string[] {
+  return [...new Set(settings.filter((one) => one.kind === kind && isMarked(one)).map(({ owner }) => owner))];
+}
+
 /**
  * Finds the throttles that earlier commands have left behind, such as interrupted ones. The warnings name the throttles
  * that stay. Nothing ends while a reassignment runs.
  */
-export async function readLeftoverThrottles(cluster: Cluster): Promise<ThrottleEnding> {
-  if ((await listReassignments(cluster)).length > 0) return { input: null, warnings: [] };
+export async function readLeftoverThrottles(
+  cluster: Cluster,
+): Promise<ThrottleEnding & { readonly settings: readonly ThrottleSetting[] }> {
+  if ((await listReassignments(cluster)).length > 0) return { input: null, warnings: [], settings: [] };
   const settings = await throttleSettings(cluster, throttleConfigs([], await throttledTopics(cluster)));
   const running = [...cluster.brokers.keys()];
   const down = new Set(await otherBrokers(cluster, running));
@@ -238,13 +246,12 @@ export async function readLeftoverThrottles(cluster: Cluster): Promise<ThrottleE
       down.add(id);
     }
   }
-  const marked = (kind: ThrottleConfig["kind"]) =>
-    new Set(settings.filter((one) => one.kind === kind && isMarked(one)).map(({ owner }) => owner));
-  const brokers = marked("broker");
+  const brokers = new Set(markedOwners(settings, "broker"));
   const earlier = operatorSettings(settings);
   return {
+    settings,
     input: {
-      topics: [...marked("topic")],
+      topics: markedOwners(settings, "topic"),
       earlier,
       spared: [...running, ...down].filter((id) => !brokers.has(String(id))),
     },
@@ -256,3 +263,55 @@ export async function readLeftoverThrottles(cluster: Cluster): Promise<ThrottleE
     ],
   };
 }
+
+const READS_THROTTLES = [
+  ClusterPermission.DESCRIBE,
+  ClusterPermission.DESCRIBE_CONFIGS,
+  TopicPermission.DESCRIBE,
+  TopicPermission.DESCRIBE_CONFIGS,
+];
+
+export const listLeftoverThrottles = operation({
+  name: "listLeftoverThrottles",
+  route: "GET /admin/leftover-throttles",
+  tag: "Cluster",
+  summary: "Lists the throttles that finished or cancelled reassignments have left",
+  description: "The lists are empty while a reassignment is running.",
+  needs: READS_THROTTLES,
+  input: {},
+  output: struct({
+    brokers: list(struct({ id: integer(), bytesPerSecond: nullable(integer()) })),
+    topics: list(string()),
+    warnings,
+  }),
+  waitsFor: "controller",
+  async run(cluster) {
+    const { settings, warnings } = await readLeftoverThrottles(cluster);
+    const brokers = markedOwners(settings, "broker").map((id) => {
+      const rate = settings.find(({ owner, name }) => owner === id && name === FOLLOWER_RATE);
+      return { id: Number(id), bytesPerSecond: rate === undefined ? null : Number(rate.value) };
+    });
+    return {
+      brokers: brokers.sort((a, b) => a.id - b.id),
+      topics: markedOwners(settings, "topic"),
+      ...warningsOf(warnings),
+    };
+  },
+});
+
+export const removeLeftoverThrottles = changeOperation({
+  name: "removeLeftoverThrottles",
+  route: "DELETE /admin/leftover-throttles",
+  tag: "Cluster",
+  summary: "Removes the throttles that finished or cancelled reassignments have left",
+  description:
+    "Limits that were set before them are restored. Nothing changes while a reassignment is running.",
+  needs: [...READS_THROTTLES, ...removeThrottles.needs],
+  input: {},
+  output: struct({ warnings }),
+  async plan(cluster) {
+    const { input, warnings } = await readLeftoverThrottles(cluster);
+    const removal = input && await removeThrottles.plan(cluster, input);
+    return { steps: removal?.steps ?? [], output: () => warningsOf(warnings) };
+  },
+});

@@ -12,7 +12,7 @@ import { Document, isScalar, visit } from "yaml";
 import { NotServedError } from "../../../client/errors.ts";
 import { savedText } from "../../../common/core/text/text_file.ts";
 import type { Disk } from "../../../common/platform/disk.ts";
-import { mayMissTopics } from "../access/hidden_topics.ts";
+import { mayMissTopics } from "../access/hidden.ts";
 import { aclsSection } from "./acls.ts";
 import { configsSection } from "./configs.ts";
 import { Field } from "./field.ts";

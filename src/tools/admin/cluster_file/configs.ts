@@ -10,25 +10,28 @@ import {
   ResourceType,
 } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { isConnectionError } from "../../../client/errors.ts";
-import { messageOf } from "../../../common/core/errors.ts";
+import { BrokerError, isConnectionError } from "../../../client/errors.ts";
+import { baseName, policyPrefixOf } from "../../../common/config/listeners/listener_prefix.ts";
 import { misspelling, plainValue } from "../../../common/config/sources/human_values.ts";
-import { baseName } from "../../../common/config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table } from "../../../common/config/table.ts";
-import type { Field } from "./field.ts";
-import { readSecret, type Sources, type Variables } from "./secrets.ts";
-import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
-import { accepted } from "./policies.ts";
-import type { Step } from "../plan.ts";
+import { isBackupState } from "../../../common/core/backups.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import type { Change } from "../change.ts";
 import { otherBrokers } from "../cluster/brokers.ts";
 import { knownConfigs } from "../configs/known_configs.ts";
 import { configStep, ownSource, type WantedConfig } from "../configs/step.ts";
 import { isSameValue } from "../configs/values.ts";
+import { type Attempt, mustBeAccepted, type Step } from "../plan.ts";
 import { PARTITIONER_CONFIG } from "../topics/kept_partitioner.ts";
-import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
+import type { Field } from "./field.ts";
+import { readSecret, type Sources, type Variables } from "./secrets.ts";
+import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 
 /** Matches the replication throttle configs, which the tools set and remove during a partition reassignment. */
 const THROTTLE = /^(leader|follower)\.replication\.throttled\./;
+const isSetByTools = (name: string) => THROTTLE.test(name) || isBackupState(name);
 const ALL_BROKERS: ConfigResource = { type: ResourceType.BROKER, name: "" };
 /** The controller sets this config as the default for all brokers, and does not allow its removal (KIP-966). */
 const ALWAYS_SET = "min.insync.replicas";
@@ -44,7 +47,7 @@ export async function ownConfigs(cluster: Cluster, resource: ConfigResource): Pr
 
 /**
  * Formats configs for an export: integers and booleans have no quotes, and a variable replaces each secret. Replication
- * throttles are left out.
+ * throttles and the state of backups are left out.
  */
 export function exportedConfigs(entries: readonly ConfigEntry[], variables: Variables): Map<string, unknown> {
   const valueOf = ({ name, value, isSensitive }: ConfigEntry) => {
@@ -52,7 +55,7 @@ export function exportedConfigs(entries: readonly ConfigEntry[], variables: Vari
     if (/^(0|-?[1-9]\d*)$/.test(value)) return BigInt(value);
     return value === "true" || (value !== "false" && value);
   };
-  return new Map(entries.filter(({ name }) => !THROTTLE.test(name)).map((one) => [one.name, valueOf(one)]));
+  return new Map(entries.filter(({ name }) => !isSetByTools(name)).map((one) => [one.name, valueOf(one)]));
 }
 
 /** The config values that a cluster file specifies for one resource. */
@@ -92,7 +95,7 @@ export class WantedConfigs {
    */
   unnamed(own: readonly ConfigEntry[]): string[] {
     return own.filter(({ name, source }) =>
-      !this.#values.has(name) && !THROTTLE.test(name) && name !== PARTITIONER_CONFIG &&
+      !this.#values.has(name) && !isSetByTools(name) && name !== PARTITIONER_CONFIG &&
       !(source === "cluster" && name === ALWAYS_SET)
     ).map(({ name }) => name);
   }
@@ -207,3 +210,31 @@ export const configsSection: Section = {
   export: async ({ cluster }, variables) =>
     exportedConfigs(await ownConfigs(cluster, ALL_BROKERS), variables),
 };
+
+// Validates the steps of a cluster file that also changes topic policies, which the controller does not know yet.
+
+const CAVEAT = "not checked: the topic policies that this file changes";
+
+/**
+ * Throws if the brokers would refuse a step, and returns the steps. A violation of a topic's present policy does not
+ * count if the file changes that policy, so that one file can raise a limit and use it.
+ */
+export async function accepted<S extends Step>(steps: readonly S[], options: PlanOptions): Promise<S[]> {
+  const prefixes = (options.defaults ?? []).flatMap(({ name }) => policyPrefixOf(name) ?? []);
+  const hasNewPolicy = ({ kind, name }: Change) =>
+    kind === "topic" && prefixes.some((prefix) => name.startsWith(prefix));
+  const excused = (attempt: Attempt): Attempt =>
+    hasNewPolicy(attempt.change) && attempt.error instanceof BrokerError &&
+      attempt.error.code === ErrorCode.POLICY_VIOLATION
+      ? { ...attempt, error: null }
+      : attempt;
+  const checked = steps.map((step) => {
+    const { changes, check, caveat = CAVEAT } = step;
+    if (check === undefined || !changes.some(hasNewPolicy)) return step;
+    const refuseAll = (error: unknown) =>
+      error instanceof BrokerError ? changes.map((change) => ({ change, error })) : Promise.reject(error);
+    return { ...step, caveat, check: async () => (await check().catch(refuseAll)).map(excused) };
+  });
+  await mustBeAccepted(options.cluster, checked);
+  return checked;
+}

@@ -4,12 +4,12 @@
  * quotas are outside every scope.
  */
 
+import { parseLimit } from "../access/quota_rows.ts";
 import { compareTexts } from "../../../common/core/collections/lists.ts";
 import { limitProblem } from "../../../common/security/quota/entities.ts";
 import {
   listQuotas,
   misspellingOf,
-  parseLimit,
   quotaStep,
   requiredParts,
   resolvedEntity,

@@ -5,6 +5,7 @@
 
 import { COMPATIBILITY_LEVELS } from "../../../common/config/table/schema_registry.ts";
 import { addTo, compareTexts } from "../../../common/core/collections/lists.ts";
+import { mapConcurrently, OWN_CONNECTIONS } from "../../../common/core/work/concurrently.ts";
 import type { Registration } from "../../registry/changes/register.ts";
 import type { RegistryConfig, SchemaReference, StoredSchema } from "../../registry/records.ts";
 import {
@@ -18,19 +19,17 @@ import {
   subjectText,
 } from "../../registry/subjects.ts";
 import { SCHEMA_TYPES, schemaTypeOfFile } from "../../../common/schemas/schema.ts";
-import { oneOf } from "../schema.ts";
+import type { Change } from "../change.ts";
+import { OperationError } from "../errors.ts";
+import { type Step, step } from "../plan.ts";
+import { integer, oneOf } from "../schema.ts";
+import { mustBeWritable, settingsWarning, shownSubject, WHOLE_REGISTRY } from "../schemas/change.ts";
+import { omittedOwners, omittedSettings } from "../schemas/export.ts";
+import { codeOf } from "../schemas/registry_api.ts";
 import type { Field } from "./field.ts";
-import { exportedReferences, hasRules, LATEST, readReference, type WantedReference } from "./references.ts";
 import { type NewVersion, type SchemaStore, trialRegistry } from "./schema_store.ts";
 import { fileText, type Sources } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, type Target, tellBeyond } from "./section.ts";
-import { type Change } from "../change.ts";
-import { type Step, step } from "../plan.ts";
-import { OperationError } from "../errors.ts";
-import { codeOf } from "../schemas/registry_api.ts";
-import { mustBeWritable, settingsWarning, shownSubject, WHOLE_REGISTRY } from "../schemas/change.ts";
-import { omittedOwners, omittedSettings } from "../schemas/omissions.ts";
-import { mapConcurrently, OWN_CONNECTIONS } from "../../../common/core/work/concurrently.ts";
 
 const VERSION_KEYS = ["file", "schema", "type", "references"] as const;
 
@@ -509,3 +508,47 @@ export const schemasSection: Section = {
     return exported;
   },
 };
+
+// The references between the schemas of a cluster file. Version numbers differ between registries once versions were
+// deleted, so a reference may instead name an `entry`: a position in its subject's list of versions in the file.
+
+/** The version number with which a schema reference selects the latest version. */
+const LATEST = -1;
+
+export interface WantedReference extends SchemaReference {
+  /** The position in the subject's list in the file, from 1. If set, `version` is ignored. */
+  readonly entry: number | undefined;
+}
+
+function readReference(field: Field): WantedReference {
+  const { name, subject, version, entry } = field.fields(["name", "subject", "version", "entry"]);
+  if (version && entry) throw field.invalid('"version" cannot be used together with "entry"');
+  return {
+    name: (name ?? field.missing("name")).text(),
+    subject: (subject ?? field.missing("subject")).text(),
+    version: version?.read(integer({ minimum: 1 })) ?? LATEST,
+    entry: entry?.read(integer({ minimum: 1 })),
+  };
+}
+
+/**
+ * Formats the references of a version for an export. A reference uses `entry` if its target may get another version
+ * number in a new registry. `subjects` has all exported versions, in order.
+ */
+function exportedReferences(
+  { subject: own, references }: StoredSchema,
+  subjects: ReadonlyMap<string, readonly StoredSchema[]>,
+): unknown[] {
+  return references.map(({ name, subject, version }) => {
+    const listed = subjects.get(subjectSeenFrom(contextOf(own), subject)) ?? [];
+    const entry = listed.findIndex((one) => one.version === version) + 1;
+    // Versions that differ only in their metadata or rules become one version.
+    const keepsNumber = entry === version && !listed.slice(0, entry).some(hasRules);
+    return entry === 0 || keepsNumber ? { name, subject, version } : { name, subject, entry };
+  });
+}
+
+/** Whether a version has metadata or rules, which a cluster file cannot hold. */
+function hasRules({ metadata, ruleSet }: StoredSchema): boolean {
+  return metadata !== null || ruleSet !== null;
+}

@@ -13,19 +13,17 @@ import { applicationOf, applicationsAmong } from "../../../common/core/topic_nam
 import { APPLICATION_LOGS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
 import { topicName } from "../fields.ts";
 import { mirroredTopics } from "../mirrors/topics.ts";
-import { createTopic, growStep, planCreation } from "../topics/change.ts";
-import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
+import { createTopic, growStep, planCreation, planReplicationFactors } from "../topics/change.ts";
+import { accepted, exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
 import type { Field } from "./field.ts";
 import type { Sources } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, type Target, tellBeyond } from "./section.ts";
 import { concurrent, mustBeAccepted, type Step } from "../plan.ts";
-import { accepted } from "./policies.ts";
 import { planDeletion } from "../topics/delete.ts";
 import { keptPartitioner } from "../topics/kept_partitioner.ts";
 import { holdsOwnState } from "../topics/own_state.ts";
 import { usesOf } from "../topics/readers.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
-import { planReplicationFactors } from "../topics/replication_factor.ts";
 
 type WantedTopic = ReturnType<typeof readTopic>;
 

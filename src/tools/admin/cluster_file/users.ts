@@ -10,13 +10,12 @@ import { BrokerError } from "../../../client/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { passwordLogin } from "../../../common/security/sasl/login_choice.ts";
 import { DEFAULT_ITERATIONS, SCRAM_MECHANISMS } from "../../../common/security/sasl/scram/scram_keys.ts";
-import { createUser, passwordStep } from "../access/users.ts";
+import { createUser, passwordStep, userDeletionSteps } from "../access/users.ts";
 import type { Field } from "./field.ts";
 import { readSecret, type Sources } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 import { concurrent, concurrentIfSingle, type Step } from "../plan.ts";
 import { mustNotBeNodeUser, queryNodeUsers } from "../access/lockout.ts";
-import { userDeletionSteps } from "../access/user_deletion.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../../common/core/work/concurrently.ts";
 
 /**

@@ -11,22 +11,33 @@ import {
   resourceText,
   ResourceType,
 } from "../../../client/admin/configs.ts";
+import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../../client/errors.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import {
+  type ConfigEdit,
+  decidesLoss,
+  delaysCompaction,
+  inheritedEdit,
+  lossesOf,
+  loweredLimits,
+} from "../../../common/config/changes/losses.ts";
 import { baseName, POLICY_CONFIG, policyPrefixOf } from "../../../common/config/listeners/listener_prefix.ts";
 import { brokerTable, definitionIn, type Table, topicTable } from "../../../common/config/table.ts";
 import { DeadLetterConfig } from "../../../common/core/dead_letters.ts";
-import type { Change } from "../change.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { type Change, DETAIL_WORDS } from "../change.ts";
+import { OperationError } from "../errors.ts";
 import { letterRanges } from "../groups/letters.ts";
 import { type Step, step } from "../plan.ts";
-import { guardOwnState, inheritanceWarning } from "../topics/own_state.ts";
-import { type KnownConfigs, knownConfigs } from "./known_configs.ts";
-import { decidesLoss, delaysCompaction, lossesOf } from "../../../common/config/changes/losses.ts";
-import { guardInheritors } from "./own_state.ts";
-import { retentionEffects } from "./retention.ts";
+import { type Cut, deletionExtents, extentDetails } from "../topics/deletion_preview.ts";
+import { guardOwnState, inheritanceWarning, OWN_STATE_TOPICS } from "../topics/own_state.ts";
+import { type KeptOffsets, keptOffsets, overtakenGroups } from "../topics/readers.ts";
+import { configsOn, type KnownConfigs, knownConfigs } from "./known_configs.ts";
 import { sentValue, tableOf } from "./values.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { OperationError } from "../errors.ts";
 
 /** The configs of brokers that decide who can connect. */
 const ACCESS_CONFIGS = /^((advertised\.)?listeners$|(listener|ssl|sasl|principal)\.|max\.connections)/;
@@ -130,10 +141,17 @@ export async function configStep(
     unenforcedPolicy(sent, known),
   ]
     .filter((text) => text !== null);
+  // A preview must not confirm a guess of a secret.
+  const isSetAlready = ({ name, value, isSecret }: WantedConfig) =>
+    !isSecret && value !== null &&
+    known.now?.some((one) => one.name === name && one.source === source && one.value === value);
   const change: Change = {
     action: "change",
     ...source === "cluster" ? { kind: "config", name: "all brokers" } : { kind: source, name: resource.name },
-    details: sent.map((config) => detailOf(config, { ...known, ...options, resource })),
+    details: [
+      ...sent.map((config) => detailOf(config, { ...known, ...options, resource })),
+      ...sent.length > 0 && sent.every(isSetAlready) ? [DETAIL_WORDS.unchanged] : [],
+    ],
     ...resource.type === ResourceType.BROKER && sent.some(({ name }) => ACCESS_CONFIGS.test(name)) &&
       { risk: "access" },
     ...losses.length > 0 && { risk: "data" },
@@ -282,6 +300,9 @@ function detailOf(
   if (isSecret || inherited?.isSensitive || type === "password") return `${name}: new secret`;
   const shown = before ??
     (hidesInherited ? "" : now === null ? "unknown" : inheritedText(name, effective, resource));
+  if (before === undefined && !hidesInherited && shown === value) {
+    return `${name}: ${value}, no longer inherited`;
+  }
   return `${name}: ${shown === "" && before === undefined ? "" : `${shown} -> `}${value}`;
 }
 
@@ -290,4 +311,115 @@ function inheritedText(name: string, effective: KnownConfigs["effective"], resou
   const entries = effective.flatMap((all) => all.find((one) => one.name === name) ?? []);
   const replaced = entries.filter(({ source }) => source !== "broker" || ownSource(resource) !== "cluster");
   return [...new Set(replaced.flatMap(({ value }) => value ?? []))].join(" or ");
+}
+
+// Prevents a change of broker defaults, such as a short retention, from deleting records of internal topics.
+
+/** Size limits cause only a warning: clusters often set them for all topics, and internal topics rarely reach them. */
+const SIZE_LIMIT = /\.(bytes|percent)$/;
+
+/**
+ * Checks a config change for one broker or for all brokers. Throws if an internal topic inherits the change and would
+ * lose records, unless `force` is set or only a size limit causes the loss. Otherwise returns a warning for each
+ * affected topic. Replicas on stopped brokers are not checked.
+ */
+async function guardInheritors(
+  cluster: Cluster,
+  { resource, edit }: { readonly resource: ConfigResource; readonly edit: ConfigEdit },
+  options: { readonly force?: boolean },
+): Promise<string[]> {
+  const changes = inheritedEdit(edit).changes.filter(({ name }) => !delaysCompaction(name));
+  const withoutSizeLimits = changes.filter(({ name }) => !SIZE_LIMIT.test(name));
+  const warnings = new Set<string>();
+  await cluster.refresh(OWN_STATE_TOPICS);
+  for (const name of OWN_STATE_TOPICS) {
+    for (const id of new Set(cluster.known(name)?.partitions.flatMap(({ replicas }) => replicas))) {
+      if (!cluster.brokers.has(id) || (resource.name !== "" && resource.name !== String(id))) continue;
+      const now = await configsOn(cluster, { type: ResourceType.TOPIC, name }, id);
+      if (now.length === 0 || lossesOf({ ...edit, changes }, now).length === 0) continue;
+      if (lossesOf({ ...edit, changes: withoutSizeLimits }, now).length > 0) {
+        guardOwnState("change a default that deletes records of", name, options);
+      }
+      warnings.add(`this also applies to the internal topic "${name}", which inherits it`);
+    }
+  }
+  return [...warnings];
+}
+
+// Finds out what a lower retention does to the records that exist, and to the groups that read them.
+
+/** A shorter time may have been meant as seconds, so it is always worth a warning. */
+const PLAUSIBLE_MS = 86_400_000;
+
+interface RetentionEffects {
+  /**
+   * Whether the plan may omit its warning: the new retention time is at least a day, and the new limits delete no
+   * existing record. Always false for broker defaults.
+   */
+  readonly isHarmless: boolean;
+  /** The warning about groups that lose unread records; null if none is known. */
+  readonly overtaken: string | null;
+  /** How many bytes and which time range are deleted, if that is known. */
+  readonly details: readonly string[];
+}
+
+/** Called while a config change of a topic, a broker or all brokers is planned, if `edit` can delete records. */
+async function retentionEffects(
+  cluster: Cluster,
+  { resource, edit, known }: {
+    readonly resource: ConfigResource;
+    readonly edit: ConfigEdit;
+    readonly known: KnownConfigs;
+  },
+): Promise<RetentionEffects> {
+  const isTopic = resource.type === ResourceType.TOPIC;
+  const limitsOf = async (name: string) => {
+    if (isTopic) return loweredLimits(edit, known.effective[0] ?? []);
+    const replicas = cluster.known(name)?.partitions.flatMap((one) => one.replicas) ?? [];
+    const id = replicas.find((one) => cluster.brokers.has(one) && ["", String(one)].includes(resource.name));
+    const now = id === undefined ? [] : await configsOn(cluster, { type: ResourceType.TOPIC, name }, id);
+    return now.length === 0 ? null : loweredLimits(inheritedEdit(edit), now);
+  };
+  const names = isTopic ? [resource.name] : (await listTopics(cluster)).map(({ name }) => name);
+  const limits = await mapConcurrently(names, limitsOf);
+  const kept = new Map<string, KeptOffsets>();
+  const cuts = await mapConcurrently([...names.entries()], async ([at, topic]): Promise<Cut[]> => {
+    const lowered = limits[at];
+    if (!lowered) return [];
+    const offsets = await keptOffsets(cluster, topic, lowered);
+    kept.set(topic, offsets);
+    // The offsets for a size limit are estimates, so the brokers get the limit itself.
+    const byTime = lowered.bytes === Infinity
+      ? offsets
+      : await keptOffsets(cluster, topic, { ...lowered, bytes: Infinity });
+    const keptBytes = lowered.bytes === Infinity ? -1 : lowered.bytes;
+    return (cluster.known(topic)?.partitions ?? []).map(({ index: partition }) => (
+      { topic, partition, offset: byTime.get(keyOf({ topic, partition })) ?? 0, keptBytes }
+    ));
+  });
+  const percent = Number(
+    edit.changes.find(({ name }) => name.endsWith("retention.disk.percent"))?.value ?? -1,
+  );
+  const extents = await deletionExtents(cluster, {
+    cuts: cuts.flat(),
+    diskLimit: percent >= 0 ? { topic: isTopic ? resource.name : "", percent } : null,
+    brokerId: isTopic || resource.name === "" ? undefined : Number(resource.name),
+  });
+  const deletesRecords = [...kept.values()].some(({ size }) => size > 0);
+  const unknown = [...kept.values()].flatMap((offsets) => [...offsets.values()]).filter((one) =>
+    one === null
+  );
+  const retentionMs = isTopic ? limits[0]?.ms ?? Infinity : Infinity;
+  return {
+    isHarmless: !deletesRecords && retentionMs >= PLAUSIBLE_MS && retentionMs < Infinity,
+    overtaken: deletesRecords
+      ? await overtakenGroups(cluster, (name) => Promise.resolve(kept.get(name) ?? null))
+      : null,
+    details: [
+      ...extentDetails([...extents.values()].flat()),
+      ...unknown.length === 0
+        ? []
+        : [`an unknown amount goes from ${counted(unknown.length, "unavailable partition")}`],
+    ],
+  };
 }

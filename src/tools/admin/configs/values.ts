@@ -4,10 +4,15 @@ import { type ConfigResource, ResourceType } from "../../../client/admin/configs
 import { unitOf } from "../../../common/config/definition.ts";
 import { baseName } from "../../../common/config/listeners/listener_prefix.ts";
 import { parseHumanValue, plainValue } from "../../../common/config/sources/human_values.ts";
-import { brokerTable, definitionIn, groupTable, type Table, topicTable } from "../../../common/config/table.ts";
+import {
+  brokerTable,
+  definitionIn,
+  groupTable,
+  type Table,
+  topicTable,
+} from "../../../common/config/table.ts";
 import { parseWithUnit } from "../../../common/config/units.ts";
 
-/** Returns the table of known configs for the type of a resource. */
 export function tableOf({ type }: Pick<ConfigResource, "type">): Table {
   if (type === ResourceType.TOPIC) return topicTable;
   return type === ResourceType.GROUP ? groupTable : brokerTable;

@@ -5,7 +5,12 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../../client/errors.ts";
-import { DEAD, GroupAdmin, type GroupDescription, type GroupMember } from "../../../client/group/group_admin.ts";
+import {
+  DEAD,
+  GroupAdmin,
+  type GroupDescription,
+  type GroupMember,
+} from "../../../client/group/group_admin.ts";
 import type { CommittedOffset, OffsetToCommit } from "../../../client/group/group_offsets.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
@@ -23,7 +28,7 @@ import {
   warnings,
   warningsOf,
 } from "../fields.ts";
-import { mayMissTopics } from "../access/hidden_topics.ts";
+import { mayMissTopics } from "../access/hidden.ts";
 import { checkedPoints } from "../checked_points.ts";
 import { changeOperation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
@@ -42,7 +47,7 @@ import {
   withDefault,
 } from "../schema.ts";
 import { partitionsOf } from "../topics/partitions.ts";
-import { type Change } from "../change.ts";
+import { type Change, DETAIL_WORDS } from "../change.ts";
 import { batch, changesIn, errorOf, needing, planOf, type Step, step } from "../plan.ts";
 import { nextTimestamp } from "./next_timestamp.ts";
 import { subtractLongs } from "../../../common/core/bytes/long.ts";
@@ -229,11 +234,11 @@ export function commitSteps(
   const byPartition = Map.groupBy(given, keyOf);
   const offsets = [...byPartition.values()].map((same) => same.at(-1)!);
   const changes = offsets.map((one): Change => {
-    const { offset: before, lag = 0 } = now.get(keyOf(one)) ?? {};
+    const { offset: before, lag } = now.get(keyOf(one)) ?? {};
     const { startOffset = 0, endOffset = Infinity } = ranges?.get(keyOf(one)) ?? {};
     // In a share group, a lag below the rest of the log means that some later records are already acknowledged.
     const forgets = type === SHARE_PROTOCOL && before !== undefined && one.offset < endOffset &&
-      Number(before) + lag < endOffset;
+      Number(before) + (lag ?? 0) < endOffset;
     const { size } = new Set(byPartition.get(keyOf(one))!.map(({ offset }) => offset));
     const warning = [
       size > 1 && `the input has ${size} different offsets, and the last one counts`,
@@ -251,12 +256,14 @@ export function commitSteps(
       before < startOffset ? startOffset : before > endOffset ? endOffset : before,
     );
     const isSame = subtractLongs(one.offset, before) === 0;
+    // A share group skips at most its lag, because its other records are finished.
+    const unfinished = type === SHARE_PROTOCOL ? lag ?? Infinity : Infinity;
     const meaning = by > 0
-      ? `${by} skipped`
+      ? `${by > unfinished ? unfinished : by} ${DETAIL_WORDS.skipped}`
       : by < 0
-      ? `${-by} read again`
+      ? `${-by} ${DETAIL_WORDS.readAgain}`
       : isSame
-      ? "no change"
+      ? DETAIL_WORDS.unchanged
       : "no records between them";
     return {
       action: "change",

@@ -1,6 +1,10 @@
 /** The operations that describe consumer groups. */
 
-import { BrokerError } from "../../../client/errors.ts";
+import { clusterPermissions, topicsAllowing } from "../../../client/admin/access/permissions.ts";
+import { missingJobSupport } from "../../../client/admin/jobs.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { BrokerError, UnreachableError } from "../../../client/errors.ts";
+import { activitiesOf } from "../../../client/group/activity.ts";
 import {
   DEAD,
   describeGroups,
@@ -10,11 +14,19 @@ import {
   type GroupMember,
   listGroups as groupsOf,
 } from "../../../client/group/group_admin.ts";
-import { lagOf, lagsOf } from "../../../client/group/lag.ts";
-import { lacksOffsets, totalLag } from "../../../common/core/lag.ts";
+import { boundsOf, lagOf, lagsOf, type PartitionLag } from "../../../client/group/lag.ts";
+import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { lacksOffsets, timeLagMs, totalLag } from "../../../common/core/lag.ts";
 import { OFFSETS_TOPIC } from "../../../common/core/topic_names.ts";
+import { LimitedRuns } from "../../../common/core/work/limited_runs.ts";
+import { NetworkError } from "../../../common/platform/network/network.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { listConnections } from "../../../common/protocol/own/list_connections.ts";
+import { AclOperation } from "../../../common/security/acl/names.ts";
 import { ClusterPermission, GroupPermission } from "../../../common/security/acl/permissions.ts";
+import { mayMissTopics } from "../access/hidden.ts";
+import { offlineCoordinators } from "../cluster/brokers.ts";
 import { groupId, partitionIndex, place } from "../fields.ts";
 import { operation } from "../operation.ts";
 import {
@@ -30,20 +42,13 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
-import { messageOf } from "../../../common/core/errors.ts";
-import { type Cluster } from "../../../client/cluster.ts";
-import { lagTimes } from "./lag_times.ts";
-import { throttledMembers } from "./throttled.ts";
-import { offlineCoordinators } from "../cluster/brokers.ts";
-import { topicsAllowing } from "../../../client/admin/access/permissions.ts";
-import { AclOperation } from "../../../common/security/acl/names.ts";
-import { mayMissTopics } from "../access/hidden_topics.ts";
-import { activitiesOf } from "../../../client/group/activity.ts";
+import { isSampled, recordFindings } from "../topics/record_findings.ts";
 import { diagnose } from "./diagnosis/diagnose.ts";
 import { groupFinding } from "./diagnosis/facts.ts";
-import { uncommittedPartitions } from "./diagnosis/offsets.ts";
 import { refusalText } from "./diagnosis/members.ts";
-import { isSampled, recordFindings } from "../topics/record_findings.ts";
+import { uncommittedPartitions } from "./diagnosis/offsets.ts";
+import { firstDueJob } from "./jobs.ts";
+import { nextTimestamp } from "./next_timestamp.ts";
 
 const MAX_SAMPLED_TOPICS = 10;
 
@@ -282,7 +287,9 @@ export const describeGroup = operation({
     protocolType: string(),
     protocol: string({ description: "The assignor in use." }),
     coordinator: integer({ description: "The broker that coordinates it." }),
-    lag: integer({ description: "The sum over all partitions." }),
+    lag: integer({
+      description: "The sum over all partitions. In a share group, an upper bound of its unfinished jobs.",
+    }),
     isLagComplete: boolean({
       description:
         "False if `lag` leaves out unavailable partitions, if committed offsets are missing, or if ACLs may hide topics from the user.",
@@ -333,7 +340,7 @@ export const describeGroup = operation({
     const partitions = (await lagOf(cluster, description, committed)).filter(isVisible);
     const lags = partitions.map(({ lag }) => lag);
     const throttled = lags.some(Boolean) ? await throttledMembers(cluster, description.members) : [];
-    const lagsMs = times ? await lagTimes(cluster, partitions) : null;
+    const lagsMs = times ? await lagTimes(cluster, description, partitions) : null;
     // The reason that a client gives for a rebalance may name its topics.
     const activity = reported && hidden.size > 0
       ? { ...reported, events: reported.events.filter(({ error }) => error !== null) }
@@ -378,3 +385,72 @@ export const describeGroup = operation({
     };
   },
 });
+
+// Measures a group's lag as a time: the age of the oldest record that it has not read.
+
+/** Each partition with a lag costs a fetch. */
+const FETCHES_AT_ONCE = 100;
+
+function unlessUnavailable(error: unknown): undefined {
+  if (!(error instanceof BrokerError || error instanceof UnreachableError)) throw error;
+}
+
+/** Returns the lag of each partition in milliseconds; null where it is unknown or the user may not read the topic. */
+async function lagTimes(
+  cluster: Cluster,
+  { groupId, protocolType, coordinator }: GroupDescription,
+  partitions: readonly PartitionLag[],
+): Promise<(number | null)[]> {
+  const hasJobs = protocolType === SHARE_PROTOCOL && await missingJobSupport(cluster, coordinator) === null;
+  // Asks for the permission first, because a broker logs each denial.
+  const readable = await topicsAllowing(cluster, partitions.map(({ topic }) => topic), AclOperation.READ);
+  const measured = partitions.filter((one) => one.lag && readable.has(one.topic));
+  const boundsAt = await boundsOf(cluster, measured);
+  const times = new Map<PartitionLag, number>();
+  const measure = async (one: PartitionLag) => {
+    const bounds = boundsAt(one);
+    if (bounds === undefined) return;
+    let offset = Math.max(bounds.start, Number(one.committedOffset ?? 0));
+    if (hasJobs) {
+      // A delayed job holds the start offset back, although the workers are not behind.
+      const job = await firstDueJob(cluster, groupId, one).catch(unlessUnavailable);
+      if (job === null) times.set(one, 0);
+      if (!job) return;
+      offset = job.offset;
+    }
+    const { timestamp } = await nextTimestamp(cluster, one, { offset, endOffset: bounds.end });
+    const lagMs = timeLagMs(timestamp, cluster.options.clock.wallMs());
+    if (lagMs !== null) times.set(one, Math.round(lagMs));
+  };
+  const runs = new LimitedRuns(FETCHES_AT_ONCE);
+  await Promise.all(measured.map((one) => runs.run(() => measure(one))));
+  return partitions.map((one) => one.lag === 0 ? 0 : times.get(one) ?? null);
+}
+
+// Finds the members of a group that a quota throttles. Only Sluice brokers report this.
+
+/**
+ * Returns the members whose client id and host have a connection that fetches and was throttled lately. Producers do
+ * not count, since all clients of a library share its default id. Returns none if the user may not describe the
+ * cluster.
+ */
+export async function throttledMembers(
+  cluster: Cluster,
+  members: readonly GroupMember[],
+): Promise<GroupMember[]> {
+  if (members.length === 0 || (await clusterPermissions(cluster))(AclOperation.DESCRIBE) !== true) return [];
+  const listed = await Promise.all([...cluster.brokers.keys()].map(async (broker) => {
+    try {
+      return (await cluster.send(broker, listConnections, { onlyThrottled: true })).connections;
+    } catch (error) {
+      if (error instanceof NetworkError) return [];
+      throw error;
+    }
+  }));
+  const throttled = listed.flat().filter(({ isThrottled, lastApi }) =>
+    isThrottled && lastApi?.endsWith("Fetch")
+  );
+  return members.filter(({ clientId, host }) =>
+    throttled.some((one) => (one.clientId ?? "") === clientId && one.host === host)
+  );
+}

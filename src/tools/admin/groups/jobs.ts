@@ -31,9 +31,9 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
-import { mayMissTopics } from "../access/hidden_topics.ts";
+import { mayMissTopics } from "../access/hidden.ts";
 import { partitionsOf } from "../topics/partitions.ts";
-import { letterRanges, letterTopicOf, readLetters } from "./letters.ts";
+import { fullJobName, jobName, letterRanges, letterTopicOf, readLetters } from "./letters.ts";
 
 const STATES = [...JOB_STATES, "dead"] as const;
 const MAX_KEY_BYTES = 256;
@@ -57,6 +57,12 @@ const job = named(
           "The reason for its last failure. For a job that awaits a retry, a leader change clears it.",
       }),
     ),
+    deadLetter: optional(struct({
+      ...place,
+      offset: integer(),
+      timestamp: integer({ description: "The time of the last failure, in Unix milliseconds." }),
+      jobName: string({ description: "Names the job for a redrive, also if its offset was used again." }),
+    }, { description: "The dead-letter record of a dead job." })),
   }),
 );
 type Job = Infer<typeof job>;
@@ -141,7 +147,7 @@ function jobChange<const Name extends string>(
     waitsFor: "coordinator",
     async plan(cluster, { group, topic, partition, offset }) {
       const where = { topic, partition };
-      const name = nameOf({ ...where, offset });
+      const name = jobName({ ...where, offset });
       const isRead = (await groupPartitions(cluster, group)).some((one) => keyOf(one) === keyOf(where));
       const ask = (action: string) =>
         askAboutJobs(cluster, where, { groupId: group, action, offset, states: [] });
@@ -229,26 +235,22 @@ async function jobsOf(
         (where) => openJobs(cluster, where, { ...wanted, states, limit: left }),
       );
       const jobs = lists.flat().slice(0, left);
-      for (const one of jobs) found.set(nameOf(one), one);
+      for (const one of jobs) found.set(jobName(one), one);
       left -= jobs.length;
     }
   }
   const isDelivered = ({ state }: Job) => DELIVERED_STATES.includes(state);
   const deadLimit = limit - [...found.values()].filter(isDelivered).length;
   const dead = wanted.states.includes("dead") ? await deadJobs(cluster, { ...wanted, limit: deadLimit }) : [];
-  for (const letter of dead.filter((one) => found.has(nameOf(one)))) {
+  for (const letter of dead.filter((one) => found.has(jobName(one)))) {
     // The job was also listed as unfinished. It has either failed since, or runs again after an offset reset.
     const { offset } = letter;
     const question = { groupId: group, action: "list", offset, states: [], maxJobs: 1 };
     const [now] = (await askAboutJobs(cluster, letter, question)).jobs;
-    if (now?.offset !== offset || now.state === "failed") found.delete(nameOf(letter));
+    if (now?.offset !== offset || now.state === "failed") found.delete(jobName(letter));
   }
   const jobs = [...found.values()].sort((a, b) => comparePlaces(a, b) || a.offset - b.offset);
   return [...jobs.filter(isDelivered), ...dead, ...jobs.filter((one) => !isDelivered(one))];
-}
-
-function nameOf(job: TopicPartition & { readonly offset: number }): string {
-  return `${keyOf(job)}@${job.offset}`;
 }
 
 async function openJobs(
@@ -284,6 +286,17 @@ async function openJobs(
   return jobs;
 }
 
+/** Finds the first unfinished job of a partition that does not wait for its delay; null if there is none. */
+export async function firstDueJob(
+  cluster: Cluster,
+  group: string,
+  where: TopicPartition,
+): Promise<Job | null> {
+  const states = JOB_STATES.filter((state) => state !== "delayed");
+  const [first] = await openJobs(cluster, where, { group, states, limit: 1, warnings: [] });
+  return first ?? null;
+}
+
 async function deadJobs(cluster: Cluster, { group, limit }: Wanted): Promise<Job[]> {
   const topic = limit > 0 ? await letterTopicOf(cluster, group) : "";
   if (topic === "") return [];
@@ -294,7 +307,8 @@ async function deadJobs(cluster: Cluster, { group, limit }: Wanted): Promise<Job
   const jobs: Job[] = [];
   for (const range of ranges) {
     for await (const { letters } of readLetters(cluster, range, { group, limit: limit - jobs.length })) {
-      for (const { topic, partition, offset, copy, deliveryCount: deliveries, reason } of letters) {
+      for (const letter of letters) {
+        const { topic, partition, offset, copy, deliveryCount: deliveries, reason, at, timestamp } = letter;
         jobs.push({
           topic,
           partition,
@@ -305,6 +319,13 @@ async function deadJobs(cluster: Cluster, { group, limit }: Wanted): Promise<Job
           due: null,
           member: null,
           reason,
+          deadLetter: {
+            topic: range.topic,
+            partition: range.partition,
+            offset: at,
+            timestamp,
+            jobName: fullJobName(letter),
+          },
         });
       }
     }

@@ -1,7 +1,7 @@
 /**
  * Reads and parses the dead-letter records ("letters") of a share group (KIP-1191), for job lists and redrives. A
  * redrive resends them to their original topics, and commits its progress in the consumer group `GROUP.redrive`. This
- * file only reads those offsets.
+ * file only reads those offsets. The metadata of such an offset lists the later letters that were redriven on their own.
  */
 
 import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
@@ -46,6 +46,47 @@ export interface LetterRange extends TopicPartition {
   readonly end: number;
   /** How many offsets before `begin` were deleted before a redrive had read them. */
   readonly deleted?: number;
+  /** The offsets of the letters beyond the stored position that were selected for an earlier redrive. */
+  readonly redriven: ReadonlySet<number>;
+  /** Whether those letters are read again. */
+  readonly repeats: boolean;
+}
+
+const REDRIVEN = "redriven:";
+
+/** Formats the metadata of a redrive's offset, with runs of offsets as ranges: `redriven:3,7-9`. */
+export function redrivenMetadata(offsets: readonly number[]): string {
+  const runs: [first: number, last: number][] = [];
+  for (const offset of offsets.toSorted((a, b) => a - b)) {
+    const run = runs.at(-1);
+    if (run !== undefined && offset <= run[1] + 1) run[1] = offset;
+    else runs.push([offset, offset]);
+  }
+  const texts = runs.map(([first, last]) => first === last ? `${first}` : `${first}-${last}`);
+  return texts.length === 0 ? "" : REDRIVEN + texts.join();
+}
+
+/** Parses {@link redrivenMetadata}, and keeps the offsets from `begin` (inclusive) to `end` (exclusive). */
+function redrivenIn(metadata: string, begin: number, end: number): Set<number> {
+  const offsets = new Set<number>();
+  for (
+    const [, first, last = first] of metadata.startsWith(REDRIVEN)
+      ? metadata.matchAll(/(\d+)(?:-(\d+))?/g)
+      : []
+  ) {
+    for (let at = Math.max(begin, Number(first)); at <= Number(last) && at < end; at++) offsets.add(at);
+  }
+  return offsets;
+}
+
+/** Names a job by its record: `orders-0@7`. */
+export function jobName(job: TopicPartition & { readonly offset: number }): string {
+  return `${keyOf(job)}@${job.offset}`;
+}
+
+/** Names a dead job apart from others that had its offset, as in a recreated topic: `orders-0@7:ORIGIN`. */
+export function fullJobName(letter: Letter): string {
+  return `${jobName(letter)}:${letter.origin.replaceAll(" ", ":")}`;
 }
 
 /** The consumer group whose committed offsets record the progress of a share group's redrives. */
@@ -66,10 +107,11 @@ export async function letterRanges(
     readonly from?: Position | undefined;
   },
 ): Promise<LetterRange[]> {
-  const done = from === undefined ? await new GroupAdmin(cluster, redriveGroupOf(group)).committed() : [];
+  const done = await new GroupAdmin(cluster, redriveGroupOf(group)).committed();
   const points = await checkedPoints(cluster, await partitionsOf(cluster, topic), from ?? { at: "start" });
   return points.map((point) => {
-    const offset = from ? point.offset : Number(done.find((one) => keyOf(one) === keyOf(point))?.offset ?? 0);
+    const stored = done.find((one) => keyOf(one) === keyOf(point));
+    const offset = from ? point.offset : Number(stored?.offset ?? 0);
     // A position beyond the end belongs to an earlier topic of this name.
     const begin = offset > point.endOffset && from === undefined ? 0 : offset;
     return {
@@ -78,6 +120,8 @@ export async function letterRanges(
       begin: Math.max(point.startOffset, begin),
       end: point.endOffset,
       deleted: Math.max(0, point.startOffset - begin),
+      redriven: redrivenIn(stored?.metadata ?? "", point.startOffset, point.endOffset),
+      repeats: from !== undefined,
     };
   });
 }
@@ -99,7 +143,7 @@ export async function* readLetters(
         break;
       }
       const letter = letterOf(record, group);
-      if (letter !== null) letters.push(letter);
+      if (letter !== null && (range.repeats || !range.redriven.has(letter.at))) letters.push(letter);
     }
     left -= letters.length;
     yield { letters, next };

@@ -3,32 +3,49 @@
  * Planning reads them once without producing; running the plan reads them again and produces.
  *
  * The dead-letter topic is not changed. The progress ("position") is a committed offset of the consumer group
- * `GROUP.redrive`. It is committed in the same transaction as the records, so no job is sent twice.
+ * `GROUP.redrive`. It is committed in the same transaction as the records, so no job is sent twice. A redrive
+ * of selected jobs leaves the position at the first letter that remains, and lists the later letters that it has sent
+ * in
+ * the metadata of that offset.
  */
 
+import { missingJobSupport } from "../../../client/admin/jobs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { BrokerError } from "../../../client/errors.ts";
+import { BrokerError, mustSucceed } from "../../../client/errors.ts";
+import { CONSUMER_PROTOCOL, NO_GENERATION } from "../../../client/group/consumer_protocol.ts";
+import { GroupAdmin } from "../../../client/group/group_admin.ts";
+import type { OffsetToCommit } from "../../../client/group/group_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { murmur2 } from "../../../client/murmur2.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
+import { Producer } from "../../../client/producer/producer.ts";
 import { wrongRecordCodes } from "../../../client/producer/refusals.ts";
+import { storeRecords } from "../../../client/producer/store_records.ts";
+import { Transaction } from "../../../client/transactions/transaction.ts";
 import { isSameList } from "../../../common/core/collections/lists.ts";
-import { counted } from "../../../common/core/text/amounts.ts";
-import { messageOf } from "../../../common/core/errors.ts";
 import { DeadLetterConfig } from "../../../common/core/dead_letters.ts";
+import { asError, messageOf } from "../../../common/core/errors.ts";
+import { counted, firstOf } from "../../../common/core/text/amounts.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { DELIVER_AT_HEADER, dueTimeOf } from "../../../common/protocol/records/queue_headers.ts";
-import { GroupPermission, TopicPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { type Change, offsetsText } from "../change.ts";
+import {
+  GroupPermission,
+  TopicPermission,
+  TransactionPermission,
+} from "../../../common/security/acl/permissions.ts";
+import { type Change, DETAIL_WORDS, offsetsText } from "../change.ts";
+import { OperationError } from "../errors.ts";
 import { groupId, partitionIndex, position, warnings, warningsOf } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
 import { type Attempt, type Step, step } from "../plan.ts";
-import { OperationError } from "../errors.ts";
+import { statusOfCode } from "../problem.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
 import { type Compression, Destination } from "./destination.ts";
 import {
   type Content,
   contentOf,
+  fullJobName,
+  jobName,
   type Letter,
   type LetterRange,
   letterRanges,
@@ -36,9 +53,8 @@ import {
   readLetters,
   readOriginals,
   redriveGroupOf,
+  redrivenMetadata,
 } from "./letters.ts";
-import { statusOfCode } from "../problem.ts";
-import { RedriveWriter } from "./redrive_writer.ts";
 
 /** How far a producer's clock may be ahead of a broker's clock. */
 const CLOCK_SKEW_MS = 1_000;
@@ -49,16 +65,32 @@ export const redriveGroup = changeOperation({
   name: "redriveGroup",
   route: "POST /consumer-groups/{group}/redrive",
   tag: "Consumer groups",
-  summary: "Sends the dead letters of a share group back to their topics",
+  summary: "Sends the dead-letter records of a share group back to their topics",
   description: "Each is appended as a new record, which all readers of the topic see. The consumer group " +
     "`GROUP.redrive` tracks the offset in the dead-letter topic. The user needs READ on that group and on " +
     "both topics, WRITE on the original topic and on the transactional id `GROUP.redrive`, and DESCRIBE_CONFIGS on the share group. It stops with an error at a record that it cannot send.",
   needs: [GroupPermission.DESCRIBE_CONFIGS],
   input: {
     group: groupId,
+    job: optional(list(
+      string({
+        pattern: /^[\w.-]+-(0|[1-9]\d*)@(0|[1-9]\d*)(:\S*)?$/,
+        expected: "a job as TOPIC-PARTITION@OFFSET, such as orders-0@7",
+        examples: ["orders-0@7"],
+      }),
+      {
+        description:
+          "Only this dead job, as TOPIC-PARTITION@OFFSET; may be repeated. The others stay for a later redrive.",
+        maxItems: 1_000,
+      },
+    )),
     from: optional(position("Where to begin in the dead-letter topic, instead of after the last redrive:")),
     limit: withDefault(
-      integer({ description: "The maximum number of dead letters to read.", minimum: 1, maximum: 1_000_000 }),
+      integer({
+        description: "The maximum number of dead-letter records to read.",
+        minimum: 1,
+        maximum: 1_000_000,
+      }),
       100_000,
     ),
     skipUnsendable: withDefault(
@@ -88,7 +120,10 @@ export const redriveGroup = changeOperation({
   }),
   isDryRun: ({ dryRun }) => dryRun,
   waitsFor: "coordinator",
-  async plan(cluster, { group, from, limit, skipUnsendable, ends, dryRun }) {
+  async plan(cluster, { group, job = [], from, limit, skipUnsendable, ends, dryRun }) {
+    if (job.length > 0 && from !== undefined) {
+      throw new OperationError("invalid", '"job" and "from" cannot be combined');
+    }
     const topic = await letterTopicOf(cluster, group);
     if (topic === "") {
       throw new OperationError("conflict", `group "${group}" has no ${DeadLetterConfig.topic}`);
@@ -99,13 +134,14 @@ export const redriveGroup = changeOperation({
       const wanted = ends?.find(({ partition }) => partition === range.partition)?.offset ?? range.end;
       return { ...range, end: Math.min(range.end, wanted) };
     });
-    const options = { group, limit, skipUnsendable };
+    const options = { group, limit, skipUnsendable, selected: job.length > 0 ? new Set(job) : null };
     const id = redriveGroupOf(group);
     const needs = [[GroupPermission.READ, id], [TransactionPermission.WRITE, id]] as const;
     const simulated = new Redrive(cluster, options);
     const real = new Redrive(cluster, options);
     const steps: Step[] = [];
     let left = 0;
+    let isRefused = false;
     for (const [index, range] of ranges.entries()) {
       const obstacle = await simulated.run(range, null).then(() => null, (error) => {
         if (error instanceof CleanStopError) return error;
@@ -115,13 +151,16 @@ export const redriveGroup = changeOperation({
       const writes = [...simulated.progress.topics].map((name) => [TopicPermission.WRITE, name] as const);
       left += Math.max(0, all[index]!.end - next);
       // The step that reaches the limit says so, because a plan has no other place for it.
-      const isCut = obstacle === null && simulated.isAtLimit &&
+      const isCut = obstacle === null && simulated.isAtLimit && job.length === 0 &&
         (next < range.end || ranges.slice(index + 1).some(({ begin, end }) => begin < end));
       const position = unsent.find(({ partition }) => partition === range.partition)?.begin ?? range.begin;
       const warning = [
         ...jumpWarning(range, position),
         ...next < position
           ? [`the next redrive sends ${offsetsText(next, position)} again, unless it begins at ${position}`]
+          : [],
+        ...range.repeats && [...range.redriven].some((at) => at >= range.begin && at < next)
+          ? ["an earlier redrive of selected jobs has sent some of these records, so they arrive twice"]
           : [],
         ...caveatWarnings(simulated.progress),
         ...isCut
@@ -132,14 +171,14 @@ export const redriveGroup = changeOperation({
           ]
           : [],
       ].join("; ");
-      if (next > range.begin) {
+      if (job.length > 0 ? simulated.progress.selectedOffsets.some((at) => at < next) : next > range.begin) {
         steps.push({
           changes: [{ ...changeSoFar(simulated.progress), ...warning !== "" && { warning } }],
           run: () => send(real, { ...range, end: next }, { resumes: from === undefined }),
           needs: () => [...needs, ...writes],
-          idInput: [group, skipUnsendable],
+          idInput: [group, skipUnsendable, ...job],
         });
-      } else if (next !== position && next <= all[index]!.end) {
+      } else if (job.length === 0 && next !== position && next <= all[index]!.end) {
         // `from` moves the position even if no letter is sent from there.
         const change = {
           action: "change",
@@ -148,13 +187,30 @@ export const redriveGroup = changeOperation({
           details: [`${position} -> ${next}`],
           warning,
         } as const;
-        const move = async () => await (await real.openWriter()).commit({ ...range, offset: next });
+        const move = async () => await (await real.openWriter()).commit(positionAt(range, next));
         steps.push({ ...step(change, move), needs: () => needs });
       }
       if (obstacle === null) continue;
       const refuse = () => Promise.reject(obstacle);
       steps.push(step(changeOf(range, next, range.end), refuse, refuse));
+      isRefused = true;
       break;
+    }
+    const missing = job.filter((name) => !simulated.found.has(name));
+    if (missing.length > 0 && !isRefused) {
+      const among = simulated.isAtLimit ? ` among the first ${counted(limit, "dead-letter record")}` : "";
+      throw new OperationError(
+        "missing",
+        `group "${group}" has no dead job ${firstOf(missing, MAX_NAMED)}${among}`,
+      );
+    }
+    for (const [name, matches] of simulated.found) {
+      if (matches.size === 1) continue;
+      const choices = firstOf([...matches], MAX_NAMED);
+      throw new OperationError(
+        "conflict",
+        `${matches.size} dead jobs have the name ${name}, because its offset was used again; choose among ${choices}`,
+      );
     }
     const idle = all.filter(({ begin, end }, at) => begin > end && unsent[at]!.begin < end).map((range) =>
       `no dead-letter record of ${
@@ -166,7 +222,8 @@ export const redriveGroup = changeOperation({
       steps,
       stop: () => real.stop(),
       // With `from`, a second try would begin there again, so only the stored position is repeatable.
-      ...from === undefined && { pinnedInput: { limit, skipUnsendable, ends: pinned } },
+      ...from === undefined &&
+        { pinnedInput: { ...job.length > 0 && { job }, limit, skipUnsendable, ends: pinned } },
       output() {
         const { sent, passedOver } = dryRun ? simulated : real;
         const texts = [...all.map(deletionWarning), ...idle, ...passedOverWarnings(passedOver)];
@@ -234,8 +291,21 @@ interface Progress {
   readonly skippedOffsets: number[];
   /** The letters that need a warning, each with a text that follows "N dead-letter records". */
   readonly caveats: { readonly at: number; readonly why: string }[];
+  /** In a redrive of selected jobs: the offsets of their letters, and that of the first other letter. */
+  readonly selectedOffsets: number[];
+  firstLeft: number;
   /** The topics that letters go back to. */
   readonly topics: Set<string>;
+}
+
+/** The offset to commit for a position. It keeps the later letters that are redriven, and adds those of `more`. */
+function positionAt(
+  { topic, partition, redriven }: LetterRange,
+  offset: number,
+  more: readonly number[] = [],
+) {
+  const metadata = redrivenMetadata([...redriven, ...more].filter((at) => at >= offset));
+  return { topic, partition, offset, metadata };
 }
 
 function changeOf(range: LetterRange, begin: number, end: number): Change {
@@ -247,14 +317,17 @@ function changeOf(range: LetterRange, begin: number, end: number): Change {
   };
 }
 
-function changeSoFar({ range, next, sent, skippedOffsets }: Progress): Change {
+function changeSoFar({ range, next, sent, skippedOffsets, selectedOffsets }: Progress): Change {
   const { details, ...change } = changeOf(range, range.begin, next);
+  const selected = selectedOffsets.filter((at) => at < next).map(String);
   const gone = skippedOffsets.filter((at) => at < next).length;
   return {
     ...change,
     details: [
-      ...details,
-      `${counted(sent, "dead-letter record")} sent back`,
+      ...selected.length > 0
+        ? [`offset${selected.length > 1 ? "s" : ""} ${firstOf(selected, MAX_NAMED)}`]
+        : details,
+      `${counted(sent, "dead-letter record")} ${DETAIL_WORDS.sentBack}`,
       ...gone > 0 ? [`${gone} skipped`] : [],
     ],
   };
@@ -268,8 +341,12 @@ async function send(
 ): Promise<Attempt[]> {
   const writer = await redrive.openWriter();
   // Another redrive may have committed since the plan was made. It is fenced now, so this offset is final.
-  const begin = resumes ? Math.min(await redrive.committedOffset(range), range.end) : range.begin;
-  const error = await redrive.run({ ...range, begin }, writer).then(() => null, (error: Error) => error);
+  const stored = await redrive.storedRange(range);
+  const begin = resumes ? Math.min(stored.begin, range.end) : range.begin;
+  const error = await redrive.run({ ...range, begin, redriven: stored.redriven }, writer).then(
+    () => null,
+    (error: Error) => error,
+  );
   const { next } = redrive.progress;
   const done = next > begin || error === null ? [{ change: changeSoFar(redrive.progress), error: null }] : [];
   if (error === null) return done;
@@ -314,11 +391,15 @@ interface RedriveOptions {
   readonly group: string;
   readonly limit: number;
   readonly skipUnsendable: boolean;
+  /** The names of the jobs to send; null for all. */
+  readonly selected: ReadonlySet<string> | null;
 }
 
 class Redrive {
   sent = 0;
   readonly passedOver: SkippedLetter[] = [];
+  /** The full names of the jobs that each selected name has matched. */
+  readonly found = new Map<string, Set<string>>();
   /** The progress in the range of the last run. */
   progress!: Progress;
   readonly #cluster: Cluster;
@@ -356,20 +437,29 @@ class Redrive {
     return this.#writer ??= RedriveWriter.open(this.#cluster, this.#options.group);
   }
 
-  /** Returns the offset at which a redrive without `from` begins in a partition of the dead-letter topic. */
-  async committedOffset({ topic, partition }: LetterRange): Promise<number> {
+  /** Returns the range that a redrive without `from` reads in a partition of the dead-letter topic. */
+  async storedRange({ topic, partition }: LetterRange): Promise<LetterRange> {
     const ranges = await letterRanges(this.#cluster, { group: this.#options.group, topic });
-    return ranges.find((one) => one.partition === partition)!.begin;
+    return ranges.find((one) => one.partition === partition)!;
   }
 
   /** Sends the dead letters of one range back, until the limit is reached. Without a writer, only counts them. */
   async run(range: LetterRange, writer: RedriveWriter | null): Promise<void> {
     const { group, limit } = this.#options;
-    this.progress = { range, next: range.begin, sent: 0, skippedOffsets: [], caveats: [], topics: new Set() };
+    this.progress = {
+      range,
+      next: range.begin,
+      sent: 0,
+      skippedOffsets: [],
+      selectedOffsets: [],
+      firstLeft: Infinity,
+      caveats: [],
+      topics: new Set(),
+    };
     const wanted = { group, limit: limit - this.#lettersRead };
     for await (const { letters, next } of readLetters(this.#cluster, range, wanted)) {
       this.#lettersRead += letters.length;
-      const batches = await this.#batchesOf(letters);
+      const batches = await this.#batchesOf(this.#select(letters));
       for (const [index, batch] of batches.entries()) {
         await this.#send(batch, batches[index + 1]?.records[0]?.at ?? next, writer);
       }
@@ -377,10 +467,34 @@ class Redrive {
     }
   }
 
+  /** Returns the letters to send, and notes which ones remain. */
+  #select(letters: readonly Letter[]): readonly Letter[] {
+    const { selected } = this.#options;
+    if (selected === null) return letters;
+    return letters.filter((letter) => {
+      const fullName = fullJobName(letter);
+      const names = [jobName(letter), fullName].filter((name) => selected.has(name));
+      if (names.length === 0) {
+        this.progress.firstLeft = Math.min(this.progress.firstLeft, letter.at);
+        return false;
+      }
+      for (const name of names) this.found.set(name, new Set(this.found.get(name)).add(fullName));
+      this.progress.selectedOffsets.push(letter.at);
+      return true;
+    });
+  }
+
+  /** The offset to commit when the letters before `next` are handled. */
+  #positionBefore(next: number) {
+    const { range, firstLeft, selectedOffsets } = this.progress;
+    return positionAt(range, Math.min(next, firstLeft), selectedOffsets.filter((at) => at < next));
+  }
+
   /** Moves the position past letters that are not sent. */
   async #advance(next: number, writer: RedriveWriter | null): Promise<void> {
     if (next <= this.progress.next) return;
-    await writer?.commit({ ...this.progress.range, offset: next });
+    const [before, after] = [this.#positionBefore(this.progress.next), this.#positionBefore(next)];
+    if (after.offset !== before.offset || after.metadata !== before.metadata) await writer?.commit(after);
     this.progress.next = next;
   }
 
@@ -393,14 +507,14 @@ class Redrive {
     const batches: SendBatch[] = [];
     const destinations = new Map<string, Destination>();
     for (const letter of letters) {
-      const { topic, partition, offset } = letter;
+      const { topic, partition } = letter;
       if (!destinations.has(topic)) destinations.set(topic, await Destination.of(this.#cluster, topic));
       const destination = destinations.get(topic)!;
       const hasPartition = partition < (destination.partitionCount ?? 0);
       const content = destination.partitionCount === null
         ? letter.copy
         : await this.#contentOf(letter, hasPartition);
-      const id = `${keyOf(letter)}@${offset} ${letter.origin} ${content && fingerprintOf(content)}`;
+      const id = `${jobName(letter)} ${letter.origin} ${content && fingerprintOf(content)}`;
       if (this.#seen.has(id)) {
         if (letter.origin === "" && content !== null) {
           const why =
@@ -448,7 +562,7 @@ class Redrive {
       progress.topics.add(topic);
       try {
         const contents = records.map(({ record }) => record);
-        await writer?.commit({ ...progress.range, offset: next }, { topic, compression, records: contents });
+        await writer?.commit(this.#positionBefore(next), { topic, compression, records: contents });
         this.sent += records.length;
         progress.sent += records.length;
         progress.next = next;
@@ -515,5 +629,73 @@ class Redrive {
       this.#originals = { key, records };
     }
     return this.#originals.records.get(letter.offset);
+  }
+}
+
+// Commits the records of a redrive together with its offset in the dead-letter topic. All redrives of a group use the
+// transactional id `GROUP.redrive`, so a new redrive fences an earlier one and aborts its unfinished transaction.
+
+/** The size limit is high, so that only the broker's limit rejects a record. */
+const PRODUCER = { createsTopics: false, maxRequestBytes: 104_857_600, deliveryTimeoutMs: 30_000 } as const;
+const TRANSACTION_TIMEOUT_MS = 60_000;
+const CENTURY_MS = 100 * 365 * 86_400_000;
+
+export interface RedrivenRecords {
+  readonly topic: string;
+  readonly compression: Compression;
+  readonly records: readonly ProducerRecord[];
+}
+
+class RedriveWriter {
+  readonly #cluster: Cluster;
+  #transaction: Transaction;
+
+  private constructor(cluster: Cluster, transaction: Transaction) {
+    this.#cluster = cluster;
+    this.#transaction = transaction;
+  }
+
+  /** Resolves when every earlier redrive of the group is fenced. */
+  static async open(cluster: Cluster, group: string): Promise<RedriveWriter> {
+    const options = { transactionalId: redriveGroupOf(group), timeoutMs: TRANSACTION_TIMEOUT_MS };
+    return new RedriveWriter(cluster, await Transaction.begin(cluster, options));
+  }
+
+  /** Commits the offset and the records, or neither. Throws `BrokerError` if another redrive has fenced this one. */
+  async commit(offset: OffsetToCommit, batch?: RedrivenRecords): Promise<void> {
+    const { id, identity: previous } = this.#transaction;
+    // Each transaction has a new producer, whose sequence numbers need a new epoch.
+    const options = { transactionalId: id, timeoutMs: TRANSACTION_TIMEOUT_MS, previous };
+    const transaction = this.#transaction = await Transaction.begin(this.#cluster, options);
+    const producer = new Producer(this.#cluster, {
+      ...PRODUCER,
+      compression: batch?.compression ?? "none",
+      transaction,
+    });
+    try {
+      const committer = { groupId: id, memberId: "", generationId: NO_GENERATION, groupInstanceId: null };
+      await transaction.commitOffsets(committer, [offset]);
+      if (batch !== undefined) await storeRecords(producer, batch.topic, batch.records);
+    } catch (error) {
+      transaction.failure ??= asError(error);
+      await producer.flush();
+      // If the abort fails too, the next redrive or the timeout aborts the transaction.
+      await transaction.abort().catch(() => {});
+      throw transaction.failure;
+    } finally {
+      producer.abort();
+    }
+    await transaction.commit();
+    await this.#keepFromExpiring(offset);
+  }
+
+  /** Sluice never expires these offsets. Apache Kafka does, and only a plain commit can ask it for a longer time. */
+  async #keepFromExpiring(offset: OffsetToCommit): Promise<void> {
+    const cluster = this.#cluster;
+    if (await missingJobSupport(cluster, [...cluster.brokers.keys()][0]!) === null) return;
+    const { id } = this.#transaction;
+    const options = { retentionMs: CENTURY_MS };
+    const [result] = await new GroupAdmin(cluster, id).commit([offset], CONSUMER_PROTOCOL, options);
+    mustSucceed(`cannot store the offset of the redrive in group "${id}"`, result!);
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import { describeLogDirs, type LogDirDescription } from "../../../client/admin/cluster.ts";
+import { anyBrokerConfigValue, topicConfigValues } from "../../../client/admin/configs.ts";
 import type { ClusterOverview } from "../../../client/admin/overview.ts";
 import {
   MORE_REPLICAS,
@@ -12,17 +13,24 @@ import {
 } from "../../../client/admin/single_replicas.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
-import { brokerFindings } from "./broker_checks.ts";
-import { busyTopicFindings } from "./busy_topics.ts";
-import { connectionFindings } from "./connections.ts";
-import { deadLetterFindings } from "./dead_letters.ts";
-import { groupFindings } from "./groups.ts";
-import { type Finding, MAX_NAMED_PARTITIONS, notRun, shortened } from "./finding.ts";
-import { listPrograms } from "../applications.ts";
-import { messageOf } from "../../../common/core/errors.ts";
-import { storageFindings } from "./storage_checks.ts";
-import { mirrorFindings } from "./mirrors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
+import { BackupConfig, isOverdue, RestoreConfig } from "../../../common/core/backups.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { firstOf, humanBytes } from "../../../common/core/text/amounts.ts";
+import { isSluiceSoftware } from "../../../common/core/version.ts";
+import {
+  MANY_CONNECTIONS_ADVICE,
+  MANY_OPEN_CONNECTIONS,
+} from "../../../common/protocol/own/list_connections.ts";
+import { connectionsOf } from "../access/connections.ts";
+import { listPrograms } from "../applications.ts";
+import { queryMirrors } from "../mirrors/requests.ts";
+import { type MirrorStatus, statusOf } from "../mirrors/status.ts";
+import { brokerFindings } from "./broker_checks.ts";
+import { deadLetterFindings, groupFindings } from "./group_checks.ts";
+import { type Finding, MAX_NAMED_PARTITIONS, notRun, shortened } from "./finding.ts";
+import { storageFindings } from "./storage_checks.ts";
 
 /**
  * How long a voter may go without fetching from the quorum leader before it is reported, in milliseconds. A healthy
@@ -64,6 +72,8 @@ export async function findingsOf(
     ...await ifAllReachable("groups", groupFindings),
     ...await ifAllReachable("connections", connectionFindings),
     ...await ifAllReachable("mirrors", mirrorFindings),
+    ...await ifAllReachable("backups", backupFindings),
+    ...await ifAllReachable("restores", restoreFindings),
   ];
 }
 
@@ -186,4 +196,117 @@ async function applicationFindings(cluster: Cluster): Promise<Finding[]> {
   } catch (error) {
     return [{ status: "note", check: "stream programs", detail: `cannot be checked: ${messageOf(error)}` }];
   }
+}
+
+// The check of `sluice doctor` for a busy topic whose only partition keeps it on one broker, and so on one CPU core.
+
+/** Less traffic than this does not count as load. */
+const MIN_BYTES_PER_SECOND = 1024 * 1024;
+
+/** Reports each such topic that has more than one broker's even share of the traffic. */
+export function busyTopicFindings(
+  dirs: readonly LogDirDescription[],
+  topics: readonly TopicMetadata[],
+): Finding[] {
+  const brokers = new Set(dirs.map(({ brokerId }) => brokerId)).size;
+  const partitionsOf = new Map(topics.map(({ name, partitions }) => [name, partitions]));
+  const leaders = dirs.flatMap(({ replicas }) => replicas)
+    .filter(({ topic, partition, brokerId }) => partitionsOf.get(topic)?.[partition]?.leaderId === brokerId)
+    .map(({ topic, storage }) => ({ topic, rate: storage?.bytesPerSecond ?? 0 }));
+  const limit = Math.max(MIN_BYTES_PER_SECOND, sum(leaders.map(({ rate }) => rate)) / brokers);
+  return leaders.filter(({ topic, rate }) => rate > limit && partitionsOf.get(topic)!.length === 1)
+    .map(({ topic, rate }) => ({
+      status: "note",
+      check: `load of ${topic}`,
+      detail:
+        `the topic has one partition, so one CPU core serves its ${
+          humanBytes(rate)
+        }/s; to use all brokers, run ` +
+        `"sluice topic alter ${topic} --partitions ${brokers}", which sends some keys to other partitions`,
+    }));
+}
+
+// The check of `sluice doctor` for clients that keep many connections open. Only Sluice brokers list connections.
+
+async function connectionFindings(cluster: Cluster, { brokers }: ClusterOverview): Promise<Finding[]> {
+  try {
+    const running = brokers.filter(({ id, state }) => state !== "fenced" && cluster.brokers.has(id));
+    const results = await Promise.all(running.map(({ id }) => connectionsOf(cluster, id, false)));
+    // The check of the brokers reports those that do not respond.
+    const named = results.flatMap((one) => "reason" in one ? [] : one)
+      .filter(({ clientId, software }) => clientId !== null && !isSluiceSoftware(software));
+    const findings = [
+      ...Map.groupBy(named, ({ broker, host, clientId }) => `${broker} ${host} ${clientId}`).values(),
+    ]
+      .filter((same) => same.length >= MANY_OPEN_CONNECTIONS)
+      .sort((a, b) => b.length - a.length)
+      .map((same): Finding => {
+        const { clientId, host, broker } = same[0]!;
+        const detail =
+          `${same.length} open connections from ${host} to broker ${broker}; ${MANY_CONNECTIONS_ADVICE}`;
+        return { status: "note", check: `client ${clientId}`, detail };
+      });
+    return shortened(findings, "connections");
+  } catch (error) {
+    return [{ status: "note", check: "connections", detail: `cannot be checked: ${messageOf(error)}` }];
+  }
+}
+
+// The check of `sluice doctor` that mirrors are copying. A cluster without mirrors gets no finding.
+
+const check = "mirrors";
+const MAX_NAMED_PROBLEMS = 3;
+
+/** Uses the results of the brokers' periodic checks, so it never waits for a source. */
+async function mirrorFindings(cluster: Cluster): Promise<Finding[]> {
+  try {
+    const { mirrors } = await queryMirrors(cluster);
+    return mirrors.map((mirror) => findingOf(statusOf(mirror)));
+  } catch (error) {
+    return [{ status: "note", check, detail: `cannot be checked: ${messageOf(error)}` }];
+  }
+}
+
+function findingOf({ name, state, problems }: MirrorStatus): Finding {
+  const summary = `mirror "${name}" is ${state}`;
+  if (state === "promoting") {
+    return {
+      status: "note",
+      check,
+      detail: `${summary}; repeat "sluice mirror promote" if it was interrupted`,
+    };
+  }
+  if (problems.length === 0) return { status: state === "paused" ? "note" : "ok", check, detail: summary };
+  return {
+    status: state === "stalled" ? "wrong" : "note",
+    check,
+    detail: `${summary}: ${firstOf(problems, MAX_NAMED_PROBLEMS)}; see "sluice mirror status ${name}"`,
+  };
+}
+
+// The checks of `sluice doctor` that backups still run, and that no restore is incomplete.
+
+async function restoreFindings(cluster: Cluster): Promise<Finding[]> {
+  const names = (await listTopics(cluster)).map(({ name }) => name);
+  const running = await topicConfigValues(cluster, names, RestoreConfig.isRunning);
+  return [...running].filter(([, value]) => value === "true").map(([topic]) => ({
+    status: "wrong",
+    check: "restores",
+    detail:
+      `topic "${topic}" is incomplete; if its restore or undelete has ended, delete the topic and try again`,
+  }));
+}
+
+/** A cluster that has never had a backup gets no finding. */
+async function backupFindings(cluster: Cluster): Promise<Finding[]> {
+  const lastMs = Number(await anyBrokerConfigValue(cluster, BackupConfig.lastMs));
+  if (lastMs === 0) return [];
+  const dueMs = Number(await anyBrokerConfigValue(cluster, BackupConfig.dueMs));
+  const last = `the last complete one is from ${new Date(lastMs).toISOString()}`;
+  if (!isOverdue(dueMs, cluster.options.clock.wallMs())) {
+    return [{ status: "ok", check: "backups", detail: last }];
+  }
+  const detail = `they have stopped: ${last}; run "sluice backup create" again, or end this finding with ` +
+    `"sluice config set --all-brokers ${BackupConfig.dueMs}=0"`;
+  return [{ status: "wrong", check: "backups", detail }];
 }

@@ -5,7 +5,11 @@
 
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { counted, firstOf } from "../../../common/core/text/amounts.ts";
-import type { MirrorDescription, PartitionProgress, PromotedPartition } from "../../../common/protocol/own/mirrors.ts";
+import type {
+  MirrorDescription,
+  PartitionProgress,
+  PromotedPartition,
+} from "../../../common/protocol/own/mirrors.ts";
 import { offsetsText } from "../change.ts";
 import { type Infer, integer, nullable, struct } from "../schema.ts";
 import { noticeText } from "./requests.ts";

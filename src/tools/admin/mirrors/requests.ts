@@ -49,7 +49,7 @@ type Query = Encodable<typeof describeMirrors.request>;
 
 /**
  * Queries all brokers, and merges their responses. Each unpromoted partition appears once. `unsupported` lists the
- * brokers of Kafka or of an earlier release.
+ * brokers of Apache Kafka.
  */
 export async function queryMirrors(cluster: Cluster, query: Query = {}) {
   await cluster.refresh([]);
@@ -142,7 +142,7 @@ function unreported(place: Pick<PartitionProgress, "topic" | "partition">): Part
 export function mirrorsUnsupported(): OperationError {
   return new OperationError(
     "missing",
-    "this cluster cannot have mirrors: its brokers are Apache Kafka or an older Sluice",
+    "this cluster cannot have mirrors: its brokers are Apache Kafka",
     "Connect to the Sluice cluster that receives the records.",
   );
 }

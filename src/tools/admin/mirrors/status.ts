@@ -205,7 +205,7 @@ export const listMirrors = operation({
   input: {},
   output: struct({
     mirrors: list(mirrorStatus),
-    isSupported: boolean({ description: "False if the brokers are Apache Kafka or an older Sluice." }),
+    isSupported: boolean({ description: "False if the brokers are Apache Kafka." }),
   }),
   async run(cluster) {
     const { mirrors, isSupported } = await queryMirrors(cluster, STATUS_QUERY);

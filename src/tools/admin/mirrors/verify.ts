@@ -13,7 +13,12 @@ import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { place, topicNames, warnings, warningsOf } from "../fields.ts";
 import { operation } from "../operation.ts";
 import { boolean, type Infer, integer, list, nullable, oneOf, optional, string, struct } from "../schema.ts";
-import { MAX_UNMATCHED_BYTES, TooManyKeysError } from "./comparison.ts";
+import {
+  comparePartition,
+  COMPARISON_TIMEOUT_MS,
+  MAX_UNMATCHED_BYTES,
+  TooManyKeysError,
+} from "./comparison.ts";
 import {
   compared,
   comparedOf,
@@ -23,7 +28,6 @@ import {
   scopeTexts,
   startOffsetTexts,
 } from "./completeness.ts";
-import { comparePartition, COMPARISON_TIMEOUT_MS } from "./partition_comparison.ts";
 import { checkPermission, chosenTopics, mirrorName, queryMirror } from "./requests.ts";
 
 /**

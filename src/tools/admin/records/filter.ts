@@ -9,8 +9,20 @@ import regex from "@jsep-plugin/regex";
 import jsep from "jsep";
 import { messageOf, UsageError } from "../../../common/core/errors.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
-import { isLong, isNumeric, multiply, numberOf, numeric } from "./filter_numbers.ts";
-import { hasElement, operators, parseTime, plain, primitive, Scope, textMethods } from "./filter_values.ts";
+import {
+  hasElement,
+  isLong,
+  isNumeric,
+  multiply,
+  numberOf,
+  numeric,
+  operators,
+  parseTime,
+  plain,
+  primitive,
+  Scope,
+  textMethods,
+} from "./filter_values.ts";
 import { FieldScanner, NEEDS_PARSING } from "./field_scanner.ts";
 
 jsep.plugins.register(arrow, regex);

@@ -1,7 +1,6 @@
 /** The JSON format of a record. `sluice consume` prints it, the REST API returns it, and `sluice produce` reads it. */
 
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { toBase64 } from "../../../common/core/bytes/base64.ts";
 import { encodeUtf8, textOf } from "../../../common/core/bytes/bytes.ts";
 import { decodedFields, type ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { type RecordPart, schemaDataOf } from "../../../common/schemas/wire_format.ts";
@@ -9,8 +8,8 @@ import { BINARY_PLACEHOLDERS, containsPlaceholder } from "./binary_placeholders.
 import type { KeyHasher } from "./key_hash.ts";
 import { checksumField, undecodedChecksumField } from "./export_checksum.ts";
 import { printExact } from "../../../common/core/text/exact_json.ts";
+import { LongString } from "../../../common/core/text/long_string.ts";
 
-/** The partition that records are exported from. */
 export interface ExportedPartition extends TopicPartition {
   readonly keyHashOf?: KeyHasher | undefined;
 }
@@ -28,7 +27,7 @@ export type ShowBytes = (name: string, bytes: Uint8Array | null) => object;
 export function jsonBytes(name: string, bytes: Uint8Array | null): Record<string, string | null> {
   if (bytes === null) return { [name]: null };
   const text = textOf(bytes);
-  return text === null ? { [`${name}Base64`]: toBase64(bytes) } : { [name]: text };
+  return text === null ? { [`${name}Base64`]: bytes.toBase64() } : { [name]: text };
 }
 
 /** Returns the fields of a record for `printExact`: the original bytes, plus the values decoded with a schema. */
@@ -67,8 +66,9 @@ function partFields(
   const hasText = (part === "key" ? fields["keyText"] : fields["valueText"]) !== undefined;
   const isUndecoded = !json && headers !== undefined && schemaDataOf(part, bytes, headers) !== null;
   if (bytes === null || !(json || hasText || isUndecoded)) return fields;
+  const isString = typeof fields[part] === "string" || fields[part] instanceof LongString;
   // Embedded JSON has lost its whitespace.
-  const shown = hasText || typeof fields[part] === "string" ? bytes : encodeUtf8(printExact(fields[part]));
+  const shown = hasText || isString ? bytes : encodeUtf8(printExact(fields[part]));
   return {
     ...fields,
     ...isUndecoded ? undecodedChecksumField(part, shown) : checksumField(part, shown, json),
@@ -85,6 +85,6 @@ function withPlaceholder(
   if (fields[part] === undefined) return { [part]: placeholder, ...fields };
   // A text that contains a placeholder can be imported only as base64.
   return bytes && containsPlaceholder(bytes)
-    ? { [part]: placeholder, [`${part}Base64`]: toBase64(bytes) }
+    ? { [part]: placeholder, [`${part}Base64`]: bytes.toBase64() }
     : fields;
 }

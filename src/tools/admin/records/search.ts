@@ -12,10 +12,10 @@ import { BrokerError } from "../../../client/errors.ts";
 import type { Isolation } from "../../../client/offsets.ts";
 import { partitionOfKey } from "../../../client/partitioner.ts";
 import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import type { Long } from "../../../common/core/bytes/long.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { checkedPoints } from "../checked_points.ts";
-import { freshTopic } from "../topics/partitions.ts";
 import { type FetchedWithStates, fetchWithStates, type TransactionState } from "./fetch_with_states.ts";
 import type { Filter } from "./filter.ts";
 import { addUnreadable, unreadableOf, type UnreadableRecords } from "./unreadable.ts";
@@ -72,12 +72,11 @@ export async function searchRanges(
   topic: string,
   options: {
     readonly from: Position;
-    readonly partitions: readonly number[] | undefined;
+    readonly partitions: readonly number[];
     readonly isolation: Isolation;
   },
 ): Promise<ScanRange[]> {
-  const all = (await freshTopic(cluster, topic)).partitions.map(({ index }) => index);
-  const places = (options.partitions ?? all).map((partition) => ({ topic, partition }));
+  const places = options.partitions.map((partition) => ({ topic, partition }));
   const points = await checkedPoints(cluster, places, options.from, options.isolation);
   return points.map(({ partition, offset, startOffset, endOffset }) => ({
     partition,
@@ -91,7 +90,6 @@ type Visit = (record: ReadableRecord, source: FetchedWithStates) => boolean;
 
 const hasUnread = ({ next, end }: ScanRange) => next < end;
 
-/** One step of a search. */
 export class SearchStep {
   /** The number of records read. */
   scanned = 0;
@@ -99,6 +97,8 @@ export class SearchStep {
   unreadable: UnreadableRecords | undefined;
   /** Whether records of a range were deleted before the step came to them. */
   hasMissed = false;
+  /** For each partition that was read backward: the timestamp of the last record that the step has passed. */
+  readonly reached = new Map<number, Long>();
   readonly #cluster: Cluster;
   readonly #options: SearchOptions;
   readonly #deadlineMs: number;
@@ -176,9 +176,11 @@ export class SearchStep {
     }[] = [];
     let count = 0;
     let hasMore = false;
+    let firstTimestamp: Long | undefined;
     const unreadable: UnreadableRecords[] = [];
     const visit: Visit = (record, source) => {
       count++;
+      firstTimestamp ??= record.timestamp;
       const isMatch = filter.matches(record, partition);
       if (isMatch === null) unreadable.push(unreadableOf(record, partition));
       if (!isMatch) return true;
@@ -209,10 +211,12 @@ export class SearchStep {
       this.#matches++;
       onMatch(record, partition, state);
       range.end = record.offset;
+      this.reached.set(partition, record.timestamp);
       unread = ordinal - 1;
     }
     const isWhole = !hasMore && last.length === 0;
     if (isWhole) range.end = start;
+    if (isWhole && firstTimestamp !== undefined) this.reached.set(partition, firstTimestamp);
     this.scanned += isWhole ? count : count - unread;
     // The next window reads the offsets below `range.end` again.
     this.unreadable = unreadable.filter(({ offset }) => offset >= range.end).reduce(

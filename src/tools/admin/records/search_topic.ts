@@ -3,10 +3,22 @@
 import { createHash } from "node:crypto";
 import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
+import { NO_NODE } from "../../../common/core/ids.ts";
 import { refuseMistakenTime } from "../checked_points.ts";
 import { partitionIndex, positionOr, timeParameter } from "../fields.ts";
 import { Problem } from "../problem.ts";
-import { boolean, integer, oneOf, optional, type ShapeOf, string, struct, withDefault } from "../schema.ts";
+import {
+  boolean,
+  integer,
+  list,
+  long,
+  oneOf,
+  optional,
+  type ShapeOf,
+  string,
+  struct,
+  withDefault,
+} from "../schema.ts";
 import { freshTopic } from "../topics/partitions.ts";
 import { type ScanRange, SEARCH_ORDERS, type SearchOptions, searchRanges, SearchStep } from "./search.ts";
 import { recordFilter, searchParams } from "./search_terms.ts";
@@ -32,6 +44,9 @@ export const searchInput = {
     integer({ description: "The most records to read.", minimum: 1, maximum: 1_000_000 }),
     100_000,
   ),
+  skipOffline: optional(
+    boolean({ description: "Leave out the partitions that have no leader, instead of failing." }),
+  ),
   continuation: optional(
     string({ description: "The `continuation` of the previous response.", maxLength: 32_768 }),
   ),
@@ -48,8 +63,20 @@ export const searchProgress = {
   hasMissed: optional(
     boolean({ description: "True if records were deleted before the search came to them." }),
   ),
+  offlinePartitions: optional(
+    list(partitionIndex, {
+      description:
+        "The partitions that `skipOffline` has left out of this request and of its `continuation`.",
+    }),
+  ),
   total: integer({ description: "The number of offsets that were left to read before this request." }),
   remaining: integer({ description: "The number of offsets that are left now." }),
+  unfinished: optional(
+    list(struct({ partition: partitionIndex, timestamp: optional(long()) }), {
+      description:
+        "With `order=newest`: the partitions that have unread records, each with the timestamp down to which this request has read it.",
+    }),
+  ),
   isDone: boolean({ description: "Whether the search has read all records." }),
   continuation: optional(string()),
 };
@@ -72,16 +99,23 @@ export async function searchTopic(
   const from = since === undefined || input.from.at !== "start"
     ? input.from
     : { at: "time" as const, timestampMs: since };
-  const ranges = continuation === undefined
-    ? await searchRanges(cluster, topic, { from, partitions, isolation })
-    : rangesOf(continuation);
+  const continued = continuation === undefined ? undefined : rangesOf(continuation);
+  const metadata = await freshTopic(cluster, topic);
+  const wanted = continued?.map(({ partition }) => partition) ?? partitions ??
+    metadata.partitions.map(({ index }) => index);
+  const isSkipped = (index: number) => input.skipOffline && metadata.partitions[index]?.leaderId === NO_NODE;
+  const offlinePartitions = wanted.filter(isSkipped);
+  const ranges = continued?.filter(({ partition }) => !isSkipped(partition)) ??
+    await searchRanges(cluster, topic, {
+      from,
+      partitions: wanted.filter((one) => !isSkipped(one)),
+      isolation,
+    });
   if (until !== undefined && continuation === undefined) {
     const places = ranges.map(({ partition }) => ({ topic, partition }));
     await refuseMistakenTime(cluster, places, { at: "time", timestampMs: until }, isolation);
   }
-  const topicSuffix = topicSuffixOf(
-    await (continuation === undefined ? cluster.topic(topic) : freshTopic(cluster, topic)),
-  );
+  const topicSuffix = topicSuffixOf(metadata);
   if (continuation?.endsWith(topicSuffix) === false) {
     throw new Problem(
       400,
@@ -106,7 +140,10 @@ export async function searchTopic(
     total,
     remaining: offsetsIn(left),
     isDone: left.length === 0,
+    ...input.order === "newest" && left.length > 0 &&
+      { unfinished: left.map(({ partition }) => ({ partition, timestamp: step.reached.get(partition) })) },
     ...step.unreadable && { unreadable: step.unreadable },
+    ...offlinePartitions.length > 0 && { offlinePartitions },
     ...step.hasMissed && { hasMissed: true },
     ...left.length > 0 && { continuation: continuationOf(left) + topicSuffix },
   };

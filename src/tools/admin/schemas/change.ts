@@ -11,13 +11,12 @@ import {
 import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
 import { type Plan, planOf, type Step, step } from "../plan.ts";
-import { resolveSubject } from "./aliases.ts";
-import type { ExportedSchema } from "./export.ts";
 import {
   codeOf,
   incompatibilitiesOf,
   modeOf,
   type RegistryApi,
+  resolveSubject,
   type SchemaEntry,
   seen,
   settingPath,
@@ -26,7 +25,8 @@ import {
   unlessMissing,
   versionsPath,
 } from "./registry_api.ts";
-import { versionsOf } from "./versions.ts";
+import type { ExportedSchema } from "./export.ts";
+import { versionsOf } from "./registry_reader.ts";
 
 /** The name of the whole registry in a plan, as in a cluster file. */
 export const WHOLE_REGISTRY = "*";
@@ -325,7 +325,6 @@ interface ModeChange {
   readonly force: boolean;
 }
 
-/** Plans a new mode. */
 export async function planMode(registry: RegistryApi, given: ModeChange): Promise<Plan> {
   const target = await settingTarget(registry, {
     setting: "mode",

@@ -1,6 +1,5 @@
 /** A client for schema registries over HTTP: Sluice's, or any other with Confluent's routes. */
 
-import { toBase64 } from "../../../common/core/bytes/base64.ts";
 import { DecodeError, messageOf, UsageError } from "../../../common/core/errors.ts";
 import { isFields, parseExact, printExact } from "../../../common/core/text/exact_json.ts";
 import { encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
@@ -70,7 +69,7 @@ export class HttpRegistry implements RegistryApi {
     if (body !== undefined) headers.set("content-type", JSON_TYPE);
     const password = await login?.currentPassword?.() ?? login?.password;
     if (login !== null) {
-      headers.set("authorization", `Basic ${toBase64(encodeUtf8(`${login.user}:${password}`))}`);
+      headers.set("authorization", `Basic ${encodeUtf8(`${login.user}:${password}`).toBase64()}`);
     }
     const content = body === undefined ? {} : { body: printExact(body) };
     const { status, text } = await this.#sendWithRetries(

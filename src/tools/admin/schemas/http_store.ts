@@ -15,7 +15,7 @@ import {
   settingPath,
   subjectPath,
 } from "./registry_api.ts";
-import { schemasOf } from "./versions.ts";
+import { schemasOf } from "./registry_reader.ts";
 
 /** The registry's error codes which mean that a subject has no config of its own. */
 const NO_CONFIG: readonly unknown[] = [40401, 40408];

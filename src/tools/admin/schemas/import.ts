@@ -16,10 +16,6 @@ import {
 import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
 import { type Plan, type Step, step } from "../plan.ts";
-import { resolveSubject } from "./aliases.ts";
-import { modeStep, notEmpty, setLevel, setMode, shownSubject, WHOLE_REGISTRY } from "./change.ts";
-import { matchStored } from "./equivalence.ts";
-import { type ExportedSchema, maxIdOf } from "./export.ts";
 import {
   codeOf,
   idKey,
@@ -27,12 +23,16 @@ import {
   modeOf,
   mustBeValid,
   type RegistryApi,
+  resolveSubject,
   settingOwnersOf,
   settingPath,
   unlessMissing,
   versionsPath,
 } from "./registry_api.ts";
-import { versionsOf } from "./versions.ts";
+import { modeStep, notEmpty, setLevel, setMode, shownSubject, WHOLE_REGISTRY } from "./change.ts";
+import { matchStored } from "./equivalence.ts";
+import { type ExportedSchema, maxIdOf } from "./export.ts";
+import { versionsOf } from "./registry_reader.ts";
 
 /**
  * The name of a temporary subject. The import registers a dummy schema under this subject to mark a schema id as used.

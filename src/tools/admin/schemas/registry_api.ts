@@ -2,7 +2,13 @@
 
 import { isFields } from "../../../common/core/text/exact_json.ts";
 import { urlPath } from "../../../common/core/text/url_path.ts";
-import { contextOf, subjectSegment } from "../../registry/subjects.ts";
+import {
+  contextOf,
+  parseSubject,
+  subjectBehind,
+  subjectSegment,
+  subjectText,
+} from "../../registry/subjects.ts";
 
 /** A schema registry over HTTP: Sluice's, or any other with Confluent's routes. */
 export interface RegistryApi {
@@ -154,4 +160,28 @@ export async function mustBeValid(
     // Other error responses, such as that for an unknown subject, say nothing about the schema.
     if (codeOf(error) === null || codeOf(error) === INVALID_SCHEMA) throw error;
   });
+}
+
+// Finds the subject behind an alias. A registry redirects requests for the versions of an alias, but not those for its
+// settings, and its responses to changes do not say so.
+
+/** The subject that a name stands for. */
+export interface Resolved {
+  /** Its canonical name. */
+  readonly subject: string;
+  readonly isAlias: boolean;
+  /** Set for an alias, or if the check failed. It is shown next to `subject`, to which its "it" refers. */
+  readonly warning?: string;
+}
+
+export async function resolveSubject(registry: RegistryApi, name: string): Promise<Resolved> {
+  const own = await seen<{ readonly alias?: string }>(registry.ask("GET", settingPath("config", name)));
+  const canonical = subjectText(parseSubject(name));
+  if (own === UNKNOWN) {
+    return { subject: canonical, isAlias: false, warning: "not checked: whether it is an alias" };
+  }
+  const subject = subjectBehind(canonical, own);
+  return subject === canonical
+    ? { subject, isAlias: false }
+    : { subject, isAlias: true, warning: `"${name}" is an alias of it` };
 }

@@ -10,7 +10,7 @@ import {
 } from "../../../client/errors.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { Retries } from "../../../common/platform/time/retries.ts";
-import type { RequestError } from "../../../common/protocol/refusals.ts";
+import type { RequestError } from "../../../common/protocol/error_codes.ts";
 import type { Api, Decoded, Encodable } from "../../../common/protocol/schema.ts";
 import { runningBrokers } from "../cluster/brokers.ts";
 import { OperationError } from "../errors.ts";
@@ -64,7 +64,7 @@ async function askWhileRunning<A extends Api>(
       if (error instanceof NotServedError) {
         throw new OperationError(
           "forbidden",
-          `cannot ${action}: broker ${broker} is Apache Kafka or an older Sluice`,
+          `cannot ${action}: broker ${broker} is Apache Kafka, and this requires Sluice`,
         );
       }
       if (!isConnectionError(error) && !isRetriable(error)) throw error;

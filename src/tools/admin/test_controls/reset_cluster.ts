@@ -2,7 +2,11 @@
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { firstOf } from "../../../common/core/text/amounts.ts";
-import { resetBroker, type ResetContents, type ResetScope } from "../../../common/protocol/own/test_controls.ts";
+import {
+  resetBroker,
+  type ResetContents,
+  type ResetScope,
+} from "../../../common/protocol/own/test_controls.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";

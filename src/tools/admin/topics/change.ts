@@ -1,13 +1,25 @@
 /** The operations that create and change topics. */
 
-import { describeConfigs, ResourceType, topicsWithAutomaticFactor } from "../../../client/admin/configs.ts";
 import * as client from "../../../client/admin/topics.ts";
+import { describeConfigs, ResourceType, topicsWithAutomaticFactor } from "../../../client/admin/configs.ts";
+import { balanceFacts } from "../../../client/admin/moves/balance_input.ts";
+import { alterReassignments, replicationFactors } from "../../../client/admin/moves/reassignments.ts";
+import type { Cluster } from "../../../client/cluster.ts";
 import { mustSucceed } from "../../../client/errors.ts";
+import { topicTable } from "../../../common/config/table.ts";
+import { isBackupState } from "../../../common/core/backups.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
+import { planReplicaCounts } from "../../../common/placement/balance_plan.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { TopicPermission } from "../../../common/security/acl/permissions.ts";
+import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
+import type { Change } from "../change.ts";
+import { moveOf, moveSteps, type PlannedMove, throttle } from "../cluster/moves.ts";
+import { configStep, type WantedConfig, withoutSecrets } from "../configs/step.ts";
+import { sentValue } from "../configs/values.ts";
+import { OperationError } from "../errors.ts";
 import { changesOf, configChanges, configValue, MAX_CONFIGS, topicName, topicNames } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
-import { OperationError } from "../errors.ts";
+import { batch, errorsByName, needing, type Plan, planOf, type Result, type Step, step } from "../plan.ts";
 import {
   boolean,
   type Infer,
@@ -20,19 +32,10 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
-import { freshTopic } from "./partitions.ts";
 import { keptPartitioner } from "./kept_partitioner.ts";
-import { endedApplications } from "./readers.ts";
-import { type Change } from "../change.ts";
-import { batch, errorsByName, type Plan, planOf, type Result, type Step, step } from "../plan.ts";
-import { configStep, type WantedConfig, withoutSecrets } from "../configs/step.ts";
-import { sentValue } from "../configs/values.ts";
 import { expiryWarning, force, guardOwnState } from "./own_state.ts";
-import { topicTable } from "../../../common/config/table.ts";
-import { type Cluster } from "../../../client/cluster.ts";
-import { replicationFactors } from "../../../client/admin/moves/reassignments.ts";
-import { throttle } from "../cluster/moves.ts";
-import { planReplicationFactors } from "./replication_factor.ts";
+import { freshTopic } from "./partitions.ts";
+import { endedApplications } from "./readers.ts";
 
 /** The maximum partition count that an operation accepts, so that a typing error cannot harm the cluster. */
 const MAX_PARTITIONS = 10_000;
@@ -176,8 +179,10 @@ export const cloneTopic = changeOperation({
     const { factors, warning } = await replicationFactors(cluster, [original]);
     const own = (await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }))
       // The clone does not get the lists of throttled replicas, because they belong to reassignments of the original
-      // topic.
-      .filter(({ source, name }) => source === "topic" && !name.endsWith(".throttled.replicas"));
+      // topic, nor the state of its restore.
+      .filter(({ source, name }) =>
+        source === "topic" && !name.endsWith(".throttled.replicas") && !isBackupState(name)
+      );
     const configs = Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""]));
     const isAutomatic = (await topicsWithAutomaticFactor(cluster, [topic])).has(topic);
     const replicationFactor = isAutomatic ? undefined : factors.get(topic)!.at(-1);
@@ -223,7 +228,7 @@ export const alterTopic = changeOperation({
   description:
     "Before it adds partitions, it stores the partitioner of the topic's keys in `key.partitioner`. " +
     "A new replication factor starts reassignments, which need `ALTER` and `DESCRIBE` on the cluster; " +
-    "`/cluster/status` shows their progress.",
+    "the cluster status shows their progress.",
   needs: [TopicPermission.ALTER, TopicPermission.ALTER_CONFIGS],
   input: {
     topic: topicName,
@@ -264,3 +269,59 @@ export const alterTopic = changeOperation({
     return { ...planOf(...checked), facts: moves };
   },
 });
+
+// Plans the reassignments that change the replication factor of topics.
+
+/**
+ * Plans the steps that give each topic in `factors` that number of replicas. They start the reassignments, and do not
+ * wait for them. Throws if too few brokers can take replicas, or if a new replica would delete records.
+ */
+export async function planReplicationFactors(
+  cluster: Cluster,
+  factors: ReadonlyMap<string, number>,
+  { throttle }: { readonly throttle?: number | undefined } = {},
+): Promise<{ readonly steps: Step[]; readonly moves: PlannedMove[] }> {
+  const facts = await balanceFacts(cluster);
+  // A running reassignment of these topics is replaced.
+  const partitions = facts.partitions.map((one) => factors.has(one.topic) ? { ...one, isFixed: false } : one);
+  const moves = planReplicaCounts({ ...facts, partitions }, factors).map(moveOf);
+  const confirmations: Step[] = [];
+  for (const [topic, factor] of factors) {
+    const own = partitions.filter((one) => one.topic === topic);
+    if (own.length === 0) throw new OperationError("missing", `topic "${topic}" does not exist`);
+    const planned = new Map(moves.filter((one) => one.topic === topic).map((one) => [one.partition, one.to]));
+    const short = own.map((one) => planned.get(one.index) ?? one.replicas).find(({ length }) =>
+      length < factor
+    );
+    if (short !== undefined) {
+      throw new OperationError(
+        "conflict",
+        `cannot give topic "${topic}" ${factor} replicas: only ${
+          counted(short.length, "broker")
+        } can hold one`,
+        "Add a broker, or start the brokers that are down.",
+      );
+    }
+    if (planned.size === 0) confirmations.push(confirmationStep(cluster, own[0]!));
+  }
+  const steps = await moveSteps(cluster, moves, { throttle });
+  return { steps: [...steps, ...confirmations], moves };
+}
+
+/** Assigns a partition the replicas that it has, which tells the controller that a user has named their number. */
+function confirmationStep(
+  cluster: Cluster,
+  { topic, index, replicas }: {
+    readonly topic: string;
+    readonly index: number;
+    readonly replicas: readonly number[];
+  },
+): Step {
+  const details = [`replicationFactor: keep at ${replicas.length}`];
+  const change: Change = { action: "change", kind: "topic", name: topic, details };
+  const send = async () => {
+    const [outcome] = await alterReassignments(cluster, [{ topic, partition: index, replicas }]);
+    mustSucceed(`cannot change topic "${topic}"`, outcome!);
+  };
+  return needing([ClusterPermission.ALTER], step(change, send));
+}

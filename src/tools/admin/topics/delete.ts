@@ -4,7 +4,8 @@
  */
 
 import { describeLogDirs, type LogDirDescription } from "../../../client/admin/cluster.ts";
-import { topicConfigValue } from "../../../client/admin/configs.ts";
+import { topicConfigValue, topicConfigValues } from "../../../client/admin/configs.ts";
+import { listDeletedTopics as keptTopics, purgeDeletedTopic } from "../../../client/admin/deleted_topics.ts";
 import { acceptLosses, corruptReplicas } from "../../../client/admin/losses.ts";
 import * as client from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -16,7 +17,7 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import { APPLICATION_TOPIC, applicationOf } from "../../../common/core/topic_names.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Change, offsetsText } from "../change.ts";
+import { type Change, DETAIL_WORDS, offsetsText } from "../change.ts";
 import { checkedPoints } from "../checked_points.ts";
 import { OperationError } from "../errors.ts";
 import {
@@ -28,13 +29,23 @@ import {
   topicName,
   topicNames,
 } from "../fields.ts";
-import { changeOperation } from "../operation.ts";
-import { batch, errorsByName, mustBeDone, type Plan, planOf, type Result } from "../plan.ts";
-import { integer, list, optional, string, struct } from "../schema.ts";
+import { changeOperation, operation } from "../operation.ts";
+import {
+  batch,
+  errorsByName,
+  mustBeDone,
+  needing,
+  type Plan,
+  planOf,
+  type Result,
+  step,
+  withPreviewDetails,
+} from "../plan.ts";
+import { boolean, integer, list, optional, string, struct } from "../schema.ts";
 import { deletionExtents, extentDetails } from "./deletion_preview.ts";
 import { force, guardOwnState } from "./own_state.ts";
 import { partitionsOf } from "./partitions.ts";
-import { listPrograms } from "./readers.ts";
+import { listPrograms, unreadDetails, unreadPartitions, usesOf } from "./readers.ts";
 import { leftOutText } from "../cluster/brokers.ts";
 
 /**
@@ -73,13 +84,99 @@ export async function planDeletion(
   });
   const ids = names.map((name) => cluster.known(name)?.topicId ?? null);
   const steps = batch(changes, async () => errorsOf(await client.deleteTopics(cluster, names, ids)), {
-    check: () => Promise.resolve(errorsOf(topics)),
+    async check() {
+      const protections = await topicConfigValues(
+        cluster,
+        names.filter((name) => cluster.known(name)),
+        "deletion.protection",
+      );
+      const refusal = {
+        errorCode: ErrorCode.POLICY_VIOLATION,
+        errorMessage: "it has deletion.protection=true",
+      };
+      return errorsOf(
+        topics.map((one) => protections.get(one.name ?? "") === "true" ? { ...one, ...refusal } : one),
+      );
+    },
     needs: (index) => [[TopicPermission.DELETE, names[index]!]],
     idInput: ids,
     isIndependent: true,
   });
-  return planOf(...steps);
+  const readers = async () => {
+    const unread = Map.groupBy(await unreadPartitions(cluster), ({ topic }) => topic);
+    const uses = options.uses === undefined ? await usesOf(cluster) : () => [];
+    return await Promise.all(
+      names.map(async (name) => [...await uses(name), ...unreadDetails(unread.get(name) ?? [])]),
+    );
+  };
+  return planOf(...steps.map((one) => withPreviewDetails(one, readers)));
 }
+
+/**
+ * Plans to delete topics and free their space. A name that no topic has stands for the deleted topics of that name. They
+ * are spared otherwise, because a producer often creates a name again right after a mistaken deletion.
+ */
+async function planPurge(
+  cluster: Cluster,
+  names: readonly string[],
+  options: { readonly force: boolean },
+): Promise<Plan> {
+  await cluster.refresh(names);
+  const kept = new Set((await keptTopics(cluster)).map(({ name }) => name));
+  // The deletion reports a name that is unknown.
+  const live = names.filter((name) => cluster.known(name) !== undefined || !kept.has(name));
+  const purges = names.filter((name) => cluster.known(name) !== undefined || kept.has(name)).map((name) => {
+    const liveId = cluster.known(name)?.topicId;
+    const change: Change = {
+      action: "delete",
+      kind: "records",
+      name,
+      details: ["so that it cannot be undeleted"],
+      risk: "data",
+    };
+    return needing(
+      [TopicPermission.DELETE, name],
+      step(change, async () => {
+        for (const topic of await keptTopics(cluster)) {
+          if (liveId === undefined ? topic.name === name : topic.topicId === liveId) {
+            await purgeDeletedTopic(cluster, topic);
+          }
+        }
+      }),
+    );
+  });
+  const deletions = live.length === 0 ? [] : (await planDeletion(cluster, live, options)).steps;
+  // Nothing is purged after a refused deletion.
+  return planOf(...deletions.map((one) => ({ ...one, isIndependent: false })), ...purges);
+}
+
+export const listDeletedTopics = operation({
+  name: "listDeletedTopics",
+  route: "GET /deleted-topics",
+  tag: "Topics",
+  summary: "Lists the deleted topics that the brokers keep, and that the user may describe",
+  needs: [],
+  input: {},
+  output: struct({
+    topics: list(
+      struct({
+        name: string(),
+        topicId: string(),
+        deletedMs: integer({ description: "In Unix milliseconds." }),
+        expiresMs: integer({ description: "When the brokers remove its records, in Unix milliseconds." }),
+        partitions: integer(),
+        keptPartitions: integer({
+          description: "The partitions of which a running broker still has a replica.",
+        }),
+        sizeBytes: integer({ description: "The size of the kept replicas." }),
+      }),
+      { description: "The last deletion comes first." },
+    ),
+  }),
+  async run(cluster) {
+    return { topics: (await keptTopics(cluster)).map(({ brokerIds: _, ...topic }) => topic) };
+  },
+});
 
 export const deleteTopic = changeOperation({
   name: "deleteTopic",
@@ -97,8 +194,16 @@ export const deleteTopics = changeOperation({
   tag: "Topics",
   summary: "Deletes several topics with all their records",
   needs: [TopicPermission.DELETE],
-  input: { topics: topicNames, force },
-  plan: (cluster, input) => planDeletion(cluster, input.topics, input),
+  input: {
+    topics: topicNames,
+    force,
+    purge: optional(
+      boolean({
+        description: "Free the space at once. A name that no topic has stands for its deleted topics.",
+      }),
+    ),
+  },
+  plan: (cluster, input) => (input.purge ? planPurge : planDeletion)(cluster, input.topics, input),
 });
 
 /** A trim does not wait for a replica that is out of sync. */
@@ -170,7 +275,7 @@ export const trimTopic = changeOperation({
       name: keyOf(one),
       ...offset > startOffset
         ? { details: [offsetsText(startOffset, offset)], risk: "data", ...missedTrimWarning(cluster, one) }
-        : { details: ["none"] },
+        : { details: [DETAIL_WORDS.noRecords] },
     }));
     const extents = await deletionExtents(cluster, {
       cuts: limits.filter((one) => one.offset > one.startOffset),
@@ -201,13 +306,22 @@ export const trimTopic = changeOperation({
       const isRefused = policy.includes("compact") && !policy.includes("delete");
       return limits.map((one) => isRefused ? client.compactedError(one) : null);
     };
+    const readers = async () => {
+      const unread = Map.groupBy(await unreadPartitions(cluster), keyOf);
+      return limits.map((limit) => {
+        const behind = unread.get(keyOf(limit)) ?? [];
+        return unreadDetails(
+          behind.filter((one) => Math.max(Number(one.committedOffset), limit.startOffset) < limit.offset),
+        );
+      });
+    };
     return {
       steps: batch(changes, () => Promise.all(limits.map(trim)), {
         check,
         needs: () => [[TopicPermission.DELETE, topic]],
         idInput: cluster.known(topic)?.topicId,
         pinnedChanges,
-      }),
+      }).map((one) => withPreviewDetails(one, readers)),
       pinnedInput: { offsets: limits.map(({ partition, offset }) => ({ partition, offset })), force },
       output: () => ({
         partitions: limits.map(({ partition, startOffset, endOffset }, index) => ({

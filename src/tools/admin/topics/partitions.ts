@@ -22,7 +22,6 @@ export const remoteStorage = named(
   }),
 );
 
-/** The state of a partition. */
 export const partitionState = named(
   "Partition",
   struct({

@@ -164,6 +164,25 @@ export async function keptOffsets(
   return kept;
 }
 
+/** The partitions in which groups have records left to read. */
+export async function unreadPartitions(cluster: Cluster) {
+  const find = async () => {
+    const groups = await listGroups(cluster, { onUnreachable: () => {} });
+    // A member that is stuck before its first commit loses records too.
+    const described = await describeGroups(cluster, groups.filter(({ state }) => state !== "Empty"));
+    return (await lagsOf(cluster, groups, described)).flatMap((lags, at) =>
+      (lags ?? []).filter(({ lag }) => lag !== 0).map((one) => ({ ...one, groupId: groups[at]!.groupId }))
+    );
+  };
+  return await find().catch(emptyIfUnavailable);
+}
+
+/** Names the groups that lose records in these partitions, as a list with one text or none. */
+export function unreadDetails(partitions: readonly { readonly groupId: string }[]): string[] {
+  const groups = [...new Set(partitions.map(({ groupId }) => groupId))].sort();
+  return groups.length === 0 ? [] : [`${named("group", groups)} would lose unread records`];
+}
+
 /**
  * Warns of the groups that have not read the records which a change deletes; null if there is none. The text has no
  * counts, so that the plan stays the same while the groups read on.
@@ -172,21 +191,11 @@ export async function overtakenGroups(
   cluster: Cluster,
   keptOf: (topic: string) => Promise<KeptOffsets | null>,
 ): Promise<string | null> {
-  const find = async () => {
-    const groups = await listGroups(cluster, { onUnreachable: () => {} });
-    // A member that is stuck before its first commit loses records too.
-    const described = await describeGroups(cluster, groups.filter(({ state }) => state !== "Empty"));
-    const unread = (await lagsOf(cluster, groups, described)).flatMap((lags, at) =>
-      (lags ?? []).filter(({ lag }) => lag !== 0).map((one) => ({ ...one, groupId: groups[at]!.groupId }))
-    );
-    const overtaken = await Promise.all(
-      [...Map.groupBy(unread, ({ topic }) => topic)].map(async ([topic, all]) => {
-        const kept = await keptOf(topic);
-        return all.filter((one) => (one.committedOffset ?? 0) < (kept?.get(keyOf(one)) ?? 0));
-      }),
-    );
-    return [...new Set(overtaken.flat().map(({ groupId }) => groupId))].sort();
-  };
-  const groups = await find().catch(emptyIfUnavailable);
-  return groups.length === 0 ? null : `${named("group", groups)} would lose unread records`;
+  const overtaken = await Promise.all(
+    [...Map.groupBy(await unreadPartitions(cluster), ({ topic }) => topic)].map(async ([topic, all]) => {
+      const kept = await keptOf(topic);
+      return all.filter((one) => (one.committedOffset ?? 0) < (kept?.get(keyOf(one)) ?? 0));
+    }),
+  );
+  return unreadDetails(overtaken.flat())[0] ?? null;
 }

@@ -67,7 +67,7 @@ export class AclFilter {
         null,
       ...sender.has(ClusterPermission.DESCRIBE)
         ? { storage: storage && { ...storage, replicas: storage.replicas.filter(this.#seesTopic) } }
-        : { storage: { disks: [], replicas: [] }, local: null, quorum: null, isQuorumHidden: true },
+        : { storage: { disks: [], replicas: [] }, load: null, quorum: null, isQuorumHidden: true },
     };
   }
 
@@ -80,7 +80,6 @@ export class AclFilter {
       ...group,
       members: group.members.map((one) => ({ ...one, assigned: one.assigned.filter(this.#seesTopic) })),
       committed: group.committed.filter(isKept),
-      ends: group.ends.filter(isKept),
       lags: group.lags.filter(isKept),
       ...!group.committed.every(this.#seesTopic) && { mayHideTopics: true },
     };

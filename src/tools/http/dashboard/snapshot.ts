@@ -13,7 +13,6 @@ import type { OpenTransaction } from "../../admin/open_transactions.ts";
 import type { StoredReplica } from "../../admin/cluster/disks.ts";
 import type { Quorum } from "../../admin/cluster/quorum.ts";
 import type { ReplicaSets } from "../../../common/core/partition_health.ts";
-import type { LiveSnapshot } from "../live/live.ts";
 
 /** A broker according to the newest metadata. */
 export interface BrokerLayout {
@@ -29,6 +28,8 @@ export interface PartitionLayout extends ReplicaSets {
   /** The broker id of the leader; -1 if there is none. */
   readonly leader: number;
   readonly leaderEpoch: number;
+  /** The replicas that a reassignment will remove. */
+  readonly removing?: readonly number[];
 }
 
 export interface TopicLayout {
@@ -57,12 +58,7 @@ export interface TopicOffsets {
 }
 
 export interface MemberSnapshot {
-  readonly memberId: string;
-  readonly clientId: string;
-  readonly host: string;
   readonly assigned: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
-  /** Only in a streams group. */
-  readonly tasks?: { readonly active: readonly string[]; readonly standby: readonly string[] };
 }
 
 export interface GroupSnapshot {
@@ -71,7 +67,6 @@ export interface GroupSnapshot {
   readonly state: string;
   /** The group's type, such as classic or consumer. */
   readonly type: string;
-  readonly assignor: string;
   readonly coordinator: number;
   readonly members: readonly MemberSnapshot[];
   /** The partitions that have a commit or a member. `offset` is -1 without a commit. */
@@ -80,8 +75,7 @@ export interface GroupSnapshot {
     readonly partition: number;
     readonly offset: number;
   }[];
-  /** The end offset and the lag for each entry of `committed`; null when the leader does not respond. */
-  readonly ends: readonly (number | null)[];
+  /** The lag for each entry of `committed`; null when the leader does not respond. */
   readonly lags: readonly (number | null)[];
   /** Set if the lag is unknown, because partitions have records but no committed offset. */
   readonly lacksOffsets?: true;
@@ -121,11 +115,28 @@ export interface StorageSnapshot {
 
 export type TransactionSnapshot = OpenTransaction;
 
-/** The data of the node that serves the page. */
-export type LocalSnapshot = Pick<
-  LiveSnapshot,
-  "nodeId" | "uptimeMs" | "windowMs" | "totals" | "produce" | "fetch" | "apis" | "process"
->;
+/** The recent requests of one Kafka API. The percentiles of their latency are null if none has finished. */
+export interface ApiLoad {
+  readonly name: string;
+  readonly requestsPerSecond: number;
+  readonly errorsPerSecond: number;
+  readonly p50Ms: number | null;
+  readonly p95Ms: number | null;
+  readonly p99Ms: number | null;
+}
+
+/** The load of the node that serves the page, over the last few seconds. */
+export interface NodeLoad {
+  readonly uptimeMs: number;
+  readonly connections: number;
+  readonly bytesInPerSecond: number;
+  readonly bytesOutPerSecond: number;
+  /** The CPU use, as a percentage of one core. */
+  readonly cpuPercent: number;
+  readonly residentBytes: number;
+  readonly maxLoopDelayMs: number;
+  readonly apis: readonly ApiLoad[];
+}
 
 export interface Pulse {
   /** The time of this update, in Unix milliseconds. */
@@ -143,6 +154,8 @@ export interface Pulse {
   readonly offsetsAtMs: number;
   /** The consumer groups; null if they were not refreshed since the previous update. */
   readonly groups: readonly GroupSnapshot[] | null;
+  /** The time at which the groups were last fetched, in Unix milliseconds. */
+  readonly groupsAtMs: number;
   /** Set with `groups` if ACLs may hide whole groups from the user. */
   readonly mayHideGroups?: true;
   /** Set while a coordinator is loading, so that the last `groups` may be incomplete. */
@@ -153,8 +166,8 @@ export interface Pulse {
   readonly isQuorumHidden?: true;
   /** The disk and replica sizes; null if they were not refreshed since the previous update. */
   readonly storage: StorageSnapshot | null;
-  /** Null in `sluice dashboard`, and for a user who may not describe the cluster. */
-  readonly local: LocalSnapshot | null;
+  /** Null in `sluice dashboard`, for a user who may not describe the cluster, and until it has been measured. */
+  readonly load: NodeLoad | null;
   /**
    * The transactions that have been open for more than two seconds, oldest first; null if they were not refreshed since
    * the previous update.

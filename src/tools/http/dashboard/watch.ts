@@ -12,7 +12,7 @@ import { Gate } from "../../../common/core/work/gate.ts";
 import type { ConsoleContext } from "../context.ts";
 import { anybody, type Sender, userOf } from "../sender.ts";
 import type { Pulse } from "./snapshot.ts";
-import { Sampler } from "./sampling/sampler.ts";
+import type { ClusterSample } from "./sampling/sampler.ts";
 import { AclFilter } from "./acl_filter.ts";
 
 /** The maximum number of dashboard pages that may be open at once. Further pages are rejected. */
@@ -45,6 +45,7 @@ export class Watch {
   /** The pause between two samples, which ends early if the node starts to stop. */
   readonly #pause = new Gate();
   #isRunning = false;
+  #last: Pulse | null = null;
 
   constructor(context: ConsoleContext) {
     this.#context = context;
@@ -82,12 +83,13 @@ export class Watch {
 
   async #run(): Promise<void> {
     const { clock, timers } = this.#context;
-    const sampler = new Sampler(this.#context);
+    const sampler = this.#context.sampler();
+    const endWatch = sampler.watch();
     try {
       while (this.#watchers.size > 0 && !this.#context.stopping?.aborted) {
         const startMs = clock.monotonicMs();
         await sampler.sample().then(
-          ({ pulse }) => this.#broadcast(sampler, pulse),
+          (sample) => this.#broadcast(sample),
           (error) => this.#broadcastFailure(error),
         );
         await this.#pause.waitAtMost(
@@ -96,7 +98,7 @@ export class Watch {
         );
       }
     } finally {
-      sampler.close();
+      endWatch();
     }
     this.#isRunning = false;
     if (this.#context.stopping?.aborted) return this.#closeStreams();
@@ -118,8 +120,16 @@ export class Watch {
     for (const { sink } of this.#watchers) if ((sink.desiredSize ?? 0) > 0) sink.enqueue(bytes);
   }
 
-  #broadcast(sampler: Sampler, pulse: Pulse): void {
-    const fullPulse = { ...pulse, ...sampler.known };
+  #broadcast({ layout, pulse: fullPulse }: ClusterSample): void {
+    const ifNew = <Name extends keyof Pulse>(name: Name) =>
+      fullPulse[name] === this.#last?.[name] ? null : fullPulse[name];
+    const pulse = {
+      ...fullPulse,
+      groups: ifNew("groups"),
+      storage: ifNew("storage"),
+      transactions: ifNew("transactions"),
+    };
+    this.#last = fullPulse;
     // Encodes each event only once. Most users have permission to see all data, so their pages get identical events.
     const encoded = new Map<object, Uint8Array<ArrayBuffer>>();
     const send = ({ sink }: Watcher, name: string, data: object) => {
@@ -131,7 +141,7 @@ export class Watch {
         watcher.layoutKey = "";
         continue;
       }
-      const filter = new AclFilter(watcher.sender, sampler.layout!);
+      const filter = new AclFilter(watcher.sender, layout);
       const isNew = watcher.layoutKey !== filter.key;
       if (isNew) send(watcher, "layout", filter.layout);
       send(

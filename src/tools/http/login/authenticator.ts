@@ -10,7 +10,11 @@ import type { Logger } from "../../../common/core/logger.ts";
 import { perSecond, WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import { type HttpRequestInfo, streamedWhile } from "../../../common/platform/http.ts";
 import type { Clock, Random, Timers } from "../../../common/platform/platform.ts";
-import { fetchResponseOf, type HttpRequest, type HttpResponse } from "../../../common/platform/http_messages.ts";
+import {
+  fetchResponseOf,
+  type HttpRequest,
+  type HttpResponse,
+} from "../../../common/platform/http_messages.ts";
 import type { Principal } from "../../../common/security/principal.ts";
 import type { CheckToken } from "../../../common/security/sasl/oauth/oauth_bearer.ts";
 import { KeysUnavailable } from "../../../common/security/sasl/oauth/provider_keys.ts";

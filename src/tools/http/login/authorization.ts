@@ -4,8 +4,17 @@
  * schema registry makes its own checks through the `Sender`.
  */
 
-import { type HttpHandler, type HttpRequestInfo, isEventStream, streamedWhile } from "../../../common/platform/http.ts";
-import { fetchResponseOf, type HttpRequest, type HttpResponse } from "../../../common/platform/http_messages.ts";
+import {
+  type HttpHandler,
+  type HttpRequestInfo,
+  isEventStream,
+  streamedWhile,
+} from "../../../common/platform/http.ts";
+import {
+  fetchResponseOf,
+  type HttpRequest,
+  type HttpResponse,
+} from "../../../common/platform/http_messages.ts";
 import type { Client } from "../../../common/security/acl/authorizer.ts";
 import { AclOperation, nameOf, ResourceType } from "../../../common/security/acl/names.ts";
 import { ANONYMOUS, type Principal, principalText } from "../../../common/security/principal.ts";

@@ -8,7 +8,6 @@ import { FairMap } from "../../../common/core/collections/fair_map.ts";
 import type { Clock, Random } from "../../../common/platform/platform.ts";
 import type { HttpRequest } from "../../../common/platform/http_messages.ts";
 import type { Principal } from "../../../common/security/principal.ts";
-import { toBase64 } from "../../../common/core/bytes/base64.ts";
 
 const SESSION_MS = 12 * 3_600_000;
 /** The limit on sessions; a new session evicts the oldest of the user who has the most. */
@@ -65,7 +64,7 @@ export class Sessions {
 
   /** Begins a session and returns the header that sets its cookie. */
   begin(request: HttpRequest, user: LoggedIn, isSecure: boolean): string {
-    const id = toBase64(this.#random.bytes(33)).replaceAll("+", "-").replaceAll("/", "_");
+    const id = this.#random.bytes(33).toBase64({ alphabet: "base64url" });
     const session = {
       ...user,
       endsMs: this.#clock.monotonicMs() + SESSION_MS,

@@ -8,7 +8,7 @@
 import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { mapSteps, type PlainSteps } from "../../../common/core/work/steps.ts";
-import { collect } from "../live/collect.ts";
+import { collect } from "./collect.ts";
 import type { HttpContext } from "../context.ts";
 import * as catalog from "../../../common/metrics/catalog.ts";
 import { PartitionTotals } from "../../../common/metrics/partition_totals.ts";

@@ -1,15 +1,18 @@
 /**
- * /metrics for Prometheus, and /live for a JSON snapshot of the node's activity. Both need DESCRIBE on the cluster and
- * on all topics, unless `http.open` exempts /metrics. Both omit the groups that the sender may not describe.
+ * /metrics for Prometheus. It needs DESCRIBE on the cluster and on all topics, unless `http.open` exempts it. It omits
+ * the groups that the sender may not describe.
  */
 
 import { runSteps } from "../../../common/core/work/runner.ts";
 import type { GroupSample } from "../../../common/metrics/samples.ts";
 import { within } from "../../../common/platform/time/within.ts";
 import type { HttpContext } from "../context.ts";
-import { jsonTextSteps } from "../json.ts";
-import { collect } from "../live/collect.ts";
-import { ClusterPermission, GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
+import { collect } from "./collect.ts";
+import {
+  ClusterPermission,
+  GroupPermission,
+  TopicPermission,
+} from "../../../common/security/acl/permissions.ts";
 import { type Endpoint, get, withContext } from "../router.ts";
 import { anybody, type Sender } from "../sender.ts";
 import { metricsPage } from "./page.ts";
@@ -20,23 +23,12 @@ const NEEDS = [ClusterPermission.DESCRIBE, TopicPermission.DESCRIBE];
 /** How long a scrape waits for a round of reads. After that, it shows the lags that are known or estimated. */
 const LAG_WAIT = { leastMs: 1_000, perGroupMs: 2, mostMs: 3_000 };
 
-export const metricsEndpoints: readonly Endpoint<
-  { readonly context: HttpContext; readonly pages: SharedPages }
->[] = [
-  get("/metrics", NEEDS, async ({ request, sender }, { pages }) => {
+export const metricsEndpoints: readonly Endpoint<SharedPages>[] = [
+  get("/metrics", NEEDS, async ({ request, sender }, pages) => {
     const format = formatFor(request.headers.get("accept"));
     const headers = { "content-type": contentTypes[format], "cache-control": "no-store" };
     const page = sender === anybody ? pages.next(format) : pages.own(format, seenBy(sender));
     return new Response(streamOf(await page), { headers });
-  }),
-  get("/live", NEEDS, async ({ sender }, { context }) => {
-    const { groups, ...live } = await context.live();
-    const seesGroup = seenBy(sender);
-    const seen = { ...live, groups: groups.filter(({ groupId }) => seesGroup(groupId)) };
-    const text = await runSteps(jsonTextSteps(seen), { loop: context, what: "GET /live" });
-    return new Response(text, {
-      headers: { "content-type": "application/json", "cache-control": "no-store" },
-    });
   }),
 ];
 
@@ -46,7 +38,7 @@ export function openMetrics(context: HttpContext): Endpoint[] {
     const page = metricsPage(context, format, { groups: await sampleGroups(context), seesGroup });
     return await runSteps(page, { loop: context, what: "GET /metrics" });
   });
-  return withContext(metricsEndpoints, { context, pages });
+  return withContext(metricsEndpoints, pages);
 }
 
 /**

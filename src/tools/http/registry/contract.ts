@@ -5,7 +5,7 @@
 
 import { ruleSetOf } from "../../registry/changes/data_contract.ts";
 import type { Metadata, Rule, RuleSet } from "../../registry/records.ts";
-import type { EntityTags } from "../../registry/sandbox/tag_edits.ts";
+import type { EntityTags } from "../../registry/sandbox/job_runner.ts";
 import {
   type Fields,
   flagIn,

@@ -7,10 +7,12 @@ import { isHidden } from "../../admin/topics/partitions.ts";
 import { Cluster, type ClusterOptions } from "../../../client/cluster.ts";
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { isFields } from "../../../common/core/text/exact_json.ts";
+import { lazily } from "../../../common/core/work/lazily.ts";
 import type { SchemaFinder } from "../../registry/schema_finder.ts";
 import type { RemoteContext } from "../context.ts";
 import { HistoryRecorder } from "../dashboard/history/recorder.ts";
 import { openDashboard } from "../dashboard/index.ts";
+import { Sampler } from "../dashboard/sampling/sampler.ts";
 import type { Session } from "../dashboard/snapshot.ts";
 import { jsonResponse } from "../json.ts";
 import type { HttpLoad } from "../load.ts";
@@ -81,8 +83,9 @@ export class Site {
       delayStop: (work) => void this.#finalWork.push(work),
       schemas: isVisitor ? guardedSchemas(openSchemas(cluster), cluster) : openSchemas(cluster),
       past: () => recorder.past,
+      sampler: lazily(() => new Sampler(context)),
     };
-    const recorder = HistoryRecorder.of(context);
+    const recorder = new HistoryRecorder(context, () => context.sampler().sample());
     if (keepsHistory) recorder.start();
     const bodies = new BodyReader(context);
     context.stopping.addEventListener(

@@ -8,9 +8,8 @@
 import { listsOf, mergeRules, ruleSetOf } from "./data_contract.ts";
 import { refusals } from "../errors.ts";
 import type { Metadata, RuleSet, StoredSchema } from "../records.ts";
-import { register } from "./register.ts";
+import { register, type TagChanges } from "./register.ts";
 import type { Basis, Decision } from "../registry.ts";
-import type { TagChanges } from "./tagging.ts";
 
 export interface VersionEdit {
   /** The number that the new version must get; null for any. */
@@ -19,7 +18,6 @@ export interface VersionEdit {
   readonly metadata: Metadata | null;
   readonly ruleSet: RuleSet | null;
   readonly rulesToMerge: RuleSet | null;
-  /** The names of the rules to remove. */
   readonly rulesToRemove: readonly string[];
 }
 

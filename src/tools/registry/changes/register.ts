@@ -4,16 +4,16 @@
  * `Registry.change` writes them.
  */
 
-import { incompatibilities } from "./compatibility.ts";
-import { contractOf } from "./data_contract.ts";
 import { refusals } from "../errors.ts";
+import { refusing } from "../parsed.ts";
 import type { RegistryRecord, StoredSchema } from "../records.ts";
 import type { Basis, Decision } from "../registry.ts";
-import { checkRules } from "./rules.ts";
-import { canonical, checkFlaws, findRegistered, findSame, findVerbatim, type SentSchema } from "./sent.ts";
+import type { TagEdit } from "../sandbox/job_runner.ts";
 import { type Content, type RegistryState, sizeOf } from "../state.ts";
 import { contextOf, DEFAULT_CONTEXT } from "../subjects.ts";
-import { withTags } from "./tagging.ts";
+import { incompatibilities } from "./compatibility.ts";
+import { checkRules, contractOf } from "./data_contract.ts";
+import { canonical, checkFlaws, findRegistered, findSame, findVerbatim, type SentSchema } from "./sent.ts";
 
 /** A record has 32 bits for its schema id. */
 const MAX_ID = 2 ** 31 - 1;
@@ -200,4 +200,29 @@ function replacedBy({ subject, version, id }: StoredSchema, state: RegistryState
   return state.versions(subject, "only").filter((one) =>
     one.id === id && one.version < version && state.referrers(subject, one.version, "with").length === 0
   );
+}
+
+// Changes the tags on the records and fields of schemas.
+
+export interface TagChanges extends Omit<TagEdit, "inherited"> {
+  /** Whether the schema also gets the tags of the previous version. */
+  readonly areInherited: boolean;
+}
+
+/**
+ * Applies the requested tags to a schema. Throws `RegistryError` if they name records or fields that the schema lacks.
+ */
+async function withTags(
+  sent: SentSchema,
+  previous: StoredSchema | undefined,
+  basis: Basis,
+): Promise<SentSchema> {
+  const { toAdd, toRemove, areInherited } = sent.tagging!;
+  const { parsed } = await canonical(sent, basis, "without");
+  const hasFormer = areInherited && previous?.schemaType === sent.schemaType;
+  const inherited = hasFormer ? await refusing(basis.schemas.stored(previous, basis.state).tags()) : [];
+  const schema = await refusing(parsed.withTags({ toAdd, toRemove, inherited }));
+  // If the request changes tags but has no version number, `version` is set to -1. For -1, the registry assigns the
+  // next free number and writes that number into the schema's metadata.
+  return { ...sent, schema, version: sent.version ?? (toAdd.length + toRemove.length > 0 ? -1 : null) };
 }

@@ -12,7 +12,7 @@ import { refusing, unusable } from "../parsed.ts";
 import type { SchemaReference, StoredSchema } from "../records.ts";
 import type { Basis } from "../registry.ts";
 import { contextOf, subjectSeenFrom } from "../subjects.ts";
-import type { TagChanges } from "./tagging.ts";
+import type { TagChanges } from "./register.ts";
 
 /** The maximum length of a schema's text. A longer text would not fit in a Kafka record. */
 const MAX_SCHEMA_LENGTH = 1_048_576;

@@ -8,7 +8,7 @@ import { refusals } from "../errors.ts";
 import { MODES, type RegistryConfig, type RegistryRecord } from "../records.ts";
 import { checkWritable } from "./register.ts";
 import type { Basis, Decision } from "../registry.ts";
-import { checkRules } from "./rules.ts";
+import { checkRules } from "./data_contract.ts";
 import { contextPrefix, DEFAULT_CONTEXT, parseSubject } from "../subjects.ts";
 
 /** Returns the settings of a subject, or null if it has none. With `inScope`, inherited settings also count. */

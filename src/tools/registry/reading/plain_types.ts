@@ -4,7 +4,6 @@
  */
 
 import { ByteReader } from "../../../common/core/bytes/byte_reader.ts";
-import { toHex } from "../../../common/core/bytes/hex.ts";
 import { decodeUtf8, encodeUtf8, textOf } from "../../../common/core/bytes/utf8.ts";
 import { javaUuid } from "../../../common/core/bytes/uuid.ts";
 import { visible } from "../../../common/core/text/visible.ts";
@@ -31,7 +30,7 @@ const READERS: Readonly<
     const text = bytes.length === 16 ? javaUuid(bytes) : decodeUtf8(bytes, 0, bytes.length);
     return UUID.test(text) ? `"${text}"` : null;
   }],
-  hex: ["any bytes", (bytes) => `"${toHex(bytes)}"`],
+  hex: ["any bytes", (bytes) => `"${bytes.toHex()}"`],
   string: ["UTF-8", (bytes) => {
     const text = textOf(bytes);
     return text === null ? null : visible(JSON.stringify(text));

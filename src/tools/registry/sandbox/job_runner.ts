@@ -8,9 +8,9 @@ import { ByteReader } from "../../../common/core/bytes/byte_reader.ts";
 import { JsonOutput } from "../../../common/schemas/json_output.ts";
 import type { ParserOf } from "../../../common/schemas/parse.ts";
 import { type Schema, SchemaError, type SchemaSource } from "../../../common/schemas/schema.ts";
-import { tagsIn, withEditedTags } from "./tag_edits.ts";
-import { attempt, prepareOutput, reasonOf, TURN_BYTES, workOf } from "./record_work.ts";
+import type { EntityName } from "../../../common/schemas/tags.ts";
 import type { Job, Message, Problems, RecordTask, Reply, Task } from "./messages.ts";
+import { attempt, prepareOutput, reasonOf, TURN_BYTES, workOf } from "./record_work.ts";
 
 /** How long a job may process records. It then returns the results that it has, so that other jobs can run. */
 const TIME_SLICE_MS = 20;
@@ -116,4 +116,51 @@ function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema
       }
       return schema.incompatibilitiesWith(other).slice(0, MAX_FINDINGS);
   }
+}
+
+// Finds and changes the tags of a parsed schema.
+
+/** Tags on one record or field. */
+export interface EntityTags {
+  readonly entity: EntityName;
+  readonly tags: readonly string[];
+}
+
+export interface TagEdit {
+  readonly toAdd: readonly EntityTags[];
+  readonly toRemove: readonly EntityTags[];
+  /** Tags inherited from another version. They may name records and fields that no longer exist. */
+  readonly inherited: readonly EntityTags[];
+}
+
+function tagsIn(schema: Schema): EntityTags[] {
+  const found: EntityTags[] = [];
+  schema.withTags(({ names: [entity], tags }) => {
+    if (tags.length > 0) found.push({ entity: entity!, tags });
+    return tags;
+  });
+  return found;
+}
+
+/**
+ * Returns the text of a schema with its tags edited. Throws {@link SchemaError} if the edit names an unknown record or
+ * field.
+ */
+function withEditedTags(schema: Schema, { toAdd, toRemove, inherited }: TagEdit): string {
+  const keyOf = ({ path, type }: EntityName) => `${type} ${path}`;
+  const byName = (list: readonly EntityTags[]) => Map.groupBy(list, ({ entity }) => keyOf(entity));
+  const added = byName([...inherited, ...toAdd]);
+  const removed = byName(toRemove);
+  const missing = byName([...toAdd, ...toRemove]);
+  const text = schema.withTags(({ names, tags }) => {
+    const keys = names.map(keyOf);
+    for (const key of keys) missing.delete(key);
+    const of = (map: typeof added) => keys.flatMap((key) => map.get(key) ?? []).flatMap((one) => one.tags);
+    const unwanted = of(removed);
+    return [...new Set([...tags, ...of(added)])].filter((tag) => !unwanted.includes(tag));
+  });
+  for (const [one] of missing.values()) {
+    throw new SchemaError(`No matching path '${one!.entity.path}' found in the schema`);
+  }
+  return text;
 }

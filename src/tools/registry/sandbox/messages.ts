@@ -4,7 +4,7 @@ import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { VERSION } from "../../../common/core/version.ts";
 import type { InputStream } from "../../../common/platform/process.ts";
 import type { Schema, SchemaSource } from "../../../common/schemas/schema.ts";
-import type { TagEdit } from "./tag_edits.ts";
+import type { TagEdit } from "./job_runner.ts";
 
 /**
  * The first line that a helper process prints. It includes the version, because an upgrade may have replaced the
@@ -16,7 +16,6 @@ export const GREETING = `sluice ${VERSION} schema helper 2\n`;
  */
 export const LIMIT_MARK = "limit ";
 
-/** The limits of one job. */
 export interface JobLimits {
   /** The maximum CPU time that the job may use, in milliseconds. */
   readonly maxMs: number;

@@ -4,15 +4,18 @@
  * fails on its own.
  */
 
-import type { WorkMeter } from "../../../common/core/work/meter.ts";
 import { ByteReader } from "../../../common/core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../../common/core/bytes/byte_writer.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import type { WorkMeter } from "../../../common/core/work/meter.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
-import { CheapWork, type Outcome } from "./cheap_work.ts";
-import type { SandboxedSchema } from "./sandboxed_schema.ts";
+import { JsonOutput } from "../../../common/schemas/json_output.ts";
+import { SchemaError } from "../../../common/schemas/schema.ts";
+import { bareData, withId } from "../../../common/schemas/wire_format.ts";
 import { HelperError, LimitError } from "./helper.ts";
 import type { Problem, Problems, RecordTask } from "./messages.ts";
-import { TURN_BYTES } from "./record_work.ts";
+import { attempt, prepareOutput, TURN_BYTES, type Work, workOf } from "./record_work.ts";
+import type { SandboxedSchema } from "./sandboxed_schema.ts";
 
 /** The maximum number of items and bytes in a job. A larger item gets a job of its own. */
 const JOB_ITEMS = 4_096;
@@ -182,4 +185,119 @@ function countWithFirstSchema(items: readonly Item[]): number {
 async function problemOf(schema: SandboxedSchema): Promise<Problem | null> {
   const reason = await schema.whyUnusable();
   return reason === null ? null : { kind: "invalid", text: `the schema cannot be used: ${reason}` };
+}
+
+// Decodes or inspects keys and values in this process, which saves the round trip to a sandboxed helper process. There
+// is no time or memory limit here, so an item must be cheap: no larger than the size that a helper has found safe for
+// its schema.
+
+/** Results share a buffer of this size, and so keep it alive. */
+const BUFFER_BYTES = 64 * 1024;
+
+export interface Outcome {
+  /** The result. Null if the item is invalid or exceeded a time or memory limit. */
+  readonly bytes: Uint8Array | null;
+  readonly problem: Problem | null;
+}
+
+export class CheapWork {
+  /** The size of all results so far. */
+  resultBytes = 0;
+  readonly #task: RecordTask;
+  readonly #works = new Map<SandboxedSchema, Work>();
+  #output: JsonOutput;
+
+  constructor(task: RecordTask) {
+    this.#task = task;
+    this.#output = this.#newOutput();
+  }
+
+  /**
+   * Returns null if the item is not cheap, or its schema has not been prepared, and for the task "editLoss". The caller
+   * must then use a helper process.
+   */
+  run(schema: SandboxedSchema, data: ByteReader): Outcome | null {
+    const { cheap } = schema;
+    const task = this.#task;
+    if (cheap === null || data.remaining > cheap.maxBytes || task.kind === "editLoss") return null;
+    if (task.kind === "decode" && data.remaining > task.maxJsonBytes) return null;
+    let work = this.#works.get(schema);
+    if (work === undefined) this.#works.set(schema, work = workOf(task, cheap.parsed));
+    const output = this.#output;
+    const start = output.position;
+    const problem = attempt(work, data, output);
+    const length = output.position - start;
+    this.resultBytes += length;
+    if (output.position + 2 * length > BUFFER_BYTES) this.#output = this.#newOutput(BUFFER_BYTES);
+    return {
+      bytes: problem?.kind === "invalid" ? null : output.buffer.subarray(start, output.position),
+      problem,
+    };
+  }
+
+  #newOutput(capacity?: number): JsonOutput {
+    const output = new JsonOutput(capacity);
+    prepareOutput(output, this.#task);
+    return output;
+  }
+}
+
+// Encodes keys and values from JSON with their schemas, in a sandboxed helper process. `party` names the owner of the
+// work, such as a topic; the sandbox limits how many helpers one owner uses.
+
+/** The schema and options for encoding a key or value. */
+export interface Writer {
+  /**
+   * The schema id to write before the data. If it is null, no prefix is written, as in programs that use no registry.
+   */
+  readonly id: number | null;
+  readonly schema: SandboxedSchema;
+  /** The Protobuf message type to encode. Defaults to the schema's first message. */
+  readonly message?: string | undefined;
+}
+
+/** A key or value as JSON, waiting to be encoded. */
+export interface Unwritten {
+  readonly writer: Writer;
+  readonly json: string;
+}
+
+/** Throws `SchemaError` if the writer's schema cannot be parsed or lacks the requested Protobuf message. */
+export async function checkWriter({ schema, message }: Writer, party: string): Promise<void> {
+  await schema.facts();
+  if (message !== undefined) {
+    await schema.sandbox.run({ kind: "encode", messages: [message] }, { party, schemas: [schema.source] });
+  }
+}
+
+/**
+ * Encodes `parts` and yields the results in order, in groups. Each result is the encoded bytes (with the schema id
+ * prefix, if any), or a `SchemaError` if the JSON does not match the schema or exceeds a limit of the sandbox.
+ */
+export async function* encoded(
+  parts: readonly Unwritten[],
+  party: string,
+): AsyncGenerator<(Uint8Array | SchemaError)[]> {
+  const items = parts.map(({ writer: { schema, message }, json }) => ({
+    schema,
+    message,
+    bytes: encodeUtf8(json),
+  }));
+  let index = 0;
+  for await (const outcomes of outcomesOf(items, { task: { kind: "encode" }, party })) {
+    yield outcomes.map(({ bytes, problem }) => {
+      const { id, schema } = parts[index++]!.writer;
+      if (problem?.kind === "limit") return new LimitError(problem.text, -1);
+      if (bytes === null) return new SchemaError(problem!.text);
+      return id === null ? bareData(schema.source.type, bytes) : withId(id, bytes);
+    });
+  }
+}
+
+/**
+ * Formats an error of {@link encoded} as text that can follow "the key" or "the value" in a message. `mismatch` is the
+ * wording to use if the data does not match the schema.
+ */
+export function whyNotEncoded(error: SchemaError, mismatch: string): string {
+  return `${error instanceof LimitError ? "cannot be checked" : mismatch}: ${error.message}`;
 }

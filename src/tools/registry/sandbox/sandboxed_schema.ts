@@ -4,8 +4,13 @@
  */
 
 import type { CellTypes } from "../../../common/schemas/cell_types.ts";
-import { type Incompatibility, type Schema, SchemaError, type SchemaSource } from "../../../common/schemas/schema.ts";
-import type { EntityTags, TagEdit } from "./tag_edits.ts";
+import {
+  type Incompatibility,
+  type Schema,
+  SchemaError,
+  type SchemaSource,
+} from "../../../common/schemas/schema.ts";
+import type { EntityTags, TagEdit } from "./job_runner.ts";
 import type { Sandbox } from "./sandbox.ts";
 import type { Form, SchemaFacts, Task } from "./messages.ts";
 

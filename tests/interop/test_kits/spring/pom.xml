@@ -9,6 +9,9 @@
   <groupId>sluice</groupId>
   <artifactId>spring-suite</artifactId>
   <version>1</version>
+  <properties>
+    <java.version>25</java.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>

@@ -6,7 +6,11 @@
 import type { MetadataChange } from "../../../../src/common/metadata/change.ts";
 import { directoryOf, LOST_DIRECTORY } from "../../../../src/common/metadata/directories.ts";
 import { ELIGIBLE_LEADER_REPLICAS_VERSION } from "../../../../src/common/metadata/features.ts";
-import { type MetadataImage, type PartitionImage, topicConfigs } from "../../../../src/common/metadata/image.ts";
+import {
+  type MetadataImage,
+  type PartitionImage,
+  topicConfigs,
+} from "../../../../src/common/metadata/image.ts";
 import type { Findings } from "../../findings.ts";
 import type { SimNode } from "../../cluster/sim_node.ts";
 import { differenceOf } from "./image_differences.ts";

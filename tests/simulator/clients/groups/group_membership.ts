@@ -71,7 +71,7 @@ export class GroupMembership extends Membership {
       : decode(consumerProtocolAssignment, response.assignment).assignedPartitions[0]?.partitions ?? [];
     this.onAssigned("joined", partitions);
     this.isStable = true;
-    return partitions;
+    return [...partitions];
   }
 
   #assign({ members }: Joined): { memberId: string; assignment: Uint8Array }[] {

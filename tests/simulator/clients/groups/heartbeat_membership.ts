@@ -17,7 +17,7 @@ const FENCED: ReadonlySet<number> = new Set([
 export interface Told {
   readonly errorCode: number;
   readonly memberEpoch: number;
-  readonly assigned: number[] | null;
+  readonly assigned: readonly number[] | null;
 }
 
 export abstract class HeartbeatMembership extends Membership {
@@ -69,7 +69,7 @@ export abstract class HeartbeatMembership extends Membership {
     if (assigned === null) return null;
     this.#closing = partitions.filter((partition) => !assigned.includes(partition));
     this.onAssigned("assigned", assigned);
-    return assigned;
+    return assigned && [...assigned];
   }
 
   override onError(errorCode: number): void {

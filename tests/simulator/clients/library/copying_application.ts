@@ -41,6 +41,7 @@ export class CopyingApplication extends Application {
     const { prng, context } = this.options;
     const size = prng.pick([1, 7, 20]);
     const consumer = kafka.consume(this.plan.from.name, {
+      value: "json",
       ...this.#group,
       autoCommit: false,
       processingTimeout: PROCESSING_TIMEOUT_MS,

@@ -34,6 +34,7 @@ async function disksWith(logDirs: readonly LogDir[], about = "disk"): Promise<st
     brokers: new Map([[1, {}], [2, {}]]),
     refresh: () => Promise.resolve({ topics: [{ name: "t", errorCode: ErrorCode.NONE, partitions: [] }] }),
     known: (name: string) => name === "t" ? { name, errorCode: ErrorCode.NONE, partitions: [] } : undefined,
+    sendToAny: () => Promise.resolve({ results: [] }),
     send: (id: number, { name }: Api) => {
       if (id === 2) return Promise.reject(new NetworkError("timeout", "no answer"));
       return Promise.resolve(

@@ -2,15 +2,17 @@
 
 import assert from "node:assert/strict";
 import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
-import { produceHandler } from "../../../../src/engine/broker/handlers/00_produce.ts";
+import { produceApi } from "../../../../src/engine/broker/handlers/00_produce.ts";
+import type { OffsetWaiter } from "../../../../src/engine/broker/replica/offset_waiters.ts";
+import { Timeouts } from "../../../../src/common/core/work/timeouts.ts";
 import { BrokerCounters, Traffic } from "../../../../src/common/metrics/traffic.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type { ProduceRequest, ProduceResponse } from "../../../../src/common/protocol/messages/00_produce.ts";
-import { batch } from "../../../harness/batches.ts";
-import { plainAdmission } from "../../../harness/replica.ts";
-import { answerOf } from "../../../harness/handler.ts";
+import { handlerOf } from "../../../../src/engine/server/declaration.ts";
 import { noQuotas, openAccess } from "../../../harness/access.ts";
-import type { OffsetWaiter } from "../../../../src/engine/broker/replica/offset_waiters.ts";
+import { batch } from "../../../harness/batches.ts";
+import { answerOf } from "../../../harness/handler.ts";
+import { plainAdmission } from "../../../harness/replica.ts";
 
 const FAST_DISK = { diskDelayMs: () => 0 };
 
@@ -43,10 +45,11 @@ function connect(options: BrokerState) {
     access: openAccess,
     quotas: noQuotas,
     diskGuard: { admits: () => true },
-    platform: { timers: { after: () => ({ cancel() {} }) } },
+    timeouts: new Timeouts({ clock: { monotonicMs: () => 0 }, timers: { after: () => ({ cancel() {} }) } }),
+    platform: {},
     hasLease: () => options.hasLease ?? true,
   } as unknown as BrokerContext;
-  const handler = produceHandler(broker);
+  const handler = handlerOf(produceApi, broker);
   const context = { apiVersion: 9, connection: { closed: false } };
   const send = async (records: Uint8Array) => {
     const request = {

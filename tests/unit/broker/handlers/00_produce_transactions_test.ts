@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
-import { produceHandler } from "../../../../src/engine/broker/handlers/00_produce.ts";
+import { produceApi } from "../../../../src/engine/broker/handlers/00_produce.ts";
 import type { AppendOptions } from "../../../../src/engine/log/append/append_result.ts";
 import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
 import { BrokerCounters, Traffic } from "../../../../src/common/metrics/traffic.ts";
@@ -10,11 +10,12 @@ import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type { ProduceResponse } from "../../../../src/common/protocol/messages/00_produce.ts";
 import { txnMarkerBatch } from "../../../../src/common/records/txn_marker.ts";
 import type { Access } from "../../../../src/engine/server/access/access.ts";
+import { handlerOf } from "../../../../src/engine/server/declaration.ts";
 import { openAccess } from "../../../harness/access.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
-import { plainAdmission } from "../../../harness/replica.ts";
 import { answerOf } from "../../../harness/handler.ts";
 import { appended, batchOf, openTinyLog } from "../../../harness/log_world.ts";
+import { plainAdmission } from "../../../harness/replica.ts";
 
 const leader = { leaderEpoch: 0 };
 const producer = { producerId: 5, producerEpoch: 0 };
@@ -72,7 +73,7 @@ async function produceTo(
     topicData: [{ name: "t", partitionData }],
   };
   const context = { apiVersion: 9, connection: { closed: false } };
-  const response: ProduceResponse = await answerOf(produceHandler(broker), request, context);
+  const response: ProduceResponse = await answerOf(handlerOf(produceApi, broker), request, context);
   return response.responses[0]!.partitionResponses.map((one) => one.errorCode);
 }
 

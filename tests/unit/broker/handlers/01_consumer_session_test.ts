@@ -1,20 +1,23 @@
 /** What an incremental fetch of a consumer costs, and that it is told all the same (KIP-227). */
 
-import { ANONYMOUS } from "../../../../src/common/security/principal.ts";
-import assert from "node:assert/strict";
 import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
 import { FetchSessions } from "../../../../src/engine/broker/fetch/session.ts";
-import { fetchHandler } from "../../../../src/engine/broker/handlers/01_fetch.ts";
-import { BrokerCounters } from "../../../../src/common/metrics/traffic.ts";
+import { fetchApi } from "../../../../src/engine/broker/handlers/01_fetch.ts";
 import type { Uuid } from "../../../../src/common/core/ids.ts";
-import { Prng } from "../../../simulator/prng.ts";
+import { Timeouts } from "../../../../src/common/core/work/timeouts.ts";
+import { BrokerCounters } from "../../../../src/common/metrics/traffic.ts";
 import { DiskError } from "../../../../src/common/platform/disk.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type { FetchRequest, FetchResponse } from "../../../../src/common/protocol/messages/01_fetch.ts";
+import { ANONYMOUS } from "../../../../src/common/security/principal.ts";
+import { handlerOf } from "../../../../src/engine/server/declaration.ts";
+import type { RequestContext } from "../../../../src/engine/server/handlers.ts";
 import { noQuotas, openAccess } from "../../../harness/access.ts";
-import { batchOf, ManualTime } from "../../../harness/log_world.ts";
 import { answerOf } from "../../../harness/handler.ts";
+import { batchOf, ManualTime } from "../../../harness/log_world.ts";
 import { replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
+import { Prng } from "../../../simulator/prng.ts";
+import assert from "node:assert/strict";
 
 const TOPIC_ID = "topic" as Uuid;
 const READ_COMMITTED = 1;
@@ -31,7 +34,8 @@ class World {
   /** Whether the metadata have the topic yet. */
   isTopicKnown = true;
   readonly image = { brokers: new Map<number, object>() };
-  readonly #closeTasks = new Set<() => void>();
+  #connection = { principal: ANONYMOUS, closed: false };
+  #latest: RequestContext | undefined;
   sessionId = 0;
   #epoch = 0;
 
@@ -49,6 +53,7 @@ class World {
     };
     this.broker = {
       platform: { clock: this.time.clock, timers: this.time },
+      timeouts: new Timeouts({ clock: this.time.clock, timers: this.time }),
       config: {
         get: (name: string) =>
           name === "replica.selector.class" ? this.rules.selector : settings[name] ?? 1e6,
@@ -114,15 +119,11 @@ class World {
       topics: partitions.length === 0 ? [] : [{ topic: "", topicId: TOPIC_ID, partitions }],
       forgottenTopicsData: [],
     } as unknown as FetchRequest;
-    const connection = {
-      principal: ANONYMOUS,
-      onClose: (task: () => void) => {
-        this.#closeTasks.add(task);
-        return () => this.#closeTasks.delete(task);
-      },
-    };
-    const context = { apiVersion: 17, connection } as never;
-    const response = await answerOf(fetchHandler(this.broker), request, context) as FetchResponse;
+    const context = this.#latest = {
+      apiVersion: 17,
+      connection: this.#connection,
+    } as unknown as RequestContext;
+    const response = await answerOf(handlerOf(fetchApi, this.broker), request, context) as FetchResponse;
     assert.equal(response.errorCode, ErrorCode.NONE);
     this.sessionId = response.sessionId!;
     return response.responses.flatMap(({ partitions }) =>
@@ -149,7 +150,9 @@ class World {
   }
 
   close(): void {
-    for (const task of [...this.#closeTasks]) task();
+    this.#connection.closed = true;
+    this.#latest!.wait!.onClientEnded();
+    this.#connection = { principal: ANONYMOUS, closed: false };
   }
 }
 

@@ -2,16 +2,19 @@
 
 import assert from "node:assert/strict";
 import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
-import { BrokerCounters, Traffic } from "../../../../src/common/metrics/traffic.ts";
 import { FetchSessions } from "../../../../src/engine/broker/fetch/session.ts";
-import { FetchPlace } from "../../../../src/engine/broker/fetch/watch.ts";
-import { fetchHandler } from "../../../../src/engine/broker/handlers/01_fetch.ts";
-import { Prng } from "../../../simulator/prng.ts";
+import { FetchPlace } from "../../../../src/engine/broker/fetch/waiting_fetches.ts";
+import { fetchApi } from "../../../../src/engine/broker/handlers/01_fetch.ts";
+import { Timeouts } from "../../../../src/common/core/work/timeouts.ts";
 import { STORAGE_ERROR } from "../../../../src/engine/log/read/log_read.ts";
+import { BrokerCounters, Traffic } from "../../../../src/common/metrics/traffic.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type { FetchRequest, FetchResponse } from "../../../../src/common/protocol/messages/01_fetch.ts";
-import { answerOf } from "../../../harness/handler.ts";
+import { handlerOf } from "../../../../src/engine/server/declaration.ts";
+import type { RequestContext } from "../../../../src/engine/server/handlers.ts";
 import { noQuotas, openAccess } from "../../../harness/access.ts";
+import { answerOf } from "../../../harness/handler.ts";
+import { Prng } from "../../../simulator/prng.ts";
 
 /** A broker that leads one empty partition, and the timer that it set last. */
 function brokerWithEmptyPartition() {
@@ -38,6 +41,7 @@ function brokerWithEmptyPartition() {
   };
   const broker = {
     platform: { clock: { monotonicMs: () => 0 }, timers },
+    timeouts: new Timeouts({ clock: { monotonicMs: () => 0 }, timers }),
     access: openAccess,
     quotas: noQuotas,
     fetchSessions: new FetchSessions(new Prng(1), () => 1_000),
@@ -71,37 +75,24 @@ const request = {
   forgottenTopicsData: [],
 } as unknown as FetchRequest;
 
-Deno.test("a connection keeps no reference to a fetch that has completed after a wait", async () => {
+Deno.test("a partition keeps no reference to a fetch that has completed after a wait", async () => {
   const { broker, watches, timer } = brokerWithEmptyPartition();
-  const closeTasks = new Set<() => void>();
-  const connection = {
-    onClose(task: () => void) {
-      closeTasks.add(task);
-      return () => closeTasks.delete(task);
-    },
-  };
-  const answer = answerOf(fetchHandler(broker), request, { apiVersion: 12, connection } as never);
-  assert.equal(closeTasks.size, 1);
+  const answer = answerOf(handlerOf(fetchApi, broker), request, { apiVersion: 12, connection: {} });
   assert.equal(watches.size, 1);
   timer.expire();
   const { responses } = await answer as FetchResponse;
   assert.equal(responses.length, 1);
-  assert.equal(closeTasks.size, 0);
   assert.equal(watches.size, 0);
 });
 
 Deno.test("a fetch whose client has disconnected stops listening on its partitions", () => {
   const { broker, watches } = brokerWithEmptyPartition();
-  let close = () => {};
-  const connection = {
-    onClose(task: () => void) {
-      close = task;
-      return () => {};
-    },
-  };
-  void answerOf(fetchHandler(broker), request, { apiVersion: 12, connection } as never);
+  const connection = { closed: false };
+  const context = { apiVersion: 12, connection } as unknown as RequestContext;
+  void answerOf(handlerOf(fetchApi, broker), request, context);
   assert.equal(watches.size, 1);
-  close();
+  connection.closed = true;
+  context.wait!.onClientEnded();
   assert.equal(watches.size, 0);
 });
 
@@ -109,8 +100,8 @@ Deno.test("on a disk failure, Fetch v5 returns NOT_LEADER_OR_FOLLOWER and Fetch 
   const { broker } = brokerWithEmptyPartition();
   broker.replicas.find("t", 0)!.log.read = () => STORAGE_ERROR;
   for (const [apiVersion, error] of [[5, "NOT_LEADER_OR_FOLLOWER"], [6, "KAFKA_STORAGE_ERROR"]] as const) {
-    const context = { apiVersion, connection: { onClose: () => () => {} } };
-    const { responses } = await answerOf(fetchHandler(broker), request, context) as FetchResponse;
+    const context = { apiVersion, connection: {} };
+    const { responses } = await answerOf(handlerOf(fetchApi, broker), request, context) as FetchResponse;
     assert.equal(responses[0]!.partitions[0]!.errorCode, ErrorCode[error]);
   }
 });
@@ -136,8 +127,8 @@ Deno.test("a fetch returns without waiting for its timeout if records arrive on 
     minBytes: 100,
     topics: [{ topic: "t", partitions: [wanted, { ...wanted, partition: 1 }] }],
   };
-  const connection = { onClose: () => () => {} };
-  const answer = answerOf(fetchHandler(broker), both, { apiVersion: 12, connection } as never);
+  const connection = {};
+  const answer = answerOf(handlerOf(fetchApi, broker), both, { apiVersion: 12, connection } as never);
   empty.highWatermark = 3;
   loading.resolve({ kind: "records", records: new Uint8Array(10) });
   for (let turn = 0; turn < 20; turn++) await Promise.resolve();
@@ -156,11 +147,11 @@ Deno.test("large fetches that time out together are each read in their own event
   broker.platform.timers.yield = () => new Promise((resolve) => void turns.push(resolve));
   const [wanted] = request.topics[0]!.partitions;
   const partitions = Array.from({ length: 40 }, (_, partition) => ({ ...wanted!, partition }));
-  const many = { ...request, topics: [{ topic: "t", partitions }] } as FetchRequest;
-  const connection = { onClose: () => () => {} };
+  const many = { ...request, topics: [{ topic: "t", partitions }] } as unknown as FetchRequest;
+  const connection = {};
   const expiries: (() => void)[] = [];
   const answers = [0, 1, 2].map(() => {
-    const answer = answerOf(fetchHandler(broker), many, { apiVersion: 12, connection } as never);
+    const answer = answerOf(handlerOf(fetchApi, broker), many, { apiVersion: 12, connection } as never);
     expiries.push(timer.expire);
     return answer;
   });

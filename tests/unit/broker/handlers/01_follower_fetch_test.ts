@@ -1,23 +1,25 @@
 /** What a follower's fetch costs its leader, and what it is told (KIP-227, KIP-392, KIP-903). */
 
-import { ANONYMOUS } from "../../../../src/common/security/principal.ts";
-import assert from "node:assert/strict";
 import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
 import { planFetch } from "../../../../src/engine/broker/fetch/plan.ts";
 import { FetchSessions } from "../../../../src/engine/broker/fetch/session.ts";
-import { fetchHandler } from "../../../../src/engine/broker/handlers/01_fetch.ts";
-import { BrokerCounters } from "../../../../src/common/metrics/traffic.ts";
-import { ByteQuota } from "../../../../src/common/core/work/byte_quota.ts";
+import { fetchApi } from "../../../../src/engine/broker/handlers/01_fetch.ts";
 import type { Uuid } from "../../../../src/common/core/ids.ts";
-import { Prng } from "../../../simulator/prng.ts";
+import { ByteQuota } from "../../../../src/common/core/work/byte_quota.ts";
+import { Timeouts } from "../../../../src/common/core/work/timeouts.ts";
 import type { ReadRecords } from "../../../../src/engine/log/read/log_read.ts";
 import { enforceRetention } from "../../../../src/engine/log/retention/retention.ts";
+import { BrokerCounters } from "../../../../src/common/metrics/traffic.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type { FetchRequest, FetchResponse } from "../../../../src/common/protocol/messages/01_fetch.ts";
+import { ANONYMOUS } from "../../../../src/common/security/principal.ts";
+import { handlerOf } from "../../../../src/engine/server/declaration.ts";
+import { noQuotas, openAccess } from "../../../harness/access.ts";
+import { answerOf } from "../../../harness/handler.ts";
 import { batchOf, ManualTime, retentionAt } from "../../../harness/log_world.ts";
 import { plainAdmission, replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
-import { answerOf } from "../../../harness/handler.ts";
-import { noQuotas, openAccess } from "../../../harness/access.ts";
+import { Prng } from "../../../simulator/prng.ts";
+import assert from "node:assert/strict";
 
 const TOPIC_ID = "topic" as Uuid;
 
@@ -47,6 +49,7 @@ class World {
     const unlimited = new ByteQuota(this.time.clock, () => Infinity);
     this.broker = {
       platform: { clock: this.time.clock, timers: this.time },
+      timeouts: new Timeouts({ clock: this.time.clock, timers: this.time }),
       config: {
         get: (name: string) => name === "replica.selector.class" ? this.selector.name : settings[name] ?? 1e6,
       },
@@ -117,7 +120,7 @@ class World {
   async fetch(named: Record<number, number>, forgotten?: readonly number[]): Promise<string> {
     const context = { apiVersion: 17, connection: this.connection } as never;
     const response = await answerOf(
-      fetchHandler(this.broker),
+      handlerOf(fetchApi, this.broker),
       this.request(named, forgotten),
       context,
     ) as FetchResponse;
@@ -141,7 +144,7 @@ class World {
       wakesSessionId: this.sessionId,
     };
     await answerOf(
-      fetchHandler(this.broker),
+      handlerOf(fetchApi, this.broker),
       request,
       { apiVersion: 17, connection: this.connection } as never,
     );
@@ -179,6 +182,7 @@ Deno.test("a follower's incremental fetch reads only the partitions that have ch
   assert.equal(world.looksAt(), 0);
   world.append(7);
   assert.equal(world.looksAt(), 1);
+  world.append(8);
   assert.equal(world.looksAt({ 3: 0 }), 2);
 });
 
@@ -265,7 +269,11 @@ Deno.test("a newly elected replica still verifying its log answers consumer fetc
     const consumer = { replicaState: { replicaId: -1 }, sessionEpoch: -1, maxWaitMs: 0 };
     const request = { ...world.request({ 0: offset }), ...consumer };
     const context = { apiVersion: 17, connection: world.connection } as never;
-    const { responses } = await answerOf(fetchHandler(world.broker), request, context) as FetchResponse;
+    const { responses } = await answerOf(
+      handlerOf(fetchApi, world.broker),
+      request,
+      context,
+    ) as FetchResponse;
     return responses[0]!.partitions[0]!.errorCode;
   };
   assert.equal(await errorAt(0), ErrorCode.NONE);

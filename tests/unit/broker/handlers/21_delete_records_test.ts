@@ -2,11 +2,12 @@
 
 import assert from "node:assert/strict";
 import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
-import { deleteRecordsHandler } from "../../../../src/engine/broker/handlers/21_delete_records.ts";
+import { deleteRecordsApi } from "../../../../src/engine/broker/handlers/21_delete_records.ts";
 import { nodeId } from "../../../../src/common/core/ids.ts";
 import { emptyImage } from "../../../../src/common/metadata/image.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type { DeleteRecordsResponse } from "../../../../src/common/protocol/messages/21_delete_records.ts";
+import { handlerOf } from "../../../../src/engine/server/declaration.ts";
 import { answerOf } from "../../../harness/handler.ts";
 import { batchOf } from "../../../harness/log_world.ts";
 import { appendTo, replicaOn, stateOf, type TestReplica } from "../../../harness/replica.ts";
@@ -44,7 +45,7 @@ function deleteBelow3({ partition, time }: TestReplica): Promise<DeleteRecordsRe
     platform: { timers: time },
   } as unknown as BrokerContext;
   const topics = [{ name: "t", partitions: [{ partitionIndex: 0, offset: 3 }] }];
-  return answerOf(deleteRecordsHandler(broker), { topics, timeoutMs: 1000 }, {});
+  return answerOf(handlerOf(deleteRecordsApi, broker), { topics, timeoutMs: 1000 }, {});
 }
 
 /** A leader of four records that followers 2 and 3 have; node 3 is gone. */

@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import type { BrokerContext } from "../../../../src/engine/broker/context.ts";
-import { txnOffsetCommitHandler } from "../../../../src/engine/broker/handlers/28_txn_offset_commit.ts";
+import { txnOffsetCommitApi } from "../../../../src/engine/broker/handlers/28_txn_offset_commit.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type { TxnOffsetCommitResponse } from "../../../../src/common/protocol/messages/28_txn_offset_commit.ts";
+import { handlerOf } from "../../../../src/engine/server/declaration.ts";
 import { openAccess } from "../../../harness/access.ts";
 import { answerOf } from "../../../harness/handler.ts";
 
@@ -19,7 +20,7 @@ async function codeFor(refusal: number, apiVersion: number): Promise<number> {
   } as unknown as BrokerContext;
   const topics = [{ name: "t", topicId: "", partitions: [{ partitionIndex: 0 }] }];
   const request = { transactionalId: "x", groupId: "g", producerId: 1, producerEpoch: 0, topics };
-  const response: TxnOffsetCommitResponse = await answerOf(txnOffsetCommitHandler(broker), request, {
+  const response: TxnOffsetCommitResponse = await answerOf(handlerOf(txnOffsetCommitApi, broker), request, {
     apiVersion,
   });
   return response.topics[0]!.partitions[0]!.errorCode;

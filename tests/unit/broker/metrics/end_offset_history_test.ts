@@ -1,7 +1,7 @@
 /** Since when records can be read, from looks at how far partitions were. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { EndOffsetHistory } from "../../../../src/engine/broker/metrics/end_offset_history.ts";
 
 Deno.test("a record's arrival time is estimated between the two samples around its offset", () => {
@@ -35,8 +35,8 @@ Deno.test("end offset samples are discarded when the high watermark decreases, s
   assert.equal(history.readableSince(partition, 50), 3_000);
 });
 
-Deno.test("estimated record arrival times never decrease with the offset, and are accurate to one sampling interval for recent records", () => {
-  fc.assert(
+Deno.test("estimated record arrival times never decrease with the offset, and are accurate to one sampling interval for recent records", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(5), { minLength: 1, maxLength: 700 }), (steps) => {
       const partition = { highWatermark: 0 };
       const history = new EndOffsetHistory(0);

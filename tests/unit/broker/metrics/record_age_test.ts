@@ -1,7 +1,7 @@
 /** How old a record is by what segments and their indexes in memory say. */
 
 import assert from "node:assert/strict";
-import { timestampBefore } from "../../../../src/engine/broker/metrics/record_age.ts";
+import { timestampBefore } from "../../../../src/engine/broker/metrics/broker_metrics.ts";
 import { TimeIndex } from "../../../../src/engine/log/segments/time_index.ts";
 import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
 

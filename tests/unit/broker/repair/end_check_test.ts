@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { checkEnd } from "../../../../src/engine/broker/repair/end_check.ts";
-import type { ReplicaResponse } from "../../../../src/engine/broker/repair/other_replicas.ts";
+import type { ReplicaResponse } from "../../../../src/engine/broker/repair/log_comparison.ts";
 import { nodeId } from "../../../../src/common/core/ids.ts";
 import { setPartitionLeaderEpoch } from "../../../../src/common/records/batch.ts";
 import { batchOf } from "../../../harness/log_world.ts";

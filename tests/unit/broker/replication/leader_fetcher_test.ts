@@ -1,7 +1,7 @@
 /** How a follower copies what its leader has, whatever the leader answers (KIP-227, KIP-279, KIP-595). */
 
 import assert from "node:assert/strict";
-import type { ReplicaResponse } from "../../../../src/engine/broker/repair/other_replicas.ts";
+import type { ReplicaResponse } from "../../../../src/engine/broker/repair/log_comparison.ts";
 import type { Partition } from "../../../../src/engine/broker/replica/partition.ts";
 import { LeaderFetcher } from "../../../../src/engine/broker/replication/leader_fetcher.ts";
 import { ByteQuota } from "../../../../src/common/core/work/byte_quota.ts";
@@ -11,7 +11,11 @@ import type { LogConfig } from "../../../../src/engine/log/log_config.ts";
 import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
 import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
-import { fetch, type FetchRequest, type FetchResponse } from "../../../../src/common/protocol/messages/01_fetch.ts";
+import {
+  fetch,
+  type FetchRequest,
+  type FetchResponse,
+} from "../../../../src/common/protocol/messages/01_fetch.ts";
 import { fetchSnapshot } from "../../../../src/common/protocol/messages/59_fetch_snapshot.ts";
 import { listOffsets } from "../../../../src/common/protocol/messages/02_list_offsets.ts";
 import { handlerTable } from "../../../../src/engine/server/shared_apis/api_versions.ts";

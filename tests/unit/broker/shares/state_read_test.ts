@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readState } from "../../../../src/engine/broker/shares/state_read.ts";
+import { readState } from "../../../../src/engine/broker/shares/led_share.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 
 Deno.test("lost share state is not reinitialized while the log start offset is unknown: the read gets COORDINATOR_NOT_AVAILABLE", async () => {

@@ -48,6 +48,7 @@ async function world({ isShared }: { readonly isShared: boolean }) {
     store,
     permissions: soleWriter(),
     replicas: {} as ReplicaManager,
+    keptTopics: { stored: null, keepMs: 0, noteOf: () => undefined },
     metadata: {
       image: { clusterId: "one", brokers },
       isBehind: false,

@@ -1,7 +1,7 @@
 /** How long transfers wait for the quotas of remote storage (KIP-956). */
 
 import assert from "node:assert/strict";
-import { StoreQuota } from "../../../../src/engine/broker/tiering/store_quota.ts";
+import { StoreQuota } from "../../../../src/engine/broker/tiering/store_limits.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 
 Deno.test("tier: a transfer waits until the rate is below the limit, or earlier transfers have left the window", () => {

@@ -35,6 +35,7 @@ async function partitionOn(store: ObjectStore, config: Partial<LogConfig> = { ti
     permissions: soleWriter(),
     replicas: { directories: ["/"], partitions: () => [partition] } as unknown as ReplicaManager,
     metadata: new MetadataCache("cluster", time),
+    keptTopics: { stored: null, keepMs: 0, noteOf: () => undefined },
     hasLease: () => true,
   });
   tiering.onRole(partition);

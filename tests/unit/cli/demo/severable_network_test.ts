@@ -1,7 +1,7 @@
 /** The network of a demo node: while it is cut nothing passes to or from other nodes, and clients still get through. */
 
 import assert from "node:assert/strict";
-import { SeverableNetwork } from "../../../../src/cli/demo/severable_network.ts";
+import { SeverableNetwork } from "../../../../src/cli/demo/demo_node.ts";
 import { systemTimers } from "../../../../src/common/platform/adapters/system_time.ts";
 import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
 import type { Connection } from "../../../../src/common/platform/network/network.ts";

@@ -5,7 +5,10 @@ import { runCommand } from "../../../harness/command.ts";
 import { oldRecordsOf } from "../../records/old_records.ts";
 import { MetadataVersion } from "../../../../src/common/metadata/features.ts";
 import { mirrorRecord } from "../../../../src/common/metadata/mirrors.ts";
-import { encodeMetadataRecord, type MetadataRecordDraft } from "../../../../src/common/metadata/record_codec.ts";
+import {
+  encodeMetadataRecord,
+  type MetadataRecordDraft,
+} from "../../../../src/common/metadata/record_codec.ts";
 
 const golden = fileURLToPath(new URL("../../../golden/kafka_data_dir", import.meta.url));
 

@@ -3,7 +3,7 @@ import { object } from "@optique/core/constructs";
 import { multiple as oneAtATime } from "@optique/core/modifiers";
 import { parseSync } from "@optique/core/parser";
 import { option } from "@optique/core/primitives";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { argument, integer, multiple, string } from "../../../../src/cli/shared/values/options.ts";
 
 function parserWith(repeated: typeof multiple, yes = option("-y")) {
@@ -14,7 +14,7 @@ function parserWith(repeated: typeof multiple, yes = option("-y")) {
   });
 }
 
-Deno.test("repeated values give the same results and errors as with the library's own parser", () => {
+Deno.test("repeated values give the same results and errors as with the library's own parser", async () => {
   const word = fc.constantFrom(
     "a",
     "b",
@@ -30,7 +30,7 @@ Deno.test("repeated values give the same results and errors as with the library'
     "--x",
   );
   const [ours, theirs] = [parserWith(multiple), parserWith(oneAtATime)];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(word),
       (words) => assert.deepEqual(parseSync(ours, words), parseSync(theirs, words)),

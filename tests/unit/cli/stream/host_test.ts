@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Application } from "../../../../src/stream/deploy/applications.ts";
+import type { Application } from "../../../../src/client/stream_applications.ts";
 import { startApplication } from "../../../../src/cli/shared/applications/host.ts";
 import { FakeProcess, platformWith } from "../fake_process.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { readFrames } from "../../../../src/client/connection/frame_reader.ts";
 import { DecodeError } from "../../../../src/common/core/errors.ts";
 import { type Connection, NetworkError } from "../../../../src/common/platform/network/network.ts";
@@ -43,7 +43,7 @@ async function framesOf(stream: Connection, maxFrameBytes = 1000) {
   const error = await readFrames(stream, {
     maxFrameBytes,
     allocate: (length) => (allocated.push(length), new Uint8Array(length)),
-    onFrame: (frame) => void frames.push(frame),
+    onFrame: (bytes, from, to) => void frames.push(bytes.subarray(from, to)),
   }).catch((error: unknown) => error);
   return { frames, allocated, error };
 }
@@ -59,7 +59,7 @@ for (const hasChunks of [false, true]) {
   Deno.test(`frames are the same for any chunking of their bytes, ${how}`, async () => {
     const frame = fc.uint8Array({ minLength: 4, maxLength: 60 });
     const parts = fc.array(fc.integer({ min: 1, max: 70 }), { minLength: 1, maxLength: 5 });
-    await fc.assert(fc.asyncProperty(fc.array(frame), parts, async (expected, sizes) => {
+    await fc.assert(fc.property(fc.array(frame), parts, async (expected, sizes) => {
       const { frames, error } = await framesOf(streamOf(framed(expected), sizes, hasChunks));
       assert.deepEqual(frames, expected);
       assert.ok(error instanceof NetworkError);

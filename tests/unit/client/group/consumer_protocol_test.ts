@@ -1,7 +1,7 @@
 /** The bytes that members of a group exchange, as several clients write them. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../../../src/common/core/errors.ts";
 import {
   decodeAssignment,
@@ -74,8 +74,8 @@ Deno.test("consumer protocol: the partitions of a topic that is listed twice in 
   assert.deepEqual(decodeAssignment(bytes), partitions("a:0,3"));
 });
 
-Deno.test("consumer protocol: decoding random bytes as a subscription or an assignment throws no error other than DecodeError", () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
+Deno.test("consumer protocol: decoding random bytes as a subscription or an assignment throws no error other than DecodeError", async () => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
     for (const decode of [decodeSubscription, decodeAssignment]) {
       try {
         decode(bytes);

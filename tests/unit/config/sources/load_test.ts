@@ -2,7 +2,11 @@ import assert from "node:assert/strict";
 import { UsageError } from "../../../../src/common/core/errors.ts";
 import { describeBroker } from "../../../../src/common/config/changes/describe.ts";
 import { withImageSecrets } from "../../../../src/common/config/sources/image_secrets.ts";
-import { type ConfigSources, environmentName, loadConfig } from "../../../../src/common/config/sources/load.ts";
+import {
+  type ConfigSources,
+  environmentName,
+  loadConfig,
+} from "../../../../src/common/config/sources/load.ts";
 import { brokerTable } from "../../../../src/common/config/table.ts";
 
 async function refused(sources: ConfigSources): Promise<string> {

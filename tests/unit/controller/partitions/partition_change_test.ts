@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
+  cancelReassignment,
   type ChangeContext,
   partitionChange,
   type PartitionTarget,
+  startReassignment,
 } from "../../../../src/engine/controller/partitions/partition_change.ts";
-import { cancelReassignment, startReassignment } from "../../../../src/engine/controller/partitions/reassignment.ts";
 import type { LeaderEpoch, NodeId, Uuid } from "../../../../src/common/core/ids.ts";
-import { changePartition } from "../../../../src/common/metadata/replay/apply_topics.ts";
+import { changePartition } from "../../../../src/common/metadata/replay/delta.ts";
 import { LOST_DIRECTORY } from "../../../../src/common/metadata/directories.ts";
 import { LATEST_METADATA_VERSION, MetadataVersion } from "../../../../src/common/metadata/features.ts";
 import type { PartitionImage } from "../../../../src/common/metadata/image.ts";
@@ -231,8 +232,8 @@ const world = fc.record({
   }),
 });
 
-Deno.test("for random event sequences, only ISR or ELR members are elected cleanly, and ISR and ELR are disjoint sets of replicas", () => {
-  fc.assert(fc.property(world, ({ replicas, minIsr, isElrEnabled, steps }) => {
+Deno.test("for random event sequences, only ISR or ELR members are elected cleanly, and ISR and ELR are disjoint sets of replicas", async () => {
+  await fc.assert(fc.property(world, ({ replicas, minIsr, isElrEnabled, steps }) => {
     let current = partition({ replicas, isr: replicas, leader: replicas[0] });
     for (const { leaves, joins, alive, unclean } of steps) {
       const before = current;
@@ -287,7 +288,7 @@ Deno.test("a change that adds a broker without a replica to the ISR breaks an in
   assert.throws(() => change(partition(), { isr: ids(1, 4) }), /InvariantError: the ISR is a subset/);
 });
 
-Deno.test("an inconsistent partition from another controller's log breaks no invariant", () => {
+Deno.test("an inconsistent partition from another controller's log breaks no invariant", async () => {
   const all = ids(1, 2, 3, 4);
   const some = fc.shuffledSubarray(all);
   const replicas = fc.shuffledSubarray(all, { minLength: 1 });
@@ -301,7 +302,7 @@ Deno.test("an inconsistent partition from another controller's log breaks no inv
     leader: fc.constantFrom(-1, ...all),
   });
   const circumstances = fc.record({ alive: some, minIsr: fc.constantFrom(1, 2), isElrEnabled: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(states, circumstances, replicas, (state, options, chosen) => {
       const before = partition(state);
       const targets = [

@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { ClassicMember, ConsumerWorld, GROUP, Member, topicsOf } from "./consumer_world.ts";
 import { verifyShard } from "./verify.ts";
@@ -140,9 +140,9 @@ class Story {
 }
 
 for (const [who, classicOfSeven] of [["members of one protocol", 0], ["members of both", 4]] as const) {
-  Deno.test(`consumer group: ${who} never own the same partition, and eventually own all`, () => {
+  Deno.test(`consumer group: ${who} never own the same partition, and eventually own all`, async () => {
     const happening: fc.Arbitrary<Happening> = fc.tuple(fc.nat(99), fc.nat(99), fc.nat(999));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(happening, { minLength: 1, maxLength: 300, size: "max" }), (happenings) => {
         const story = new Story(classicOfSeven);
         for (const each of happenings) story.happen(each);

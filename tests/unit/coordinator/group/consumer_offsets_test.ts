@@ -1,7 +1,10 @@
 /** The offsets of consumer groups (KIP-848): who may commit them, and what becomes of them. */
 
 import assert from "node:assert/strict";
-import type { OffsetFetchGroup, OffsetFetchGroupResult } from "../../../../src/engine/coordinator/group/types.ts";
+import type {
+  OffsetFetchGroup,
+  OffsetFetchGroupResult,
+} from "../../../../src/engine/coordinator/group/types.ts";
 import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../../../src/common/protocol/messages/08_offset_commit.ts";

@@ -8,8 +8,12 @@ import type { Uuid } from "../../../../src/common/core/ids.ts";
 import {
   readAssignment,
   readSubscription,
-} from "../../../../src/engine/coordinator/group/consumer/changeover/embedded.ts";
-import type { GroupConfig, GroupRequest, GroupResponse } from "../../../../src/engine/coordinator/group/types.ts";
+} from "../../../../src/engine/coordinator/group/consumer/changeover.ts";
+import type {
+  GroupConfig,
+  GroupRequest,
+  GroupResponse,
+} from "../../../../src/engine/coordinator/group/types.ts";
 import { ByteWriter } from "../../../../src/common/core/bytes/bytes.ts";
 import { emptyImage, type PartitionImage, type TopicsImage } from "../../../../src/common/metadata/image.ts";
 import { codecOf } from "../../../../src/common/protocol/codec.ts";

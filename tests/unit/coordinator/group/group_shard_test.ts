@@ -191,7 +191,7 @@ Deno.test("deleting a topic removes offsets committed under its topic id, but ke
       committedLeaderEpoch: 3,
       committedMetadata: null,
     };
-    request.request.topics.push({ name: "t", topicId, partitions: [partition] });
+    request.request.topics = [...request.request.topics, { name: "t", topicId, partitions: [partition] }];
     return request;
   };
   const response = ask(commit("old", oldId, 101)) as OffsetCommitResponse;

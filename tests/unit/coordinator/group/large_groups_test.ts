@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { GroupRequest } from "../../../../src/engine/coordinator/group/types.ts";
-import { assignors } from "../../../../src/engine/coordinator/group/consumer/assignment/assignors.ts";
+import { assignors } from "../../../../src/engine/coordinator/group/consumer/assignors.ts";
 import { assignShares } from "../../../../src/engine/coordinator/group/share/assignor.ts";
 import type { ShareHeartbeatResponse } from "../../../../src/engine/coordinator/group/share/types.ts";
 import { sum } from "../../../../src/common/core/collections/lists.ts";

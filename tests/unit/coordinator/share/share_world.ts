@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { OfferedRecord } from "../../../../src/engine/coordinator/share/admission.ts";
 import { SharePartition } from "../../../../src/engine/coordinator/share/share_partition.ts";
-import { cutToLog } from "../../../../src/engine/coordinator/share/shorter_log.ts";
+import { cutToLog } from "../../../../src/engine/coordinator/share/state_shard.ts";
 import { StateBatches } from "../../../../src/engine/coordinator/share/state_batches.ts";
 import type { Checkpoint, ShareSettings } from "../../../../src/engine/coordinator/share/types.ts";
 import { partitionPoint } from "../../../../src/common/core/collections/lists.ts";

@@ -1,7 +1,10 @@
 /** The checks of a request to the share coordinator. */
 
 import assert from "node:assert/strict";
-import { checkStateRequest, type StateRequest } from "../../../../src/engine/coordinator/share/state_requests.ts";
+import {
+  checkStateRequest,
+  type StateRequest,
+} from "../../../../src/engine/coordinator/share/state_requests.ts";
 import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
 import type { TopicsImage } from "../../../../src/common/metadata/image.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";

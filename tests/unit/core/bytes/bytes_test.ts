@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   ByteReader,
   ByteWriter,
@@ -64,8 +64,8 @@ const primitives: Readonly<Record<string, Primitive<unknown>>> = {
 
 for (const [name, { values, write, read }] of Object.entries(primitives)) {
   // The smallest buffers make every write cross the end of one, where growing replaces it.
-  Deno.test(`${name} round-trips, also when the buffer grows`, () => {
-    fc.assert(fc.property(fc.array(values, { maxLength: 10 }), fc.nat(40), (list, capacity) => {
+  Deno.test(`${name} round-trips, also when the buffer grows`, async () => {
+    await fc.assert(fc.property(fc.array(values, { maxLength: 10 }), fc.nat(40), (list, capacity) => {
       const writer = new ByteWriter(capacity);
       for (const value of list) write(writer, value);
       const reader = new ByteReader(writer.written);
@@ -74,8 +74,8 @@ for (const [name, { values, write, read }] of Object.entries(primitives)) {
     }));
   });
 
-  Deno.test(`truncated or random bytes for ${name} give a value or a DecodeError`, () => {
-    fc.assert(fc.property(bytes, (random) => {
+  Deno.test(`truncated or random bytes for ${name} give a value or a DecodeError`, async () => {
+    await fc.assert(fc.property(bytes, (random) => {
       const reader = new ByteReader(random);
       try {
         while (reader.remaining > 0) read(reader);

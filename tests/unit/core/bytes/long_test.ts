@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   addLongs,
   type Long,
@@ -19,8 +19,8 @@ const int64s = fc.oneof(
   fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
 );
 
-Deno.test("a Long is a number exactly when it is a safe integer, and compares like an int64", () => {
-  fc.assert(fc.property(int64s, int64s, (a, b) => {
+Deno.test("a Long is a number exactly when it is a safe integer, and compares like an int64", async () => {
+  await fc.assert(fc.property(int64s, int64s, (a, b) => {
     const [x, y] = [toLong(a), toLong(b)];
     assert.equal(typeof x, Number.isSafeInteger(Number(a)) ? "number" : "bigint");
     assert.deepEqual([x === y, x < y, x > y], [a === b, a < b, a > b]);
@@ -28,8 +28,8 @@ Deno.test("a Long is a number exactly when it is a safe integer, and compares li
   }));
 });
 
-Deno.test("addLongs and subtractLongs wrap around at 64 bits, as in Java", () => {
-  fc.assert(fc.property(int64s, int64s, (a, b) => {
+Deno.test("addLongs and subtractLongs wrap around at 64 bits, as in Java", async () => {
+  await fc.assert(fc.property(int64s, int64s, (a, b) => {
     assert.equal(addLongs(toLong(a), toLong(b)), toLong(a + b));
     assert.equal(subtractLongs(toLong(a), toLong(b)), toLong(a - b));
   }));

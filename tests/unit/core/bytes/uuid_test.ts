@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../../../src/common/core/errors.ts";
 import {
   METADATA_TOPIC_ID,
@@ -13,8 +13,8 @@ import {
 
 const sixteen = fc.uint8Array({ minLength: 16, maxLength: 16 });
 
-Deno.test("a UUID's text form is base64url without padding, as Kafka's Uuid prints it", () => {
-  fc.assert(fc.property(sixteen, (bytes) => {
+Deno.test("a UUID's text form is base64url without padding, as Kafka's Uuid prints it", async () => {
+  await fc.assert(fc.property(sixteen, (bytes) => {
     const uuid = uuidFromBytes(bytes);
     assert.equal(uuid, Buffer.from(bytes).toString("base64url"));
     const back = new Uint8Array(20).fill(255);

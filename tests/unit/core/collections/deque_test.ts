@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Deque } from "../../../../src/common/core/collections/deque.ts";
 
 type Step = ["pushFirst" | "pushLast", number] | ["takeFirst" | "takeLast"];
@@ -23,8 +23,8 @@ function apply(deque: Deque<number>, model: number[], [action, value]: Step): vo
   else assert.equal(deque.takeLast(), model.pop());
 }
 
-Deno.test("a deque behaves like an array at both ends", () => {
-  fc.assert(fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
+Deno.test("a deque behaves like an array at both ends", async () => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
     const deque = new Deque<number>();
     const model: number[] = [];
     for (const each of steps) {

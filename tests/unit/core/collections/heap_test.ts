@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Heap } from "../../../../src/common/core/collections/heap.ts";
 
-Deno.test("a heap pops its items in ascending order, whatever the insertion order", () => {
-  fc.assert(fc.property(fc.array(fc.integer()), (values) => {
+Deno.test("a heap pops its items in ascending order, whatever the insertion order", async () => {
+  await fc.assert(fc.property(fc.array(fc.integer()), (values) => {
     const heap = new Heap<number>((a, b) => a < b);
     for (const value of values) heap.push(value);
     assert.equal(heap.size, values.length);
@@ -17,9 +17,9 @@ Deno.test("a heap pops its items in ascending order, whatever the insertion orde
   }));
 });
 
-Deno.test("a heap stays ordered when pushes and pops are interleaved", () => {
+Deno.test("a heap stays ordered when pushes and pops are interleaved", async () => {
   // null pops, a number pushes.
-  fc.assert(fc.property(fc.array(fc.option(fc.integer())), (steps) => {
+  await fc.assert(fc.property(fc.array(fc.option(fc.integer())), (steps) => {
     const heap = new Heap<number>((a, b) => a < b);
     const model: number[] = [];
     for (const step of steps) {

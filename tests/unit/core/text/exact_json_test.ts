@@ -1,7 +1,7 @@
 /** JSON whose numbers keep the text that they were written with, which JSON.parse does not do. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   longOf,
   MAX_NESTING,
@@ -13,7 +13,7 @@ import {
 /** Numbers as people and programs write them. */
 const numbers = fc.stringMatching(/^-?(0|[1-9]\d{0,20})(\.\d{1,20})?([eE][+-]?\d{1,3})?$/);
 
-Deno.test("JSON numbers parsed with parseExact keep their original text when printed with printExact", () => {
+Deno.test("JSON numbers parsed with parseExact keep their original text when printed with printExact", async () => {
   for (
     const text of [
       `{"amount":1234567890.123456789,"total":10.50,"ratio":2.0}`,
@@ -24,14 +24,14 @@ Deno.test("JSON numbers parsed with parseExact keep their original text when pri
       `2.0`,
     ]
   ) assert.equal(printExact(parseExact(text)), text);
-  fc.assert(fc.property(fc.array(numbers), (list) => {
+  await fc.assert(fc.property(fc.array(numbers), (list) => {
     const text = `{"list":[${list}]}`;
     assert.equal(printExact(parseExact(text)), text);
   }));
 });
 
-Deno.test("parseExact returns the same values as JSON.parse for ordinary JSON, even next to a number whose text is preserved", () => {
-  fc.assert(fc.property(fc.jsonValue(), fc.constantFrom(undefined, 1, 4), (value, indent) => {
+Deno.test("parseExact returns the same values as JSON.parse for ordinary JSON, even next to a number whose text is preserved", async () => {
+  await fc.assert(fc.property(fc.jsonValue(), fc.constantFrom(undefined, 1, 4), (value, indent) => {
     const text = JSON.stringify([value, 0], null, indent);
     const beside = text.replace(/0(\s*\])$/, "1.50$1");
     assert.equal(JSON.stringify(parseExact(text)), JSON.stringify(JSON.parse(text)));

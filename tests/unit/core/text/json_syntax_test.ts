@@ -11,8 +11,9 @@ Deno.test("a JSON syntax error gets a line and column only if the text has sever
       [`[\ntru]`, " at line 2, column 1"],
       [`[\n1}`, " at line 2, column 2"],
       [`{\na: 1}`, " at line 2, column 1"],
-      [`{\n"a": "open\n}`, " at line 2, column 6"],
-      [`[\n1,\n`, " at line 2, column 3"],
+      [`{\n"a": "open\n}`, " at line 2, column 11"],
+      [`[\n1,\n`, " at line 2, column 2"],
+      [`[\n${"[".repeat(100_000)}`, ""],
     ] as const
   ) assert.equal(placeOfError(text), place, text);
 });

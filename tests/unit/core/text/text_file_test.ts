@@ -57,3 +57,11 @@ Deno.test("UTF-16 without a byte-order mark is refused by name", () => {
     assert.throws(() => read("client.properties", bytes), /client.properties .* byte-order mark/);
   }
 });
+
+Deno.test("an invalid Unicode escape in a properties file is refused, without quoting the value", () => {
+  assert.throws(
+    () => parseProperties("ssl.key.password=C:\\unknown\n"),
+    (error: unknown) =>
+      error instanceof UsageError && /four hexadecimal/.test(error.message) && !/nknown/.test(error.message),
+  );
+});

@@ -1,5 +1,11 @@
 import assert from "node:assert/strict";
-import { andThen, finish, isSteps, mapInGroups, type PlainSteps } from "../../../../src/common/core/work/steps.ts";
+import {
+  andThen,
+  finish,
+  isSteps,
+  mapInGroups,
+  type PlainSteps,
+} from "../../../../src/common/core/work/steps.ts";
 
 const items = Array.from({ length: 100 }, (_, index) => index);
 

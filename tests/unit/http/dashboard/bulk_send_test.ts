@@ -1,7 +1,7 @@
 /** Sending records again from the dashboard: each is stored once, and keeps what the user has not changed. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   BulkSend,
   CountedMatches,
@@ -25,7 +25,7 @@ Deno.test("retrying a bulk send after random failures stores no record twice, an
     maxLength: 20,
   });
   await fc.assert(
-    fc.asyncProperty(fates, async (planned) => {
+    fc.property(fates, async (planned) => {
       const records = Array.from({ length: 10 }, (_, offset) => recordAt(offset));
       const matches = new CountedMatches();
       for (const one of records.slice(0, 8)) matches.add(one);

@@ -1,7 +1,7 @@
 /** The picture of the flow: nothing overlaps, nothing leaves the picture, thickness follows the rate. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type FlowBox, flowLayout } from "../../../../src/tools/http/dashboard/client/flow/flow_layout.ts";
 
 const rates = fc.oneof(fc.constant(0), fc.double({ min: 0, max: 1e6, noNaN: true }));
@@ -21,8 +21,8 @@ function assertApart(boxes: readonly FlowBox[], height: number): void {
   });
 }
 
-Deno.test("in the data flow diagram, boxes in a column do not overlap and stay within the diagram for random traffic rates", () => {
-  fc.assert(fc.property(topics, rates, fc.integer({ min: 280, max: 2_000 }), (given, rate, width) => {
+Deno.test("in the data flow diagram, boxes in a column do not overlap and stay within the diagram for random traffic rates", async () => {
+  await fc.assert(fc.property(topics, rates, fc.integer({ min: 280, max: 2_000 }), (given, rate, width) => {
     const groups = [0, 1].map((id) => ({
       groupId: `g${id}`,
       reads: given.map(({ name }) => ({ topic: name, rate })),

@@ -17,13 +17,14 @@ function pulseAt(
   return {
     atMs,
     offsetsAtMs: atMs,
+    groupsAtMs: atMs,
     version,
     metadataOffset: 0,
     offsets,
     groups,
     quorum: null,
     storage: null,
-    local: null,
+    load: null,
     transactions: null,
   };
 }
@@ -34,11 +35,9 @@ function groupAt(offsets: readonly number[], lags: readonly (number | null)[] = 
     groupId: "g/1",
     state: "Stable",
     type: "classic",
-    assignor: "range",
     coordinator: 1,
-    members: [],
+    members: [{ assigned: [] }],
     committed,
-    ends: [],
     lags,
   }];
 }
@@ -96,15 +95,6 @@ Deno.test("a period without updates is a gap, and no rate is computed across it"
   assert.deepEqual(history.series("in"), [null, 10, null, null]);
 });
 
-Deno.test("the age of an offset is computed from the sampled end offsets, and is null for an offset older than the history", () => {
-  const history = new History({ gapMs: 3_500 });
-  for (let second = 0; second < 10; second++) history.add(layout, pulseAt(second, [second * 10, 0]));
-  assert.equal(history.ageOf("a", 0, 55), 4_000);
-  assert.equal(history.ageOf("a", 0, 90), 0);
-  assert.equal(history.ageOf("a", 0, -5), null);
-  assert.equal(history.ageOf("other", 0, 5), null);
-});
-
 Deno.test("the metrics history keeps one hour of samples, with one-second resolution for the last five minutes", () => {
   const history = new History({ gapMs: 3_500 });
   for (let second = 0; second < 2 * 3_600; second++) {
@@ -126,7 +116,6 @@ Deno.test("the browser's metrics history is backfilled with the broker's samples
   page.fill(node.past);
   assert.deepEqual(page.times.map((time) => time - 1_000), [0, 10, 20, 24, 25]);
   assert.deepEqual(page.series("in"), [null, 5, 5, null, 7]);
-  assert.equal(page.ageOf("a", 0, 60), 15_000);
   assert.deepEqual(Object.keys(node.past.series).filter((name) => name.startsWith("in:a/")), []);
 });
 
@@ -164,9 +153,8 @@ Deno.test("a full history keeps its totals, and makes room for a group that begi
     const groups = Array.from(
       { length: 20 },
       (_, index) => ({
+        ...groupAt([])[0]!,
         groupId: `g${index}`,
-        committed: [],
-        ends: [],
         lags: [index === 19 && second === 3 ? 5 : 0],
       }),
     );
@@ -198,4 +186,17 @@ Deno.test("an update that repeats an earlier measurement of the end offsets does
   history.add(layout, pulseAt(2, [20, 0]));
   history.add(layout, { ...pulseAt(3, [20, 0]), offsetsAtMs: pulseAt(2, []).atMs });
   assert.equal(history.latest("in"), 10);
+});
+
+Deno.test("offsets that advance while a group has no members are not shown as consumption, because a reset looks the same", () => {
+  const history = new History({ gapMs: 3_500, smoothing: { ends: 1, groups: 1 } });
+  const samples = [[0, false], [0, false], [500, false], [900, true], [910, true], [990, false]] as const;
+  for (const [second, [offset, hasMembers]] of samples.entries()) {
+    const groups = groupAt([offset, 0]).map((one) => hasMembers ? one : { ...one, members: [] });
+    history.add(layout, pulseAt(second, [1_000, 0], { groups }));
+  }
+  for (const name of ["out:g/1", "out:a>g/1"]) {
+    assert.deepEqual(history.series(name), [null, 0, null, null, 10, null]);
+  }
+  assert.deepEqual(history.series("out"), [null, 0, 0, 0, 10, 0]);
 });

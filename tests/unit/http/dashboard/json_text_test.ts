@@ -1,13 +1,13 @@
 /** JSON is made readable as text, so that what it says stays what it was. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isJson, prettyJson } from "../../../../src/tools/http/dashboard/client/records/json_text.ts";
 
 const textOf = (json: string) => prettyJson(json).map(({ text }) => text).join("");
 
-Deno.test("pretty JSON equals the output of JSON.stringify with two spaces", () => {
-  fc.assert(fc.property(fc.json(), (json) => {
+Deno.test("pretty JSON equals the output of JSON.stringify with two spaces", async () => {
+  await fc.assert(fc.property(fc.json(), (json) => {
     if (!isJson(json)) return;
     assert.deepEqual(JSON.parse(textOf(json)), JSON.parse(json));
   }));

@@ -7,7 +7,10 @@ import type { HttpContext } from "../../../../src/tools/http/context.ts";
 import { MetadataDelta } from "../../../../src/common/metadata/replay/delta.ts";
 import { LATEST_METADATA_VERSION } from "../../../../src/common/metadata/features.ts";
 import { emptyImage, type MetadataImage } from "../../../../src/common/metadata/image.ts";
-import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../../../src/common/metadata/record_codec.ts";
+import {
+  type MetadataRecordDraft,
+  normalizeMetadataRecord,
+} from "../../../../src/common/metadata/record_codec.ts";
 
 function apply(image: MetadataImage, ...drafts: readonly MetadataRecordDraft[]): MetadataImage {
   const delta = new MetadataDelta(image);
@@ -38,7 +41,14 @@ Deno.test("a new topic or config record changes the dashboard's view of the clus
 });
 
 Deno.test("the dashboard's cluster view has every topic, however many partitions there are", () => {
-  const partition = { leader: 1, leaderEpoch: 0, replicas: [1], isr: [1], addingReplicas: [] };
+  const partition = {
+    leader: 1,
+    leaderEpoch: 0,
+    replicas: [1],
+    isr: [1],
+    addingReplicas: [],
+    removingReplicas: [],
+  };
   const sizes = { first: 1, huge: 5_000, last: 2 };
   const byName = new Map(
     Object.entries(sizes).map(([name, size]) => [name, { name, partitions: Array(size).fill(partition) }]),

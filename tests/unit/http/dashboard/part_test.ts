@@ -59,13 +59,17 @@ Deno.test("a failed refresh keeps the last value and is reported once, and a suc
   assert.deepEqual([part.value, part.isFailing], [3, false]);
 });
 
-Deno.test("takeNew returns refreshed dashboard data once, and null on the next call", async () => {
+Deno.test("forgotten dashboard data is unknown, and is loaded again at once", async () => {
   const { asked, part } = world();
-  assert.equal(part.takeNew(), null);
-  const looking = part.refresh(unexpected);
+  const first = part.refresh(unexpected);
   asked[0]!.resolve(5);
-  await looking;
-  assert.deepEqual([part.takeNew(), part.takeNew(), part.value], [5, null, 5]);
+  await first;
+  part.forget();
+  assert.equal(part.value, null);
+  const second = part.refresh(unexpected);
+  asked[1]!.resolve(6);
+  await second;
+  assert.equal(part.value, 6);
 });
 
 Deno.test("cached dashboard data gets a longer refresh interval when its value is large", async () => {

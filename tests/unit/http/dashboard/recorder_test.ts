@@ -21,16 +21,17 @@ function world() {
     const pulse: Pulse = {
       atMs,
       offsetsAtMs: atMs,
+      groupsAtMs: atMs,
       version: 1,
       metadataOffset: 0,
       offsets: [{ starts: [0], ends: [(atMs - beginMs) / 1_000 * 7] }],
       groups: null,
       quorum: null,
       storage: null,
-      local: null,
+      load: null,
       transactions: null,
     };
-    return Promise.resolve({ layout: seen.samples === 1 ? layout : null, pulse });
+    return Promise.resolve({ layout, pulse });
   };
   const parts = {
     clock: time.clock,

@@ -1,7 +1,11 @@
 /** What somebody sees of the events of the dashboard: groups and transactions that Kafka describes for the same user. */
 
 import assert from "node:assert/strict";
-import type { GroupSnapshot, Pulse, TransactionSnapshot } from "../../../../src/tools/http/dashboard/snapshot.ts";
+import type {
+  GroupSnapshot,
+  Pulse,
+  TransactionSnapshot,
+} from "../../../../src/tools/http/dashboard/snapshot.ts";
 import { AclFilter, seriesFilter } from "../../../../src/tools/http/dashboard/acl_filter.ts";
 import { anybody, type Sender } from "../../../../src/tools/http/sender.ts";
 import {
@@ -28,10 +32,11 @@ const pulse: Pulse = {
   metadataOffset: 0,
   offsets: null,
   offsetsAtMs: 0,
+  groupsAtMs: 0,
   groups: null,
   quorum: null,
   storage: null,
-  local: null,
+  load: null,
   transactions: [transaction("pay-1"), transaction("ship-1"), transaction(null)],
 };
 
@@ -68,12 +73,12 @@ Deno.test("a user who may describe only one topic and group gets no data on othe
   const filter = new AclFilter(seesB, { ...one, topics: [...one.topics, { ...one.topics[0]!, name: "b" }] });
   const places = ["a", "b"].map((topic) => ({ topic, partition: 0, offset: 1 }));
   const assigned = places.map(({ topic }) => ({ topic, partitions: [0] }));
-  const members = [{ memberId: "m", clientId: "c", host: "h", assigned }];
-  const group = { groupId: "b", state: "", type: "", assignor: "", coordinator: 1, members };
+  const members = [{ assigned }];
+  const group = { groupId: "b", state: "", type: "", coordinator: 1, members };
   const seen = filter.pulse({
     ...pulse,
     offsets: [{ starts: [0], ends: [77] }, { starts: [0], ends: [3] }],
-    groups: [{ ...group, committed: places, ends: [77, 3], lags: [76, 2] }],
+    groups: [{ ...group, committed: places, lags: [76, 2] }],
     storage: { disks: [], replicas: [{ broker: 1, topic: "a", partition: 0, sizeBytes: 77 }] },
   });
   assert.deepEqual([filter.layout.topics.map(({ name }) => name), seen.offsets], [["b"], [{
@@ -82,7 +87,7 @@ Deno.test("a user who may describe only one topic and group gets no data on othe
   }]]);
   assert.deepEqual([seen.groups![0]!.lags, seen.transactions, seen.isQuorumHidden], [[2], [], true]);
   assert.equal(seen.groups![0]!.mayHideTopics, true);
-  const own = { ...group, committed: places.slice(1), ends: [3], lags: [2] };
+  const own = { ...group, committed: places.slice(1), lags: [2] };
   assert.equal(filter.pulse({ ...pulse, groups: [own] }).groups![0]!.mayHideTopics, undefined);
   assert.equal(seen.mayHideGroups, undefined);
   const seesNoGroup: Sender = { ...anybody, has: (_, name) => name !== "hidden" };
@@ -97,15 +102,13 @@ Deno.test("a user who may describe only one topic and one group gets the metric 
     "in",
     "in:a",
     "in:b",
-    "end:a/0",
-    "end:b/0",
     "out:a>b",
     "out:b>b",
     "out:b>c",
     "lag:b",
     "bytesIn",
   ];
-  assert.deepEqual(names.filter(seriesFilter(seesB, names)), ["in:b", "end:b/0", "out:b>b"]);
+  assert.deepEqual(names.filter(seriesFilter(seesB, names)), ["in:b", "out:b>b"]);
   assert.deepEqual(names.filter(seriesFilter(anybody, names)), names);
 });
 

@@ -1,15 +1,18 @@
 /** Records in JSON, both ways, and the search through them. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeUtf8, textOf } from "../../../../src/common/core/bytes/bytes.ts";
-import { toBase64 } from "../../../../src/common/core/bytes/base64.ts";
 import { concatenate } from "../../../../src/common/core/bytes/byte_writer.ts";
 import { finish } from "../../../../src/common/core/work/steps.ts";
 import { chunksOf, jsonPieceSteps } from "../../../../src/tools/http/json.ts";
 import { newRecord } from "../../../../src/tools/admin/records/new_record.ts";
 import { shownBytes, type ValueFormat } from "../../../../src/tools/http/rest/records/write/json_values.ts";
-import { recordJson, recordOf, type SentRecord } from "../../../../src/tools/http/rest/records/record_json.ts";
+import {
+  recordJson,
+  recordOf,
+  type SentRecord,
+} from "../../../../src/tools/http/rest/records/record_json.ts";
 import { parseExact, printExact } from "../../../../src/common/core/text/exact_json.ts";
 import { indexOfBytes } from "../../../../src/common/core/collections/lists.ts";
 import { recordFilter, type SearchTerms } from "../../../../src/tools/admin/records/search_terms.ts";
@@ -34,14 +37,16 @@ Deno.test("a string is stored as its bytes, null as null, and any other value as
   assert.throws(() => bytesOf("value", undefined, "*"), InvalidValue);
 });
 
-Deno.test("a value shown as text or base64 round-trips to the same bytes", () => {
-  fc.assert(fc.property(fc.oneof(fc.uint8Array(), fc.string({ unit: "binary" }).map(encodeUtf8)), (bytes) => {
-    for (const format of ["text", "base64"] as const) {
-      const { value, valueBase64 } = shown(bytes, format);
-      const back = bytesOf("value", value as Json | undefined, valueBase64 as string | undefined);
-      assert.deepEqual([...back!], [...bytes]);
-    }
-  }));
+Deno.test("a value shown as text or base64 round-trips to the same bytes", async () => {
+  await fc.assert(
+    fc.property(fc.oneof(fc.uint8Array(), fc.string({ unit: "binary" }).map(encodeUtf8)), (bytes) => {
+      for (const format of ["text", "base64"] as const) {
+        const { value, valueBase64 } = shown(bytes, format);
+        const back = bytesOf("value", value as Json | undefined, valueBase64 as string | undefined);
+        assert.deepEqual([...back!], [...bytes]);
+      }
+    }),
+  );
 });
 
 Deno.test("JSON numbers in a record's key, value and headers keep their exact text, such as 10.50, in requests and responses", () => {
@@ -86,7 +91,7 @@ Deno.test("a large binary or text record value is unchanged when the JSON respon
   const bytes = new Uint8Array(1_000_000).fill(255);
   const answered = (value: Uint8Array) =>
     JSON.parse(textOf(concatenate([...chunksOf(finish(jsonPieceSteps(shown(value, "text"))))]))!);
-  assert.deepEqual(answered(bytes), { valueBase64: toBase64(bytes) });
+  assert.deepEqual(answered(bytes), { valueBase64: bytes.toBase64() });
   const text = `\ufeff${'a"\0\u{1f600}\u00e9'.repeat(100_000)}`;
   assert.deepEqual(answered(encodeUtf8(text)), { value: text });
 });
@@ -167,7 +172,7 @@ Deno.test("a search by key, value and header matches only records that satisfy a
   assert.ok((await testOf({ header: "h" }))(record(null, null, { h: null })));
   const text = fc.string({ unit: fc.constantFrom("a", "A", "b", "é", "É"), maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       text,
       text.map((one) => one.slice(0, 3)),
       fc.boolean(),
@@ -180,9 +185,9 @@ Deno.test("a search by key, value and header matches only records that satisfy a
   );
 });
 
-Deno.test("the byte search finds the same matches as a text search", () => {
+Deno.test("the byte search finds the same matches as a text search", async () => {
   const text = fc.string({ unit: fc.constantFrom("a", "b", "é"), maxLength: 12 });
-  fc.assert(fc.property(text, text, (all, wanted) => {
+  await fc.assert(fc.property(text, text, (all, wanted) => {
     const found = indexOfBytes(encodeUtf8(all), encodeUtf8(wanted)) >= 0;
     assert.equal(found, all.includes(wanted));
   }));

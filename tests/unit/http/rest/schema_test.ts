@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   anyJson,
   boolean,
@@ -106,7 +106,7 @@ Deno.test("the either() schema accepts a value that matches any of its alternati
   assert.match(faultOf(schema, true).message, /true is not text or a number/);
 });
 
-Deno.test("a request validator and its generated JSON Schema accept and reject the same randomly generated values", () => {
+Deno.test("a request validator and its generated JSON Schema accept and reject the same randomly generated values", async () => {
   const schemas: Record<string, Schema<unknown>> = {
     order,
     list: list(integer({ minimum: 1, maximum: 3 }), { minItems: 1, maxItems: 2 }),
@@ -147,7 +147,7 @@ Deno.test("a request validator and its generated JSON Schema accept and reject t
   const ajv = new Ajv2020({ strict: false });
   for (const [name, schema] of Object.entries(schemas)) {
     const validate = ajv.compile(schema.json as JsonSchema);
-    fc.assert(
+    await fc.assert(
       fc.property(value, (value) => {
         let isTaken = true;
         try {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
-import { MarkerRuns } from "../../../../src/engine/log/compaction/marker_runs.ts";
+import * as fc from "fast-check";
+import { MarkerRuns } from "../../../../src/engine/log/compaction/txn_outcomes.ts";
 import { TEST_SEED } from "../../../harness/sample.ts";
 
 Deno.test("the memory for transaction markers does not grow with the committed transactions", () => {
@@ -9,7 +9,7 @@ Deno.test("the memory for transaction markers does not grow with the committed t
   assert.equal(runs.size, 4);
 });
 
-Deno.test("a batch has the outcome of its producer's next marker", () => {
+Deno.test("a batch has the outcome of its producer's next marker", async () => {
   const marker = fc.record({ producerId: fc.nat(2), aborted: fc.boolean() });
   const property = fc.property(fc.array(marker, { maxLength: 30, size: "max" }), (outcomes) => {
     const markers = outcomes.map((one, index) => ({ ...one, offset: 2 * index + 1 }));
@@ -22,5 +22,5 @@ Deno.test("a batch has the outcome of its producer's next marker", () => {
       }
     }
   });
-  fc.assert(property, { seed: TEST_SEED });
+  await fc.assert(property, { seed: TEST_SEED });
 });

@@ -1,9 +1,9 @@
 /** Compaction's reads: the same bytes as the file's, with few waits for the disk. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Prng } from "../../../simulator/prng.ts";
-import { ReadAhead } from "../../../../src/engine/log/compaction/read_ahead.ts";
+import { ReadAhead } from "../../../../src/engine/log/compaction/ordered_batches.ts";
 import type { DiskFile } from "../../../../src/common/platform/disk.ts";
 
 const MIB = 1024 * 1024;
@@ -30,7 +30,7 @@ Deno.test("read-ahead returns the bytes of the file, whichever parts are cached 
   const content = new Prng(1).bytes(3000);
   const reads = fc.array(fc.record({ length: fc.nat(400), skipped: fc.constantFrom(0, 0, 0, 1, 300) }));
   const cached = fc.array(fc.boolean(), { minLength: 30, maxLength: 30 });
-  await fc.assert(fc.asyncProperty(reads, cached, fc.nat(3000), async (reads, cached, size) => {
+  await fc.assert(fc.property(reads, cached, fc.nat(3000), async (reads, cached, size) => {
     const stored = content.subarray(0, size);
     const { segment } = fileOf(stored, (position) => cached[Math.floor(position / 100)] === true);
     const reader = new ReadAhead(segment, content.length);

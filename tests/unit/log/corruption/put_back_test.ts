@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Prng } from "../../../simulator/prng.ts";
 import type { OffsetRange } from "../../../../src/engine/log/offset_range.ts";
 import { placeholderFor } from "../../../../src/engine/log/corruption/placeholder.ts";
-import type { RepairBatches } from "../../../../src/engine/log/corruption/segment_repair.ts";
+import type { RepairBatches } from "../../../../src/engine/log/corruption/log_repair.ts";
 import { offsetPath } from "../../../../src/engine/log/files/file_names.ts";
 import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
 import { abortedTransactions } from "../../../../src/engine/log/producers/aborted_transactions.ts";

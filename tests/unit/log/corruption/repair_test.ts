@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { offsetForTimestamp } from "../../../../src/engine/log/read/list_offsets.ts";
 import { runSteps } from "../../../../src/common/core/work/runner.ts";
 import { checkSegment, firstCorruption } from "../../../../src/engine/log/corruption/segment_check.ts";
-import type { CopySource, RepairBatches } from "../../../../src/engine/log/corruption/segment_repair.ts";
+import type { CopySource, RepairBatches } from "../../../../src/engine/log/corruption/log_repair.ts";
 import { INVENTORY, offsetPath, SEGMENT_FILE_SUFFIXES } from "../../../../src/engine/log/files/file_names.ts";
 import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
 import { abortedTransactions } from "../../../../src/engine/log/producers/aborted_transactions.ts";

@@ -1,7 +1,7 @@
 /** No checksum covers the base offset of a batch. These tests try every wrong value in a compacted log. */
 
 import assert from "node:assert/strict";
-import type { CopySource } from "../../../../src/engine/log/corruption/segment_repair.ts";
+import type { CopySource } from "../../../../src/engine/log/corruption/log_repair.ts";
 import { offsetPath } from "../../../../src/engine/log/files/file_names.ts";
 import { rangeText } from "../../../../src/engine/log/offset_range.ts";
 import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";

@@ -4,7 +4,10 @@ import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
 import { DecodeError } from "../../../../src/common/core/errors.ts";
 import type { Uuid } from "../../../../src/common/core/ids.ts";
-import { readOffsetCheckpoint, writeOffsetCheckpoint } from "../../../../src/engine/log/files/checkpoint_file.ts";
+import {
+  readOffsetCheckpoint,
+  writeOffsetCheckpoint,
+} from "../../../../src/engine/log/files/checkpoint_file.ts";
 import { offsetOfName, parsePartitionDirectoryName } from "../../../../src/engine/log/files/file_names.ts";
 import {
   decodePartitionMetadata,

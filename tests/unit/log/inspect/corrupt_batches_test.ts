@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Corruption, reportingReader } from "../../../../src/engine/log/inspect/corrupt_batches.ts";
 import type { DiskFile } from "../../../../src/common/platform/disk.ts";
 import { BATCH_HEADER_BYTES } from "../../../../src/common/records/batch.ts";
@@ -80,7 +80,7 @@ const sizes = fc.array(
 
 Deno.test("segment reader: batches of random sizes are each returned once, complete and in order, across read chunk boundaries", async () => {
   await fc.assert(
-    fc.asyncProperty(sizes, async (sizes) => {
+    fc.property(sizes, async (sizes) => {
       const parts = sizes.map((size, index) => batchOfSize(index, size));
       const { batches, damages } = await readAll(joined(parts));
       assert.deepEqual(damages, []);
@@ -104,7 +104,7 @@ Deno.test("segment reader: batches of random sizes are each returned once, compl
 
 Deno.test("segment reader: a batch with a corrupt byte or a truncated last batch is reported and skipped, and other batches are read", async () => {
   await fc.assert(
-    fc.asyncProperty(sizes, fc.nat(), fc.nat(), async (sizes, chosen, where) => {
+    fc.property(sizes, fc.nat(), fc.nat(), async (sizes, chosen, where) => {
       const parts = sizes.map((size, index) => batchOfSize(index, size));
       const hit = chosen % parts.length;
       const bytes = joined(parts);
@@ -149,7 +149,7 @@ Deno.test("segment reader: a batch that is too large to buffer is verified in pi
 Deno.test("segment reader: reading a randomly corrupted segment terminates and reports only positions inside the file", async () => {
   const sound = joined([batchOfSize(0, 200), batchOfSize(1, 300), batchOfSize(2, 100)]);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(fc.nat(sound.length - 1), fc.nat(255)), { maxLength: 20 }),
       fc.nat(sound.length),
       async (changes, length) => {

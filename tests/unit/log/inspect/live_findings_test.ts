@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { VerifyReport } from "../../../../src/engine/log/inspect/finding.ts";
-import { reportConfirmed } from "../../../../src/engine/log/inspect/live_findings.ts";
+import { reportConfirmed } from "../../../../src/engine/log/inspect/verify_directory.ts";
 
 Deno.test("verification of a running broker's files reports only corruption that is still present when rechecked", async () => {
   const told: string[] = [];

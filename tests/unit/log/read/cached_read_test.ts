@@ -1,7 +1,7 @@
 /** Records that are sent from their file: the same as those that are read from it, as long as the file stays so. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FileRecords, SENT_FROM_BYTES } from "../../../../src/engine/log/read/file_records.ts";
 import { offsetForTimestamp } from "../../../../src/engine/log/read/list_offsets.ts";
 import { openLog } from "../../../../src/engine/log/recovery/log_loader.ts";
@@ -79,7 +79,7 @@ Deno.test("cached records are read synchronously, and equal those read from the 
   });
   const sizes = fc.array(size, { minLength: 1, maxLength: 25 });
   await fc.assert(
-    fc.asyncProperty(sizes, fc.array(read, { maxLength: 10 }), async (sizes, reads) => {
+    fc.property(sizes, fc.array(read, { maxLength: 10 }), async (sizes, reads) => {
       const disk = new CachingDisk();
       const log = await open(disk);
       append(log, sizes);
@@ -258,7 +258,7 @@ Deno.test("records in the tail cache can be sent as a range of the segment file,
 
 // kafka-go panics on two empty batches in a row. Compaction keeps one for each leader epoch.
 Deno.test("a consumer never gets two empty batches in a row, from the disk or from the page cache", async () => {
-  await fc.assert(fc.asyncProperty(fc.array(fc.boolean()), fc.boolean(), async (areEmpty, isCached) => {
+  await fc.assert(fc.property(fc.array(fc.boolean()), fc.boolean(), async (areEmpty, isCached) => {
     const disk = Object.assign(new CachingDisk(), { cachedBytes: isCached ? Infinity : 0 });
     const log = await open(disk);
     const kinds = [...areEmpty, false];

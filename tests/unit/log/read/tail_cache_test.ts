@@ -1,7 +1,7 @@
 /** The memory that serves the ends of logs, against a model that keeps everything. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DELETED_SUFFIX } from "../../../../src/engine/log/files/file_names.ts";
 import { createSegment } from "../../../../src/engine/log/segments/log_segments.ts";
 import { BorrowedBytes } from "../../../../src/engine/log/read/log_read.ts";
@@ -69,8 +69,8 @@ const read = fc.record({
   minOneBatch: fc.boolean(),
 });
 
-Deno.test("a tail cache slice contains exactly the requested batches, even if it is serialized after later appends", () => {
-  fc.assert(
+Deno.test("a tail cache slice contains exactly the requested batches, even if it is serialized after later appends", async () => {
+  await fc.assert(
     fc.property(
       fc.array(append, { maxLength: 40 }),
       fc.array(read, { maxLength: 30 }),

@@ -2,7 +2,11 @@
 
 import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
-import { INVENTORY, LEADER_EPOCH_CHECKPOINT, offsetName } from "../../../../src/engine/log/files/file_names.ts";
+import {
+  INVENTORY,
+  LEADER_EPOCH_CHECKPOINT,
+  offsetName,
+} from "../../../../src/engine/log/files/file_names.ts";
 import type { OpenLogOptions } from "../../../../src/engine/log/recovery/log_loader.ts";
 import {
   END_CASES,

@@ -1,7 +1,7 @@
 /** What retention makes of a clock that jumps. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RetentionClock } from "../../../../src/engine/log/retention/retention_clock.ts";
 
 const HOUR_MS = 3_600_000;
@@ -99,12 +99,12 @@ Deno.test("retention: the expiry delay after a forward clock jump persists acros
   assert.equal(passed(), 25 * HOUR_MS);
 });
 
-Deno.test("retention: no record expires early if wrong clocks are corrected within a day", () => {
+Deno.test("retention: no record expires early if wrong clocks are corrected within a day", async () => {
   const step = fc.record({
     passMs: fc.integer({ min: 0, max: DAY_MS - 1 }),
     jumpMs: fc.integer({ min: 0, max: 1e12 }),
   });
-  fc.assert(fc.property(fc.array(step), (steps) => {
+  await fc.assert(fc.property(fc.array(step), (steps) => {
     const { pass, jump, passed } = machine();
     let trueMs = 0;
     for (const { passMs, jumpMs } of steps) {

@@ -1,11 +1,11 @@
 /** Retention by time, by size and by share of the disk, compared with a simple model over random histories. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { offsetForTimestamp } from "../../../../src/engine/log/read/list_offsets.ts";
 import type { Uuid } from "../../../../src/common/core/ids.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { diskShares, fairCap } from "../../../../src/engine/log/retention/disk_share.ts";
+import { diskShares, fairCap } from "../../../../src/engine/log/retention/retention_runner.ts";
 import type { LogConfig } from "../../../../src/engine/log/log_config.ts";
 import { LogManager } from "../../../../src/engine/log/log_manager.ts";
 import type { PartitionLog } from "../../../../src/engine/log/partition_log.ts";
@@ -74,7 +74,7 @@ function expectedStart(
 
 Deno.test("retention by time and size deletes the same records from random logs as a reference model", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(fc.nat(120), fc.nat(1000)), { minLength: 1, maxLength: 40 }),
       fc.constantFrom(-1, 0, 100, 500, 5000),
       fc.constantFrom(-1, 0, 300, 1000, 5000),
@@ -171,13 +171,13 @@ Deno.test("retention.ms and retention.bytes delete nothing from a log with clean
   assert.equal(await enforceRetention(log, retentionAt(1e9)), 0);
 });
 
-Deno.test("the size cap per log is the largest that fits the disk budget, so the largest logs shrink first", () => {
+Deno.test("the size cap per log is the largest that fits the disk budget, so the largest logs shrink first", async () => {
   assert.equal(fairCap([10, 20, 30], 60), Infinity);
   assert.equal(fairCap([10, 20, 30], 50), 20);
   assert.equal(fairCap([10, 20, 30], 45), 17);
   assert.equal(fairCap([5, 100, 100], 105), 50);
   assert.equal(fairCap([], 10), Infinity);
-  fc.assert(fc.property(fc.array(fc.nat(1000), { minLength: 1 }), fc.nat(20_000), (sizes, budget) => {
+  await fc.assert(fc.property(fc.array(fc.nat(1000), { minLength: 1 }), fc.nat(20_000), (sizes, budget) => {
     const cap = fairCap(sizes, budget);
     const after = sizes.map((size) => Math.min(size, cap));
     const total = after.reduce((sum, size) => sum + size, 0);

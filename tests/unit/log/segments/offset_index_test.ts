@@ -1,7 +1,7 @@
 /** The offset index in Kafka's format: int32 relative offset, int32 position. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InvariantError } from "../../../../src/common/core/assert.ts";
 import { OffsetIndex } from "../../../../src/engine/log/segments/offset_index.ts";
 
@@ -34,9 +34,9 @@ Deno.test("the offset index is encoded as big-endian pairs of relative offset an
   assert.deepEqual([...bytes], [0, 0, 0, 9, 0, 0, 16, 4, 0, 0, 0, 20, 0, 0, 32, 108]);
 });
 
-Deno.test("random offset index entries are unchanged after encoding and decoding", () => {
+Deno.test("random offset index entries are unchanged after encoding and decoding", async () => {
   const entry = fc.tuple(fc.integer({ min: 1, max: 1000 }), fc.integer({ min: 1, max: 5000 }));
-  fc.assert(fc.property(fc.nat(1e12), fc.array(entry, { maxLength: 60 }), (baseOffset, steps) => {
+  await fc.assert(fc.property(fc.nat(1e12), fc.array(entry, { maxLength: 60 }), (baseOffset, steps) => {
     const index = new OffsetIndex(baseOffset);
     let offset = baseOffset;
     let position = 0;

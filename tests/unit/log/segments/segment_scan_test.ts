@@ -1,7 +1,7 @@
 /** Scanning segment files: every sound batch, in bounded memory, up to the first that is not. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { runSteps } from "../../../../src/common/core/work/runner.ts";
 import { scanSegment } from "../../../../src/engine/log/segments/segment_scan.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
@@ -57,7 +57,7 @@ Deno.test("on arbitrary bytes a scan stops at a batch boundary, and the accepted
     maxLength: 4,
   });
   await fc.assert(
-    fc.asyncProperty(corruption, fc.nat(good.length), fc.boolean(), async (changes, length, checkCrc) => {
+    fc.property(corruption, fc.nat(good.length), fc.boolean(), async (changes, length, checkCrc) => {
       const bytes = good.slice(0, length);
       for (const { at, value } of changes) if (at < length) bytes[at] = value;
       const { end, fault, found } = await scan(bytes, checkCrc);

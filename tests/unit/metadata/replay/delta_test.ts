@@ -5,7 +5,10 @@ import { MetadataDelta } from "../../../../src/common/metadata/replay/delta.ts";
 import { LATEST_METADATA_VERSION } from "../../../../src/common/metadata/features.ts";
 import { configsOf, emptyImage, type MetadataImage } from "../../../../src/common/metadata/image.ts";
 import { ImageLoader } from "../../../../src/common/metadata/replay/image_loader.ts";
-import { type MetadataRecordDraft, normalizeMetadataRecord } from "../../../../src/common/metadata/record_codec.ts";
+import {
+  type MetadataRecordDraft,
+  normalizeMetadataRecord,
+} from "../../../../src/common/metadata/record_codec.ts";
 
 const ID_A = "aaaaaaaaaaaaaaaaaaaaaA" as Uuid;
 const ID_B = "bbbbbbbbbbbbbbbbbbbbbA" as Uuid;

@@ -1,8 +1,12 @@
 /** What the brokers of a machine have in common, and what each has for itself. */
 
 import assert from "node:assert/strict";
-import { firstSettings, otherSettings, withSettings } from "../../../../src/node/cores/member_settings.ts";
-import { Ports } from "../../../../src/node/cores/ports.ts";
+import {
+  firstSettings,
+  otherSettings,
+  Ports,
+  withSettings,
+} from "../../../../src/node/cores/member_settings.ts";
 import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
 

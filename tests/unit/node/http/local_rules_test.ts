@@ -3,13 +3,12 @@
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import { silentLogger } from "../../../../src/common/core/logger.ts";
-import { emptyImage } from "../../../../src/common/metadata/image.ts";
-import { Permissions } from "../../../../src/node/http/local_authorization/permissions.ts";
-import { ruleFor } from "../../../../src/node/http/local_authorization/rules.ts";
-import { apiByKey } from "../../../harness/all_apis.ts";
+import { ruleFor } from "../../../../src/node/http/local_authorization/authorized_send.ts";
 import { PatternType } from "../../../../src/common/security/acl/names.ts";
 import { Access } from "../../../../src/engine/server/access/access.ts";
-import golden from "../../../golden/rights.json" with { type: "json" };
+import { Permissions } from "../../../../src/engine/server/access/local_rules.ts";
+import { apiByKey } from "../../../harness/all_apis.ts";
+import { DENIAL } from "../../../harness/permissions/apis.ts";
 import { permissionsCases } from "../../../harness/permissions_cases.ts";
 import {
   caseName,
@@ -17,7 +16,7 @@ import {
   permissionsConfigs,
   users,
 } from "../../../harness/permissions_matrix.ts";
-import { DENIAL } from "../../../harness/permissions/apis.ts";
+import golden from "../../../golden/rights.json" with { type: "json" };
 
 function permissionsOf({ acls }: typeof users[number]): Permissions {
   const config = BrokerConfig.of({ "authorizer.class.name": permissionsConfigs["authorizer.class.name"]! });
@@ -30,7 +29,7 @@ function permissionsOf({ acls }: typeof users[number]): Permissions {
     ...acl,
   })));
   const connection = { principal: { type: "User", name: "a" }, remote: { host: "127.0.0.1" } };
-  return new Permissions(access, { connection }, emptyImage(""));
+  return new Permissions(access, { connection }, () => undefined);
 }
 
 Deno.test("the HTTP API's local permission rules allow no request that Kafka denies", () => {

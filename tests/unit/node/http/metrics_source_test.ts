@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { HttpCounters } from "../../../../src/tools/http/gate.ts";
 import type { TopicChange } from "../../../../src/common/metadata/change.ts";
-import type { LoopDelay } from "../../../../src/node/http/loop_delay.ts";
-import { NodeMetrics } from "../../../../src/node/http/metrics_source.ts";
+import { type LoopDelay, NodeMetrics } from "../../../../src/node/http/metrics_source.ts";
 import { fetch } from "../../../../src/common/protocol/messages/01_fetch.ts";
 import { heartbeat } from "../../../../src/common/protocol/messages/12_heartbeat.ts";
 import { FakeNode } from "./shown_node.ts";

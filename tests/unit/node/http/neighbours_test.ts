@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { anybody } from "../../../../src/tools/http/sender.ts";
 import { forwardedUser, onlyFromNeighbours } from "../../../../src/node/http/neighbours.ts";
-import { MachineRoutes } from "../../../../src/node/http/machine/machine_routes.ts";
+import { MachineRoutes } from "../../../../src/node/http/machine_routes.ts";
 import { testPlatform } from "../../../harness/platform.ts";
 import { fetchResponseOf } from "../../../../src/common/platform/http_messages.ts";
 
@@ -48,7 +48,7 @@ Deno.test("an HTTP request forwarded to another broker on the same machine carri
     200,
     "http://127.0.0.1:4711/metrics zoë 127.9.8.7 null null",
   ]);
-  for (const path of ["/live", "/metrics?node=1", "/topics?node=2", "/health/readiness/?x=2"]) {
+  for (const path of ["/metrics?node=1", "/topics?node=2", "/health/readiness/?x=2"]) {
     assert.deepEqual(await ask(path), [200, "mine"]);
   }
   const [status, problem] = await ask("/health/ready?node=3");

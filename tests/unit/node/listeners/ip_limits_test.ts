@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/common/core/logger.ts";
-import { IpLimits } from "../../../../src/node/listeners/ip_limits.ts";
+import { IpLimits } from "../../../../src/node/listeners/connection_limits.ts";
 import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
-import { admissionOf } from "../../../../src/engine/server/limits/admission.ts";
+import { admissionOf } from "../../../../src/engine/server/server.ts";
 import { until } from "../../../harness/eventually.ts";
 
 Deno.test("max.connections.per.ip.overrides: a host is limited by its name, and by its address however it is written", async () => {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import { silentLogger } from "../../../../src/common/core/logger.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { recallCluster } from "../../../../src/node/membership/cluster_recall.ts";
+import { recallCluster } from "../../../../src/node/membership/cluster_search.ts";
 import { MemoryNetwork } from "../../../../src/common/platform/network/memory_network.ts";
 import { ManualTime } from "../../../harness/log_world.ts";
 import { NO_JITTER } from "../../../harness/no_jitter.ts";

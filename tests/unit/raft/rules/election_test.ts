@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { leaderEpoch, nodeId, offset } from "../../../../src/common/core/ids.ts";
-import type { Effect } from "../../../../src/engine/raft/effects.ts";
+import type { Effect } from "../../../../src/engine/raft/step.ts";
 import { beginQuorumEpoch, fetchRequest, key, logOf, replyTo, TestReplica, voteRequest } from "../replica.ts";
 
 const PRE = { preVote: true } as const;

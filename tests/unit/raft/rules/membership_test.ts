@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { leaderEpoch, nodeId, offset } from "../../../../src/common/core/ids.ts";
 import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
-import type { ControlRecord, Effect } from "../../../../src/engine/raft/effects.ts";
+import type { ControlRecord, Effect } from "../../../../src/engine/raft/step.ts";
 import type { RaftReply, RaftRequest } from "../../../../src/engine/raft/messages.ts";
 import type { Voter } from "../../../../src/engine/raft/types.ts";
 import {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   combineCrc32c,
   crc32c,
@@ -61,19 +61,19 @@ Deno.test("a long input leaves no state that affects the next checksum", () => {
   }
 });
 
-Deno.test("a checksum computed incrementally equals that of the whole input", () => {
+Deno.test("a checksum computed incrementally equals that of the whole input", async () => {
   const bytes = noise(20000);
-  fc.assert(fc.property(fc.nat(20000), fc.nat(20000), (a, b) => {
+  await fc.assert(fc.property(fc.nat(20000), fc.nat(20000), (a, b) => {
     const [first, second] = a < b ? [a, b] : [b, a];
     const parts = [[0, first], [first, second], [second, bytes.length]] as const;
     assert.equal(parts.reduce((crc, [from, to]) => extendCrc32c(crc, bytes, from, to), 0), crc32c(bytes));
   }));
 });
 
-Deno.test("any single flipped bit changes the checksum", () => {
+Deno.test("any single flipped bit changes the checksum", async () => {
   const bytes = noise(16384);
   const before = crc32c(bytes);
-  fc.assert(fc.property(fc.nat(16383), fc.nat(7), (at, bit) => {
+  await fc.assert(fc.property(fc.nat(16383), fc.nat(7), (at, bit) => {
     bytes[at]! ^= 1 << bit;
     const after = crc32c(bytes);
     bytes[at]! ^= 1 << bit;
@@ -81,10 +81,10 @@ Deno.test("any single flipped bit changes the checksum", () => {
   }));
 });
 
-Deno.test("combineCrc32c gives the checksum of two sequences in a row", () => {
+Deno.test("combineCrc32c gives the checksum of two sequences in a row", async () => {
   const bytes = noise(300_000);
   const position = fc.nat(bytes.length);
-  fc.assert(fc.property(position, position, (one, other) => {
+  await fc.assert(fc.property(position, position, (one, other) => {
     const [middle, end] = [Math.min(one, other), Math.max(one, other)];
     const combined = combineCrc32c(crc32c(bytes, 0, middle), crc32c(bytes, middle, end), end - middle);
     assert.equal(combined, crc32c(bytes, 0, end));

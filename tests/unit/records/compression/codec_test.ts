@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as zlib from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InvariantError } from "../../../../src/common/core/assert.ts";
 import { DecodeError } from "../../../../src/common/core/errors.ts";
 import {
@@ -44,10 +44,10 @@ for (const codec of codecs) {
     });
   }
 
-  Deno.test(`${codec}: random inputs round-trip`, () => {
+  Deno.test(`${codec}: random inputs round-trip`, async () => {
     // Runs of few different bytes, so that matches of every kind occur.
     const run = fc.tuple(fc.nat(40), fc.uint8Array({ minLength: 1, maxLength: 30 }));
-    fc.assert(fc.property(fc.array(run, { maxLength: 60 }), (runs) => {
+    await fc.assert(fc.property(fc.array(run, { maxLength: 60 }), (runs) => {
       const bytes = Uint8Array.from(runs.flatMap(([times, part]) => Array(times).fill([...part]).flat()));
       assert.deepEqual(decompress(codec, compress(codec, bytes), bytes.length), bytes);
     }));

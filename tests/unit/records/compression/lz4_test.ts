@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { DecompressError } from "../../../../src/common/records/compression/errors.ts";
+import { DecompressError } from "../../../../src/common/records/compression/output.ts";
 import { lz4Compress, lz4Decompress } from "../../../../src/common/records/compression/lz/lz4_frame.ts";
 import { xxh32 } from "../../../../src/common/records/compression/lz/xxh32.ts";
 import { fromHex, toHex } from "../golden.ts";

@@ -1,6 +1,6 @@
 /** Inputs that take the codecs' different ways: empty, tiny, repetitive, text, noise, around the block sizes. */
 
-import { DecompressError } from "../../../../src/common/records/compression/errors.ts";
+import { DecompressError } from "../../../../src/common/records/compression/output.ts";
 
 export const isBomb = (error: unknown) => error instanceof DecompressError && error.reason === "bomb";
 export const isCorrupt = (error: unknown) => error instanceof DecompressError && error.reason === "corrupt";

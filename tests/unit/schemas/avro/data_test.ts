@@ -1,7 +1,7 @@
 /** From JSON to Avro's bytes and back (Avro specification 1.12, "Data Serialization and Deserialization"). */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeText } from "../../../../src/common/schemas/json_output.ts";
 import { parseAvro } from "../../../../src/common/schemas/avro/avro.ts";
 import { SchemaError } from "../../../../src/common/schemas/schema.ts";
@@ -149,8 +149,13 @@ Deno.test("decoding truncated Avro data, or data with oversized length fields, t
       [`["null"]`, "02", /unknown branch 1/],
       [`{"type":"enum","name":"E","symbols":["A"]}`, "01", /unknown symbol -1/],
       [`{"type":"fixed","name":"F","size":2000000000}`, "00", /remain/],
-      [`{"type":"array","items":"null"}`, many, /JSON is larger than/],
-      [`{"type":"array","items":${record("")}}`, many, /JSON is larger than/],
+      [`{"type":"array","items":"null"}`, many, /more than 4000000 parts/],
+      [`{"type":"array","items":${record("")}}`, many, /more than 4000000 parts/],
+      [
+        `{"type":"array","items":${record(`{"name":"${"a".repeat(999)}","type":"null"}`)}}`,
+        "80890f00",
+        /JSON is larger than/,
+      ],
       [`{"type":"array","items":"int"}`, many, /remain/],
       [record(`{"name":"a","type":"n.R"}`), "", /nested deeper/],
       [record(`{"name":"a","type":["null","n.R"]}`), "02".repeat(100_000), /nested deeper/],
@@ -170,7 +175,7 @@ Deno.test("decoding truncated Avro data, or data with oversized length fields, t
   }
 });
 
-Deno.test("random bytes either throw a SchemaError or decode to an Avro value that survives re-encoding", () => {
+Deno.test("random bytes either throw a SchemaError or decode to an Avro value that survives re-encoding", async () => {
   const texts = [...new Set(VALUES.map(([text]) => text))];
   const all = schema(record(
     texts.map((text, at) =>
@@ -181,7 +186,7 @@ Deno.test("random bytes either throw a SchemaError or decode to an Avro value th
       .join(","),
   ));
   const schemas = [...texts.map(schema), all];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...schemas), fc.uint8Array({ maxLength: 60 }), (parsed, data) => {
       let json: string;
       try {

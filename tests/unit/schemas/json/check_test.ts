@@ -2,7 +2,7 @@
 
 import { Ajv2020 } from "ajv/dist/2020.js";
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeText } from "../../../../src/common/schemas/json_output.ts";
 import { parseJsonSchema } from "../../../../src/common/schemas/json/json_schema.ts";
 import { SchemaError } from "../../../../src/common/schemas/schema.ts";
@@ -83,10 +83,10 @@ const { schema: schemas } = fc.letrec((tie) => {
   return { schema: fc.oneof({ maxDepth: 3 }, fc.boolean(), few) };
 });
 
-Deno.test("JSON Schema validation of random schemas and values gives the same verdict as ajv", () => {
+Deno.test("JSON Schema validation of random schemas and values gives the same verdict as ajv", async () => {
   const ajv = new Ajv2020({ strict: false, validateSchema: false, logger: false });
   const seen = { good: 0, bad: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(schemas, fc.array(values, { minLength: 5, maxLength: 5 }), (schema, samples) => {
       if (typeof schema === "boolean") return;
       const whole = {
@@ -266,10 +266,32 @@ Deno.test("a string schema with both pattern and format rejects a value that vio
   assert.match(problemOf(schema, `"1"`), /must be a date/);
 });
 
+Deno.test("a host name may have hyphens anywhere inside a label", () => {
+  const problemOfName = (name: string) => problemOf({ format: "hostname" }, JSON.stringify(name));
+  for (const name of ["r3---sn.example.com", "xn--bcher-kva.de", "a".repeat(63)]) {
+    assert.equal(problemOfName(name), "nothing", name);
+  }
+  for (
+    const name of [
+      "",
+      ".",
+      "-a.com",
+      "a-.com",
+      "a_b.com",
+      "a..b",
+      "a.b.",
+      "a".repeat(64),
+      "a.".repeat(127) + "a",
+    ]
+  ) {
+    assert.match(problemOfName(name), /must be a hostname/, name);
+  }
+});
+
 Deno.test("on JavaScriptCore, a pattern that hits the backtracking limit fails validation with an error instead of not matching", async () => {
   const script = `
     const { parseJsonSchema } = await import("./src/common/schemas/json/json_schema.ts");
-    const [pattern, text] = ["^(a+)+$|secret", "a".repeat(40) + " secret"];
+    const [pattern, text] = ["^(?<run>a+)+\\\\k<run>$|secret", "a".repeat(40) + " secret"];
     for (const [schema, data] of [[{ not: { pattern } }, text], [{ patternProperties: { [pattern]: false } }, { [text]: 1 }]]) {
       try {
         parseJsonSchema(JSON.stringify(schema), new Map()).encode(JSON.stringify(data));

@@ -4,8 +4,8 @@ import { createFileRegistry, fromBinary, toJson } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { ByteReader } from "../../../../src/common/core/bytes/byte_reader.ts";
 import { decodeText, decodeValue, JsonOutput } from "../../../../src/common/schemas/json_output.ts";
-import { builtInFiles } from "../../../../src/common/schemas/protobuf/built_in.ts";
-import fc from "fast-check";
+import { builtInFiles } from "../../../../src/common/schemas/protobuf/files.ts";
+import * as fc from "fast-check";
 import { parseProtobuf } from "../../../../src/common/schemas/protobuf/protobuf.ts";
 import { SchemaError } from "../../../../src/common/schemas/schema.ts";
 
@@ -70,7 +70,7 @@ Deno.test("JSON that does not match the message is refused with the reason", () 
   }
 });
 
-Deno.test("decoding empty or randomly corrupted Protobuf data terminates, and throws only SchemaError", () => {
+Deno.test("decoding empty or randomly corrupted Protobuf data terminates, and throws only SchemaError", async () => {
   const schema = parseProtobuf(REGISTERED, new Map());
   const deep = parseProtobuf(`syntax = "proto3"; message M { M m = 1; }`, new Map());
   const refuses = (bytes: Uint8Array, by = schema) => assert.throws(() => decodeText(by, bytes), SchemaError);
@@ -87,7 +87,7 @@ Deno.test("decoding empty or randomly corrupted Protobuf data terminates, and th
     byte: fc.nat(255),
     length: fc.nat(valid.length),
   });
-  fc.assert(fc.property(corrupt, ({ at, byte, length }) => {
+  await fc.assert(fc.property(corrupt, ({ at, byte, length }) => {
     const bytes = valid.slice(0, length);
     if (at < length) bytes[at] = byte;
     try {
@@ -102,7 +102,7 @@ const SCALARS =
   "double float int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 bool string bytes E"
     .split(" ");
 
-Deno.test("decoding Protobuf data gives the same JSON as the reference library", () => {
+Deno.test("decoding Protobuf data gives the same JSON as the reference library", async () => {
   const plain = SCALARS.map((type, at) => `${type} f${at} = ${at + 1}; repeated ${type} r${at} = ${at + 17};`)
     .join(" ");
   const schema = parseProtobuf(
@@ -160,7 +160,7 @@ Deno.test("decoding Protobuf data gives the same JSON as the reference library",
   const asFloat = (one: unknown) => typeof one === "number" ? Math.fround(one) : one;
   const withFloats = (name: string, one: unknown) =>
     name === "f1" ? asFloat(one) : name === "r1" ? (one as unknown[]).map(asFloat) : one;
-  fc.assert(
+  await fc.assert(
     fc.property(messages(3), (bytes) => {
       const wanted = toJson(type, fromBinary(type, Uint8Array.from(bytes)), { alwaysEmitImplicit: true });
       assert.deepEqual(
@@ -248,7 +248,7 @@ Deno.test("encoding rejects an invalid date or a number that would be stored as 
       [`{"many":{"by_name":{"a":{"paid_at":${day}}}}}`, /a valid RFC 3339 date/],
       [`{"any":{"@type":"x/M","paidAt":${day}}}`, /a valid RFC 3339 date/],
       [`{"any":{"@type":"x/google.protobuf.Timestamp","value":${day}}}`, /a valid RFC 3339 date/],
-      [`{"raw":12345678901234567890}`, /M\.raw/],
+      [`{"raw":12345678901234567890}`, /raw: expected base64/],
       [`{"wait":"1s500ms"}`, /"1s500ms"; expected seconds/],
       [`{"extra":{"a":[9007199254740993]}}`, /9007199254740993 does not fit/],
       [`{"extra":{"a":1e400}}`, /1e400 does not fit/],
@@ -297,7 +297,7 @@ Deno.test("encoding JSON rejects a bytes field that is not base64 and an integer
     new Map(),
   );
   for (const json of [`{"b":"hello world"}`, `{"w":"a b"}`, `{"i":["0x10"]}`, `{"m":{"a":"0b1"}}`]) {
-    assert.throws(() => schema.encode(json), /of the field M\.\w; expected (base64|a decimal number)/, json);
+    assert.throws(() => schema.encode(json), /: [bwim]: expected (base64|int32|int64), not "/, json);
   }
   const valid = schema.encode(`{"b":"-_8","i":["-16","1e2"],"w":"AA=="}`);
   assert.equal(decodeText(schema, valid), `{"b":"+/8=","i":[-16,100],"m":{},"w":"AA=="}`);
@@ -312,9 +312,35 @@ Deno.test("an Any of an unknown type round-trips through JSON as its @type and a
       `{"any":{"@type":"x/y.Z","value":""},"text":"new"}`,
       `{"extra":${any},"any":{"@type":"other/Y","value":"CAc="},"many":{"ids":[],"byName":{"a":{"any":${any}}}}}`,
       `{"any":{"@type":"type.googleapis.com/M","any":${any}}}`,
+      `{"any":{"@type":"example.org/M","any":${any}}}`,
     ]
   ) assert.deepEqual(JSON.parse(decodeText(schema, schema.encode(json))), JSON.parse(json));
   for (const rest of [`"value":"no base64"`, `"value":"text"`, `"value":"CAE=","id":1`, `"id":1`]) {
     assert.throws(() => schema.encode(`{"any":{"@type":"x/y.Z",${rest}}}`), /x\/y\.Z/, rest);
   }
+});
+
+Deno.test("JSON that gives a field or a map key twice, or a number for a string, is refused", () => {
+  const schema = parseProtobuf(
+    `syntax = "proto3"; message M { string the_text = 1; map<int32, bool> m = 2; oneof o { int32 a = 3; int32 b = 4; } }`,
+    new Map(),
+  );
+  for (
+    const [json, reason] of [
+      [`{"theText":"a","the_text":"b"}`, /the_text is set twice/],
+      [`{"m":{"1":true,"01":false}}`, /m: the key 01 is set twice/],
+      [`{"m":{"1":null}}`, /m: expected bool, not null/],
+      [`{"a":1,"b":2}`, /o takes only one/],
+      [`{"theText":9007199254740993}`, /expected string, not 9007199254740993/],
+      [`{"a":1.0000000000000000001}`, /a: expected int32/],
+      [`{"$unknown":"CAE="}`, /M has no field "\$unknown"/],
+    ] as const
+  ) assert.throws(() => schema.encode(json), reason, json);
+});
+
+Deno.test("an unknown field in a map entry is reported, and a Timestamp with a wrong wire type is refused", () => {
+  const schema = parseProtobuf(WELL_KNOWN, new Map());
+  const remark = new JsonOutput().append(schema, new ByteReader(fromHex("003a0412021801")));
+  assert.match(remark!.text, /^many.by_name: field 3 is not in the schema/);
+  assert.throws(() => decodeText(schema, fromHex("001a040a021007")), /paid_at: field 1 has wire type 2/);
 });

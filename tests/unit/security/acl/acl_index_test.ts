@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PersistentMap } from "../../../../src/common/metadata/persistent_map.ts";
 import { type Acl, aclKey } from "../../../../src/common/security/acl/acl.ts";
 import { AclIndex } from "../../../../src/common/security/acl/acl_index.ts";
@@ -30,12 +30,12 @@ const contentOf = (index: AclIndex) => [
   NAMES.map((name) => index.about(ResourceType.TOPIC, name).map(aclKey).sort()),
 ];
 
-Deno.test("an ACL index updated incrementally through ACL versions in any order equals one built from scratch", () => {
+Deno.test("an ACL index updated incrementally through ACL versions in any order equals one built from scratch", async () => {
   const edits = fc.array(fc.tuple(fc.nat(80), fc.option(anyAcl, { freq: 3 })), {
     maxLength: 150,
     size: "max",
   });
-  fc.assert(fc.property(edits, fc.array(fc.nat()), (edits, visits) => {
+  await fc.assert(fc.property(edits, fc.array(fc.nat()), (edits, visits) => {
     const versions = [PersistentMap.empty<number, Acl>()];
     for (const [id, acl] of edits) {
       versions.push(acl === null ? versions.at(-1)!.without(id) : versions.at(-1)!.with(id, acl));
@@ -49,8 +49,8 @@ Deno.test("an ACL index updated incrementally through ACL versions in any order 
   }));
 });
 
-Deno.test("a decision reads no ACL of another user, but such an ACL turns the default off", () => {
-  const [sample] = fc.sample(anyAcl, { seed: 1, numRuns: 1 });
+Deno.test("a decision reads no ACL of another user, but such an ACL turns the default off", async () => {
+  const [sample] = await fc.sample(anyAcl, { seed: 1, numRuns: 1 });
   const authorizer = new Authorizer({ superUsers: new Set(), allowsUnruled: true });
   authorizer.useAcls([{ ...sample!, resourceName: "a", principal: "User:other" }]);
   const [indexed] = authorizer.index.about(ResourceType.TOPIC, "a");

@@ -5,7 +5,11 @@ import { Buffer } from "node:buffer";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import { UsageError } from "../../../../src/common/core/errors.ts";
-import { keyWithChain, openStore, pemContent } from "../../../../src/common/security/certificates/key_store.ts";
+import {
+  keyWithChain,
+  openStore,
+  pemContent,
+} from "../../../../src/common/security/certificates/key_store.ts";
 import { type SslConfigs, tlsMaterial } from "../../../../src/common/security/ssl_configs.ts";
 import golden from "../../../golden/certificates/key_stores.json" with { type: "json" };
 import { TestAuthority } from "../../../harness/certificates.ts";

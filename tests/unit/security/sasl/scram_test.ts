@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Prng } from "../../../simulator/prng.ts";
-import { scramKey } from "../../../../src/common/metadata/image.ts";
-import { emptyImage } from "../../../../src/common/metadata/image.ts";
+import { emptyImage, scramKey } from "../../../../src/common/metadata/image.ts";
 import { Accounts } from "../../../../src/node/login/accounts.ts";
 import { type ClientLogin, scramLogin } from "../../../../src/common/security/sasl/client_login.ts";
 import type { SaslExchange, SaslStep } from "../../../../src/common/security/sasl/exchange.ts";

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import { type LogFields, silentLogger } from "../../../../src/common/core/logger.ts";
+import { emptyImage, lookupsOf } from "../../../../src/common/metadata/image.ts";
+import { APIS } from "../../../../src/node/apis.ts";
 import { deleteRecords } from "../../../../src/common/protocol/messages/21_delete_records.ts";
 import { createDelegationToken } from "../../../../src/common/protocol/messages/38_create_delegation_token.ts";
 import { renewDelegationToken } from "../../../../src/common/protocol/messages/39_renew_delegation_token.ts";
@@ -14,8 +16,6 @@ import { Access } from "../../../../src/engine/server/access/access.ts";
 import { AuditLog } from "../../../../src/engine/server/access/audit_log.ts";
 import type { Handler } from "../../../../src/engine/server/handlers.ts";
 import { answerOf } from "../../../harness/handler.ts";
-import { emptyImage } from "../../../../src/common/metadata/image.ts";
-import { lookupsOf } from "../../../../src/common/metadata/lookups.ts";
 
 const clock = { monotonicMs: () => 0, wallMs: () => 0 };
 
@@ -33,7 +33,7 @@ Deno.test("the audit log has entries for requests that change records, groups, o
   const connection = { principal: { type: "User", name: "alice" }, remote: { host: "10.0.0.1", port: 1 } };
   const ask = async (api: Api, request: unknown, response: unknown) => {
     const entry = { api, handle: () => response } as unknown as Handler;
-    await answerOf(audit.watched(entry), request, { connection });
+    await answerOf(audit.watched(entry, APIS.get(api).audit), request, { connection });
   };
   const partitions = [{ partitionIndex: 0, errorCode: 0 }, { partitionIndex: 1, errorCode: 3 }];
   await ask(deleteRecords, {}, { topics: [{ name: "t", partitions }] });

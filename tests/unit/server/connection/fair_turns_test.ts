@@ -13,7 +13,11 @@ function world() {
     clock: { wallMs: () => 0, monotonicMs: () => time.nowMs },
     timers: { yield: () => new Promise((resolve) => turns.push(resolve)), turns: loop },
   });
-  return { time, turns, loop, fairTurns };
+  const work = (tookMs: number) => {
+    time.nowMs += tookMs;
+    fairTurns.onServed(tookMs);
+  };
+  return { time, turns, loop, fairTurns, work };
 }
 
 const small = (isHighPriority: boolean, user = "loud") => ({
@@ -25,11 +29,11 @@ const small = (isHighPriority: boolean, user = "loud") => ({
 const bulk = (compactedBytes: number, user = "loud") => ({ ...small(true, user), compactedBytes });
 
 Deno.test("fair scheduling: work beyond an iteration's time budget is deferred in order, and small new requests do not wait for it", async () => {
-  const { time, turns, fairTurns } = world();
+  const { time, turns, fairTurns, work } = world();
   const served: string[] = [];
   const serve = (name: string, tookMs: number) => {
     served.push(name);
-    time.nowMs += tookMs;
+    work(tookMs);
   };
   const arrive = (name: string, tookMs: number, isFirst = false) => {
     if (fairTurns.mayServe(time.nowMs, small(isFirst), () => serve(name, tookMs))) serve(name, tookMs);
@@ -55,11 +59,11 @@ Deno.test("fair scheduling: work beyond an iteration's time budget is deferred i
 });
 
 Deno.test("fair scheduling: one large request is served per event-loop iteration even while existing clients send continuously", async () => {
-  const { time, turns, fairTurns } = world();
+  const { time, turns, fairTurns, work } = world();
   let asking: (() => void)[] = [];
   const known = () => {
     const serve = () => {
-      time.nowMs += 1;
+      work(1);
       asking.push(known);
     };
     if (fairTurns.mayServe(time.nowMs, small(true), serve)) serve();
@@ -81,12 +85,12 @@ Deno.test("fair scheduling: one large request is served per event-loop iteration
 
 Deno.test("fair scheduling: while background work is behind, bulk requests wait for later iterations and small ones do not", async () => {
   for (const [bulkLimitMs, servedAtOnce] of [[Infinity, 20], [1, 3]] as const) {
-    const { time, turns, loop, fairTurns } = world();
+    const { time, turns, loop, fairTurns, work } = world();
     loop.bulkLimitMs = bulkLimitMs;
     let served = 0;
     const serve = () => {
       served++;
-      time.nowMs += 0.5;
+      work(0.5);
     };
     for (let index = 0; index < 20; index++) {
       if (fairTurns.mayServe(time.nowMs, bulk(16_384), serve)) serve();
@@ -120,12 +124,12 @@ Deno.test("fair scheduling: no bulk request is served while their limit is 0", a
 
 Deno.test("fair scheduling: a new connection and another user do not wait for one user's queued requests", async () => {
   for (const isHighPriority of [true, false]) {
-    const { time, turns, fairTurns } = world();
+    const { time, turns, fairTurns, work } = world();
     const served: string[] = [];
     const arrive = (name: string, request: ReturnType<typeof small>) => {
       const serve = () => {
         served.push(name);
-        time.nowMs += 1;
+        work(1);
       };
       if (fairTurns.mayServe(time.nowMs, request, serve)) serve();
     };
@@ -147,4 +151,19 @@ Deno.test("fair scheduling: a compaction that is behind delays only the users wh
   const isServed = (request: ReturnType<typeof small>) => fairTurns.mayServe(time.nowMs, request, () => {});
   const requests = [bulk(1 << 20), bulk(1 << 20, "also loud"), bulk(16_384, "calm"), small(false)];
   assert.deepEqual(requests.map(isServed), [false, false, true, true]);
+});
+
+Deno.test("fair scheduling: rare small requests cause one extra iteration for each 3 ms of work", async () => {
+  const { time, turns, fairTurns, work } = world();
+  let measured = 0;
+  for (let index = 0; index < 100; index++) {
+    time.nowMs += 10;
+    assert.equal(fairTurns.mayServe(time.nowMs, small(true), () => assert.fail("it has waited")), true);
+    work(0.125);
+    if (turns.length === 0) continue;
+    measured++;
+    turns.shift()!();
+    await new Promise((resolve) => setTimeout(resolve, 0));
+  }
+  assert.equal(measured, 4);
 });

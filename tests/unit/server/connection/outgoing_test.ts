@@ -5,7 +5,11 @@ import { ByteWriter } from "../../../../src/common/core/bytes/bytes.ts";
 import type { DiskFile } from "../../../../src/common/platform/disk.ts";
 import type { Held } from "../../../../src/common/platform/network/held_bytes.ts";
 import type { Connection, FileRange } from "../../../../src/common/platform/network/network.ts";
-import { holdingFor, releaseHeld, writeParts } from "../../../../src/engine/server/connection/outgoing.ts";
+import {
+  holdingFor,
+  releaseHeld,
+  writeParts,
+} from "../../../../src/engine/server/connection/response_queue.ts";
 
 /** What was written, in order: texts, and files by their position. */
 function recorder(options: { readonly sendsFiles: boolean; readonly failAt?: number }) {

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
-import { changesTo } from "../../../../src/stream/deploy/host.ts";
-import { PrintedLines } from "../../../../src/stream/deploy/printed_lines.ts";
+import { changesTo, PrintedLines } from "../../../../src/stream/deploy/host.ts";
 import {
   type ApplicationRecord,
   Applications,
@@ -11,7 +10,7 @@ import {
   pause,
   removal,
   report,
-} from "../../../../src/stream/deploy/applications.ts";
+} from "../../../../src/client/stream_applications.ts";
 
 /** Applications after these records, the first at offset 0. */
 function applicationsAfter(records: readonly ApplicationRecord[]): Applications {

@@ -7,7 +7,7 @@ import {
   type ApplicationWord,
   WORD_MARK,
 } from "../../../../src/stream/deploy/supervisor.ts";
-import type { Application, InstanceStatus } from "../../../../src/stream/deploy/applications.ts";
+import type { Application, InstanceStatus } from "../../../../src/client/stream_applications.ts";
 import { until } from "../../../harness/eventually.ts";
 
 const application: Application = {

@@ -13,8 +13,8 @@ async function changesOf(former: () => unknown, now: () => unknown, kept: string
 }
 
 const grouped = () => stream<number>("in").groupByKey();
-const large = () => stream<number>("in").filter((n) => n > 100).groupByKey().count();
-const small = () => stream<number>("in").filter((n) => n < 10).groupByKey().count();
+const large = () => stream<number>("in").filter((n) => n > 100).groupByKey().count().to("large");
+const small = () => stream<number>("in").filter((n) => n < 10).groupByKey().count().to("small");
 const NONE = { conflicts: "", notes: "" };
 
 Deno.test("changing a filter, or replacing reduce with an aggregate under the same store name, reports no conflict or warning", async () => {
@@ -38,18 +38,19 @@ Deno.test("renaming, renumbering or swapping stores, or changing their windows, 
     await conflicts(large, () => grouped().reduce((all, n) => all + n)),
     /"in-count" is no longer used.*"in-reduce" is new/,
   );
-  assert.match(
-    await conflicts(large, () => [small(), large()]),
-    /"in-count" may now belong to a different operator/,
-  );
-  assert.match(
-    await conflicts(() => [small(), large()], large),
-    /"in-count-2" before would now get the state of store "in-count"/,
-  );
-  assert.match(
-    await conflicts(() => [large(), small()], () => [small(), large()]),
-    /would now get the state/,
-  );
+  const unwritten = () => grouped().count();
+  const versions = [
+    [large, () => [small(), large()]],
+    [() => [small(), large()], large],
+    [() => [large(), small()], () => [small(), large()]],
+    // Nothing shows whether the new count comes first.
+    [unwritten, () => [unwritten(), unwritten()]],
+  ] as const;
+  for (const [former, now] of versions) {
+    assert.match(await conflicts(former, now), /^store "in-count" is one of several .* a different operator/);
+  }
+  const named = () => [grouped().count({ store: "other" }), grouped().count({ store: "in-count" })];
+  assert.equal(await conflicts(unwritten, named), "");
   assert.match(
     await conflicts(() => grouped().window("1m").count(), () => grouped().window("5m").count()),
     /contains time windows of 60000 ms, but the application would now read it as time windows of 300000 ms/,
@@ -174,35 +175,13 @@ Deno.test("replacing either input topic of a two-input operator reports a confli
   assert.deepEqual(storeChanges(former, now), { conflicts: [], notes: [] });
 });
 
-Deno.test("changing the steps between a table and its grouped aggregate reports a warning, unless the step has its own store", async () => {
-  const rows = () => table<number>("in");
-  const counted = (of: ReturnType<typeof rows>) =>
-    of.groupBy((n) => ["g", n], { name: "g" }).count({ store: "c" });
-  const versions = [
-    () => counted(rows()),
-    () => counted(rows().filter((n) => n > 1)),
-    () => counted(rows().filter((n) => n > 2)),
-    () => counted(rows().filterNot((n) => n > 2)),
-    () => counted(rows().mapValues((n) => n + 1)),
-    () => counted(rows().mapValues((n) => n + 2)),
-    () => counted(rows().join(rows(), (n) => n)),
-    () => counted(rows().join(rows(), (n) => -n)),
-    () => rows().groupBy((n) => ["h", n], { name: "g" }).count({ store: "c" }),
-  ];
-  for (const former of versions) {
-    for (const now of versions) {
-      const { conflicts, notes } = await changesOf(former, now);
-      assert.equal(conflicts, "");
-      assert.equal(/aggregate in store "c" have changed/.test(notes), former !== now, `${former} to ${now}`);
-    }
-  }
-  const sum = (add: (all: number, n: number) => number) => () =>
-    rows().groupBy((n) => ["g", n]).reduce(add, (all, n) => all - n);
-  assert.match(
-    (await changesOf(sum((all, n) => all + n), sum((all, n) => all + 2 * n))).notes,
-    /have changed/,
-  );
-  // A step with a store subtracts the rows that it has stored.
-  const stored = (test: (n: number) => boolean) => () => counted(rows().filter(test, { store: "f" }));
-  assert.deepEqual(await changesOf(stored((n) => n > 1), stored((n) => n > 2)), NONE);
+Deno.test("stores with the same default name keep their state if only functions change, also after an upgrade", async () => {
+  const above = (limit: number) => () =>
+    [1, 2].map((factor) => stream<number>("in").filter((n) => n > factor * limit).groupByKey().count());
+  assert.deepEqual(await changesOf(above(1), above(2)), NONE);
+  const now = knownStores(topologyOf(await declared(above(1)), "app"));
+  assert.deepEqual(storeChanges(now.map(({ route: _, ...store }) => store), now), {
+    conflicts: [],
+    notes: [],
+  });
 });

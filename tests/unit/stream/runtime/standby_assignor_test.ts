@@ -1,7 +1,7 @@
 /** Tasks go where copies of their stores are up to date (KIP-441), and groups settle with equal loads. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Assignor } from "../../../../src/client/group/assignors/assignor.ts";
 import type { TopicPartitions } from "../../../../src/client/group/consumer_protocol.ts";
 import { stream } from "../../../../src/stream/index.ts";
@@ -10,7 +10,7 @@ import {
   type Lags,
   standbyAssignor,
   type StandbyPlan,
-} from "../../../../src/stream/runtime/standby_assignor.ts";
+} from "../../../../src/stream/runtime/task_assignor.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";
 import type { Topology } from "../../../../src/stream/graph/topology.ts";
 
@@ -128,7 +128,7 @@ Deno.test("after random joins and leaves, each task is assigned once, loads diff
     minLength: 1,
     maxLength: 6,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 9 }),
       fc.integer({ min: 1, max: 2 }),

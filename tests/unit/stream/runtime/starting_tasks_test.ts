@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { silentLogger } from "../../../../src/common/core/logger.ts";
-import { DroppingJoins } from "../../../../src/stream/runtime/dropping_joins.ts";
+import { DroppingJoins, RecordWarnings } from "../../../../src/stream/runtime/record_warnings.ts";
 import type { GroupConsumer } from "../../../../src/client/group/member/group_consumer.ts";
 import type { CommittedOffset } from "../../../../src/client/group/group_offsets.ts";
 import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
@@ -16,7 +16,6 @@ import { Input } from "../../../../src/stream/runtime/input.ts";
 import { defaultStreamOptions } from "../../../../src/stream/runtime/options.ts";
 import { Outbox } from "../../../../src/stream/runtime/output/outbox.ts";
 import { Tasks } from "../../../../src/stream/runtime/tasks.ts";
-import { RecordWarnings } from "../../../../src/stream/runtime/record_warnings.ts";
 import { atLeastOnceWriter } from "../../../../src/stream/runtime/output/writer.ts";
 import { StateMemory } from "../../../../src/stream/stores/rows/memory.ts";
 import { topologyOf } from "../../../../src/stream/graph/subtopologies.ts";

@@ -1,7 +1,7 @@
 /** An application that copies a record as plain JSON writes an equal record, or the record fails. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Decimal, schema, stream, testStream } from "../../../../src/stream/index.ts";
 import type { SchemaText } from "../../../../src/stream/serdes/serde.ts";
 
@@ -64,7 +64,7 @@ for (const [name, text, values] of FORMATS) {
       if (error === null) assert.deepEqual(app.read("copy")[0]!.value, app.read("exact")[0]!.value);
       else assert.match(error.message, /would be written rounded/);
     };
-    await fc.assert(fc.asyncProperty(values, copy), { numRuns: 40, seed: 1 });
+    await fc.assert(fc.property(values, copy), { numRuns: 40, seed: 1 });
   });
 }
 

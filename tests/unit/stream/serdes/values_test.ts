@@ -1,14 +1,14 @@
 /** State comes back as it was stored or is refused, and equal keys are one group. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { stream, testStream } from "../../../../src/stream/index.ts";
 import { storedSerde } from "../../../../src/stream/serdes/serde.ts";
 import { bytesOfHeld, ValueCodec } from "../../../../src/stream/stores/rows/cell.ts";
 import { KeyForm } from "../../../../src/stream/serdes/key_form.ts";
 import { jsonOf, storedText, unshared, valueOfStored } from "../../../../src/stream/serdes/values.ts";
 
-Deno.test("Dates, Sets, Maps, bytes, bigints and non-finite numbers round-trip through the state store's serialization", () => {
+Deno.test("Dates, Sets, Maps, bytes, bigints and non-finite numbers round-trip through the state store's serialization", async () => {
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       { maxDepth: 3 },
@@ -20,7 +20,7 @@ Deno.test("Dates, Sets, Maps, bytes, bigints and non-finite numbers round-trip t
       fc.array(fc.tuple(fc.string(), tie("value"))).map((all) => Object.fromEntries(all)),
     ),
   }));
-  fc.assert(fc.property(value, (one) => assert.deepEqual(valueOfStored(storedText(one)), one)));
+  await fc.assert(fc.property(value, (one) => assert.deepEqual(valueOfStored(storedText(one)), one)));
 });
 
 Deno.test("values that JSON can represent are stored as JSON, as in earlier releases", () => {

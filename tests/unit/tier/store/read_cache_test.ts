@@ -3,10 +3,9 @@
 import assert from "node:assert/strict";
 import { ReadBuffers } from "../../../../src/engine/log/read/read_buffers.ts";
 import { DiskError } from "../../../../src/common/platform/disk.ts";
-import { CachedStore } from "../../../../src/engine/tier/store/cached_store.ts";
+import { CachedStore, ReadCache } from "../../../../src/engine/tier/store/cached_store.ts";
 import { FolderStore } from "../../../../src/engine/tier/store/folder_store.ts";
 import { contentOf } from "../../../../src/engine/tier/store/object_store.ts";
-import { ReadCache } from "../../../../src/engine/tier/store/read_cache.ts";
 import { CrashDisk } from "../../../harness/crash_disk.ts";
 import { becomes } from "../../../harness/eventually.ts";
 import { appended, batchOf } from "../../../harness/log_world.ts";

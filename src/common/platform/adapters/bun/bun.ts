@@ -42,6 +42,6 @@ export function bunPlatform(): Platform {
     http: http1(network),
     applyInThread,
     aws: awsProviders,
-    databases: async () => await (await import("../sqlite.ts")).sqliteDatabases(),
+    openDatabase: async (directory) => await (await import("../sqlite.ts")).openSqliteDatabase(directory),
   };
 }

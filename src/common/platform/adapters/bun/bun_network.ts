@@ -9,18 +9,56 @@ import type {
   Address,
   Connection,
   ConnectOptions,
+  FileRange,
   Listener,
   ListenOptions,
   Network,
 } from "../../network/network.ts";
 import type { TlsServerSide, TlsSession } from "../../network/tls.ts";
-import type { SocketData } from "./bun_connection.ts";
+import { BunConnection, type SocketData } from "./bun_connection.ts";
 import type { BunSocketHandler, BunSockets, BunTcpListener } from "./bun_sockets.ts";
-import { BunTcpConnection } from "./bun_tcp_connection.ts";
 import { type BunTlsConnection, upgrade } from "./bun_tls_connection.ts";
 import { connectTimeoutError, listenError, networkError, systemError } from "../network/network_errors.ts";
 import type { SystemTlsContext } from "../network/tls_context.ts";
 import { connectToFirst } from "../network/first_address.ts";
+import { receive } from "../linux_calls.ts";
+import { DirectFileWriter } from "../network/direct_file_writer.ts";
+
+/**
+ * A plaintext Bun connection with two fast paths that call Linux directly: `readNow` receives into the caller's buffer,
+ * and `writeFile` uses sendfile. Neither is possible with TLS. All other reads and writes go through Bun.
+ */
+class BunTcpConnection extends BunConnection {
+  #files: DirectFileWriter | undefined;
+
+  /**
+   * Pauses a newly accepted socket until {@link take} is called.
+   *
+   * Bun may accept hundreds of connections in one iteration of the event loop. Without the pause, it would read from
+   * all of them in the next iteration, and delay other work.
+   */
+  wait(): void {
+    this.socket.pause();
+  }
+
+  /** Starts to read from the connection. */
+  take(): void {
+    this.settle();
+    if (!this.writeEnded) this.socket.resume();
+  }
+
+  get descriptor(): number {
+    return this.writeEnded ? -1 : this.socket.fd;
+  }
+
+  readNow(target: Uint8Array): number {
+    return this.isReadUp ? receive(this.socket.fd, target) : 0;
+  }
+
+  writeFile(before: Uint8Array, range: FileRange, behind: Uint8Array): Promise<void> {
+    return (this.#files ??= new DirectFileWriter(this)).write(before, range, behind);
+  }
+}
 
 /**
  * The data attached to a plaintext socket. It holds the connection once the socket is open, and a callback that reports

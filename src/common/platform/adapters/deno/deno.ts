@@ -41,6 +41,6 @@ export function denoPlatform(): Platform {
     http: http1(network),
     applyInThread,
     aws: awsProviders,
-    databases: async () => await (await import("../sqlite.ts")).sqliteDatabases(),
+    openDatabase: async (directory) => await (await import("../sqlite.ts")).openSqliteDatabase(directory),
   };
 }

@@ -17,18 +17,100 @@ import {
   type OpenOptions,
 } from "../../disk.ts";
 import { childProcess } from "../builtins.ts";
-import { WritesInTurn } from "../../writes_in_turn.ts";
 import { loadLibc } from "../libc.ts";
 import { diskError, onDisk } from "./disk_errors.ts";
-import { diskSpace } from "./disk_space.ts";
 import { opened, settled, writtenTo } from "./fs_calls.ts";
 import { FsMount } from "./fs_mount.ts";
 import { type FileTools, type FlushDrive, FsFile, type IsCached } from "./fs_file.ts";
 import { RangeWriter } from "./range_writer.ts";
 import { rename, renameSync } from "./rename.ts";
-import { ScarceFiles } from "./scarce_files.ts";
 import { SharedFlush } from "./shared_flush.ts";
-import { spareFiles } from "./spare_files.ts";
+import { type SpareFiles, spareFiles } from "./spare_files.ts";
+import { LimitedRuns } from "../../../core/work/limited_runs.ts";
+
+/** Runs the writes that replace the same file one after the other. */
+export class WritesInTurn {
+  /** For each path, a promise that resolves when the latest write has succeeded or failed. */
+  readonly #last = new Map<string, Promise<void>>();
+
+  /** Runs `write` after the earlier writes to `path`, and returns its result. */
+  async run(path: string, write: () => Promise<void>): Promise<void> {
+    const mine = (this.#last.get(path) ?? Promise.resolve()).then(write);
+    const settled = mine.catch(() => {});
+    this.#last.set(path, settled);
+    try {
+      await mine;
+    } finally {
+      if (this.#last.get(path) === settled) this.#last.delete(path);
+    }
+  }
+}
+
+/**
+ * How many small files are written concurrently. A much higher limit would flood the event loop with I/O results, and
+ * delay other work by up to 250 ms.
+ */
+const OPENED_ASIDE = 8;
+
+/**
+ * Keeps the process working when it reaches its open-file limit, by closing files that need not stay open. This module
+ * also limits how many files background threads may open at the same time.
+ */
+class ScarceFiles {
+  readonly #closers = new Set<() => boolean>();
+  readonly #spare: SpareFiles;
+  readonly #aside = new LimitedRuns(OPENED_ASIDE);
+
+  constructor(spare: SpareFiles) {
+    this.#spare = spare;
+  }
+
+  /**
+   * Registers `close`, which is called when file descriptors run out. It must close some files and return true, or
+   * return false if it has none to close. Returns a function that unregisters `close`.
+   */
+  add(close: () => boolean): () => void {
+    this.#closers.add(close);
+    return () => this.#closers.delete(close);
+  }
+
+  /** Runs `task`, which opens a file. If the limit of open files is reached, closes other files and retries. */
+  open<T>(task: () => T): T {
+    while (true) {
+      try {
+        return task();
+      } catch (error) {
+        if (!this.#closeSome(error)) throw error;
+      }
+    }
+  }
+
+  /** Like {@link open}, for tasks that run in other threads. Only a limited number of such tasks run at a time. */
+  openAside<T>(task: () => Promise<T>): Promise<T> {
+    return this.#aside.run(async () => {
+      while (true) {
+        try {
+          return await task();
+        } catch (error) {
+          if (!this.#closeSome(error)) throw error;
+        }
+      }
+    });
+  }
+
+  /**
+   * Allows more file tasks to run concurrently. This speeds up shutdown: each task then waits for a sync of the whole
+   * file system, and one sync serves all tasks that are waiting.
+   */
+  raiseLimit(atOnce: number): void {
+    this.#aside.raise(atOnce);
+  }
+
+  #closeSome(error: unknown): boolean {
+    if (!(error instanceof DiskError) || error.code !== "too-many-files") return false;
+    return [...this.#closers].some((close) => close()) || this.#spare.closeOne();
+  }
+}
 
 /** Takes the lock of a directory. Fails with "locked" if the lock is already held. */
 export type LockDirectory = (path: string) => DirectoryLock;
@@ -348,4 +430,36 @@ export class FsDisk implements Disk, FileTools {
   space(path: string): DiskSpace {
     return onDisk("get the free space of", path, () => diskSpace(path));
   }
+}
+
+/** The block size of local file systems, on which both sizes are equal. */
+const USUAL_BLOCK_BYTES = 4096;
+
+/** The results of stat(1), by device. */
+const blockSizes = new Map<number, number>();
+
+/** Finds `f_frsize` on runtimes that do not report it. Without a `stat` command, only `f_bsize` is known. */
+function blockBytes(path: string, bsize: number): number {
+  if (process.platform !== "linux" || bsize <= USUAL_BLOCK_BYTES) return bsize;
+  const { dev } = fs.statSync(path);
+  if (!blockSizes.has(dev)) {
+    const { stdout } = childProcess().spawnSync("stat", ["-f", "-c", "%S", "--", path], { encoding: "utf8" });
+    blockSizes.set(dev, Number(stdout) || bsize);
+  }
+  return blockSizes.get(dev)!;
+}
+
+type Counts = Pick<fs.StatsFs, "bsize" | "blocks" | "bavail"> & { readonly frsize?: number };
+
+/**
+ * Reads the size of a file system. statfs(2) counts blocks in units of `f_frsize`. `f_bsize` is the preferred size of a
+ * transfer, which is 256 times as large in a shared folder of Docker Desktop.
+ */
+export function diskSpace(
+  path: string,
+  { bsize, frsize, blocks, bavail }: Counts = fs.statfsSync(path),
+): DiskSpace {
+  // Deno copies `frsize` from `bsize`.
+  const unit = frsize && frsize !== bsize ? frsize : blockBytes(path, bsize);
+  return { totalBytes: unit * blocks, freeBytes: unit * bavail };
 }

@@ -13,6 +13,7 @@
 
 import * as fs from "node:fs";
 import { DiskError, type DiskFile } from "../../disk.ts";
+import { endlessCall } from "../process/endless_calls.ts";
 import { diskError, onDisk } from "./disk_errors.ts";
 import { settled, writtenTo } from "./fs_calls.ts";
 import type { RangeWriter } from "./range_writer.ts";
@@ -156,9 +157,13 @@ export class FsFile implements DiskFile {
   }
 
   #readOnce(target: Uint8Array, offset: number, position: number): Promise<number> {
-    const at = this.#isStream ? null : position;
+    const length = target.length - offset;
+    if (this.#isStream) {
+      return endlessCall((done) => fs.read(this.#descriptor, target, offset, length, null, done))
+        .catch((error) => Promise.reject(diskError("read", this.path, error)));
+    }
     return new Promise((resolve, reject) => {
-      fs.read(this.#descriptor, target, offset, target.length - offset, at, (error, got) => {
+      fs.read(this.#descriptor, target, offset, length, position, (error, got) => {
         if (error) reject(diskError("read", this.path, error));
         else resolve(got);
       });

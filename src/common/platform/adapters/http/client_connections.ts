@@ -11,8 +11,9 @@ import { type ExtraAuthorities, type HttpCredentials, NotSentError } from "../..
 import { formatAddress } from "../../network/address.ts";
 import { fetchError } from "../network/network_errors.ts";
 import { openSocket, whenReady } from "../node/open_socket.ts";
-import { secureContextOf } from "./client_trust.ts";
 import { addressOf } from "./proxy_variables.ts";
+import { existsSync, readFileSync } from "node:fs";
+import process from "node:process";
 
 /** Many servers close an idle connection after five seconds, and a request at that moment would be lost. */
 const MAX_IDLE_MS = 4_000;
@@ -98,4 +99,42 @@ async function connectThrough(proxy: URL, { url, credentials, signal }: HttpRout
     socket?.destroy();
     throw new NotSentError(`proxy ${proxy.host}: ${fetchError(cause).message}`, { cause });
   }
+}
+
+/** Parsing the default CAs takes tens of milliseconds, which is too long to repeat for each connection. */
+const contexts = new WeakMap<object, tls.SecureContext>();
+
+/** The TLS contexts of outbound HTTPS connections. */
+function secureContextOf(credentials: HttpCredentials | ExtraAuthorities): tls.SecureContext {
+  const context = contexts.get(credentials) ?? tls.createSecureContext(optionsOf(credentials));
+  contexts.set(credentials, context);
+  return context;
+}
+
+function optionsOf(credentials: HttpCredentials | ExtraAuthorities): tls.SecureContextOptions {
+  if ("authorities" in credentials) return trusting([credentials.authorities, ...defaultAuthorities()]);
+  const { key, chain, trusted } = credentials;
+  return {
+    ...key !== null && { key },
+    ...chain !== null && { cert: chain },
+    ...trusted !== null && trusting(trusted),
+  };
+}
+
+/**
+ * As in Java's trust stores, every certificate in the list is trusted, not only self-signed ones. Without a list, that
+ * option would make Node.js ignore NODE_EXTRA_CA_CERTS.
+ */
+function trusting(ca: string | string[]): tls.SecureContextOptions {
+  return { ca, allowPartialTrustChain: true };
+}
+
+/** The CAs that the runtime trusts unless a context has its own list. */
+function defaultAuthorities(): string[] {
+  // The runtime has reported a missing file at its start.
+  const paths = ["NODE_EXTRA_CA_CERTS", ..."Deno" in globalThis ? ["DENO_CERT"] : []]
+    .map((name) => process.env[name] ?? "").filter((path) => existsSync(path));
+  // Includes the system's store if that is enabled.
+  const builtIn = tls.getCACertificates();
+  return [...builtIn, ...paths.map((path) => readFileSync(path, "utf8"))];
 }

@@ -1,4 +1,4 @@
-/** The platform of Node 20 or later. */
+/** The platform of Node.js. */
 
 import type { Platform } from "../../platform.ts";
 import { awsProviders } from "../aws_providers.ts";
@@ -32,6 +32,6 @@ export function nodePlatform(): Platform {
     http: http1(network),
     applyInThread,
     aws: awsProviders,
-    databases: async () => await (await import("../sqlite.ts")).sqliteDatabases(),
+    openDatabase: async (directory) => await (await import("../sqlite.ts")).openSqliteDatabase(directory),
   };
 }

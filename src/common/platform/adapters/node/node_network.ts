@@ -52,7 +52,7 @@ class NodeListener implements Listener {
 
 /** The methods of libuv's TCP handle that this file uses. A negative result is a negated error number. */
 interface TcpHandle {
-  onconnection: (status: number, accepted: unknown) => void;
+  onconnection: (status: number, accepted: net.BoundSocket) => void;
   bind(host: string, port: number): number;
   bind6(host: string, port: number, flags: number): number;
 }

@@ -3,11 +3,11 @@
 import type * as tls from "node:tls";
 import type { Address, Connection } from "../../network/network.ts";
 import type { TlsClientSide, TlsServerSide, TlsSession } from "../../network/tls.ts";
-import { ConnectionStream } from "./connection_stream.ts";
 import { NodeConnection } from "./node_connection.ts";
 import { ReadableSource } from "./readable_source.ts";
 import type { SystemTlsContext } from "../network/tls_context.ts";
 import { distrustOf, endedError, handshakeError } from "../network/tls_errors.ts";
+import { Duplex } from "node:stream";
 
 /**
  * An internal method of node:tls that its type declarations lack. It returns the verification result for the peer's
@@ -115,4 +115,48 @@ export async function connectSecurely(
   if (refusal === null) return connection;
   connection.close();
   throw refusal;
+}
+
+const READ_BYTES = 65536;
+
+/**
+ * Wraps a connection in a Node stream for node:tls. Deno's own sockets are not used, because they lose the end of a TLS
+ * stream.
+ */
+class ConnectionStream extends Duplex {
+  readonly #connection: Connection;
+  /**
+   * Resolves when the TLS reader has buffer space. This provides back-pressure, because node:tls itself would read
+   * without limit.
+   */
+  room: () => Promise<void> = () => Promise.resolve();
+
+  constructor(connection: Connection) {
+    super({ allowHalfOpen: true });
+    this.#connection = connection;
+  }
+
+  override _read(): void {
+    this.#readOnce().then((bytes) => this.push(bytes), (error: Error) => this.destroy(error));
+  }
+
+  async #readOnce(): Promise<Uint8Array | null> {
+    await this.room();
+    const target = new Uint8Array(READ_BYTES);
+    const length = await this.#connection.read(target);
+    return length === 0 ? null : target.subarray(0, length);
+  }
+
+  override _write(bytes: Uint8Array, _encoding: string, done: (error?: Error | null) => void): void {
+    this.#connection.write(bytes).then(() => done(), done);
+  }
+
+  override _final(done: (error?: Error | null) => void): void {
+    this.#connection.closeWrite().then(() => done(), done);
+  }
+
+  override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
+    this.#connection.close();
+    done(error);
+  }
 }

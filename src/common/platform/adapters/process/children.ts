@@ -67,9 +67,10 @@ export function startChild(
     detached: isGroup && hasProcessGroups,
   });
   if (isGroup) child.on("exit", () => killGroup(child.pid));
-  const input = child.stdin!;
+  // A child that could not be started for lack of descriptors has no streams.
+  const input = child.stdin ?? undefined;
   // Ignores write errors, because the child process may have exited.
-  input.on("error", () => {});
+  input?.on("error", () => {});
   const ended = new Promise<number>((resolve) => {
     child.on("error", () => resolve(127));
     child.on(
@@ -93,9 +94,7 @@ export function startChild(
     stderr: readerOf(child.stderr),
     ended,
     write: (bytes) =>
-      new Promise((resolve) => {
-        input.write(bytes, () => resolve());
-      }),
-    signal: (signal) => signalChild({ kill, endInput: () => input.end() }, signal),
+      new Promise((resolve) => input === undefined ? resolve() : input.write(bytes, () => resolve())),
+    signal: (signal) => signalChild({ kill, endInput: () => input?.end() }, signal),
   };
 }

@@ -7,10 +7,34 @@ import { isatty, type WriteStream } from "node:tty";
 import { lazily } from "../../../core/work/lazily.ts";
 import { BrokenPipeError, type InputStream, type OutputStream } from "../../process.ts";
 import { net } from "../builtins.ts";
-import { diskError, onDisk } from "../disk/disk_errors.ts";
+import { diskError } from "../disk/disk_errors.ts";
 import { loadLibc } from "../libc.ts";
 import { ReadableSource } from "../node/readable_source.ts";
 import { systemTimers } from "../system_time.ts";
+import { endlessCall } from "./endless_calls.ts";
+
+interface DenoOutput {
+  write(bytes: Uint8Array): Promise<number>;
+}
+
+const { Deno: deno } = globalThis as {
+  readonly Deno?: {
+    readonly stdin: { read(target: Uint8Array): Promise<number | null> };
+    readonly stdout: DenoOutput;
+    readonly stderr: DenoOutput;
+  };
+};
+
+/**
+ * Whether a standard stream is a file or a device other than a terminal. The runtimes' streams are not exact for those:
+ * Bun reads from the start instead of the position, and Node.js hides failed reads and partial writes.
+ */
+const isFile = [0, 1, 2].map((descriptor) =>
+  lazily(() => {
+    const status = fs.fstatSync(descriptor);
+    return status.isFile() || status.isDirectory() || (status.isCharacterDevice() && !isatty(descriptor));
+  })
+);
 
 /** Standard input. It is opened only at the first read, because an open input keeps the process alive. */
 export class StandardInput implements InputStream {
@@ -19,19 +43,16 @@ export class StandardInput implements InputStream {
 
   async read(target: Uint8Array): Promise<number> {
     // On Deno, `process.stdin` takes up to four times as long.
-    const { Deno: deno } = globalThis as {
-      readonly Deno?: { readonly stdin: { read(target: Uint8Array): Promise<number | null> } };
-    };
     if (deno !== undefined && !this.isTerminal) {
       return await deno.stdin.read(target).catch((error) =>
         Promise.reject(diskError("read", "standard input", error))
       ) ?? 0;
     }
-    const source = this.#source ??= onDisk("read", "standard input", () => {
-      // Node.js would present a directory as an empty stream. Reading it gives the system's error.
-      if (fs.fstatSync(0).isDirectory()) fs.readSync(0, target);
-      return new ReadableSource(process.stdin);
-    });
+    if (isFile[0]!()) {
+      return await endlessCall((done) => fs.read(0, target, 0, target.length, null, done))
+        .catch((error) => Promise.reject(diskError("read", "standard input", error)));
+    }
+    const source = this.#source ??= new ReadableSource(process.stdin);
     const length = await source.read(target);
     if (length === -1 && source.failure !== null) throw diskError("read", "standard input", source.failure);
     return Math.max(length, 0);
@@ -95,7 +116,10 @@ export class StandardOutput implements OutputStream {
   async write(bytes: Uint8Array): Promise<void> {
     unfinishedWrites++;
     try {
-      await (denoPipes[this.#descriptor]()?.write(bytes) ?? writeTo(this.#stream, bytes));
+      const descriptor = this.#descriptor;
+      if (isFile[descriptor]!()) writeAll(descriptor, bytes);
+      else if (this.isTerminal && process.platform !== "win32") await writeToTerminal(descriptor, bytes);
+      else await (denoPipes[descriptor]()?.write(bytes) ?? writeTo(this.#stream, bytes));
     } catch (error) {
       const isGone = ["EPIPE", "ERR_STREAM_DESTROYED"].includes(codeOf(error));
       throw isGone ? new BrokenPipeError("write: broken pipe") : diskError("write", "the output", error);
@@ -106,11 +130,36 @@ export class StandardOutput implements OutputStream {
 
   writeNow(bytes: Uint8Array): void {
     try {
-      for (let done = 0; done < bytes.length;) done += fs.writeSync(this.#descriptor, bytes, done);
+      writeAll(this.#descriptor, bytes);
     } catch {
       // The error cannot be reported, because standard error is closed.
     }
   }
+}
+
+function writeAll(descriptor: number, bytes: Uint8Array): void {
+  for (let done = 0; done < bytes.length;) done += fs.writeSync(descriptor, bytes, done);
+}
+
+/** Both outputs share one queue, because they usually share their terminal. */
+let lastToTerminal: Promise<void> = Promise.resolve();
+
+/** The runtimes' streams would block the event loop while nobody reads the terminal. */
+function writeToTerminal(descriptor: number, bytes: Uint8Array): Promise<void> {
+  const mine = lastToTerminal.then(async () => {
+    for (let at = 0; at < bytes.length;) {
+      try {
+        const rest = bytes.subarray(at);
+        at += await ((descriptor === 1 ? deno?.stdout : deno?.stderr)?.write(rest) ??
+          endlessCall((done) => fs.write(descriptor, rest, 0, rest.length, null, done)));
+      } catch (error) {
+        if (codeOf(error) !== "EAGAIN") throw error;
+        await systemTimers.sleep(1);
+      }
+    }
+  });
+  lastToTerminal = mine.catch(ignoreError);
+  return mine;
 }
 
 function writeTo(stream: Socket, bytes: Uint8Array): Promise<void> {
@@ -140,7 +189,7 @@ class DenoPipe {
 
   /** Returns null on other runtimes, and for files and terminals. */
   static of(descriptor: number): DenoPipe | null {
-    if (!("Deno" in globalThis) || process.platform === "win32") return null;
+    if (deno === undefined || process.platform === "win32") return null;
     const status = fs.fstatSync(descriptor);
     return status.isFIFO() || status.isSocket() ? new DenoPipe(descriptor, status.isSocket()) : null;
   }

@@ -52,7 +52,7 @@ export const shareSnapshotValue = message("ShareSnapshotValue", {
       dueMs: int64("0+"),
       dueOffset: int64("0+"),
     }, { nullable: "0+", default: null, tag: OWN_TAGS }),
-    /** Sluice extension: the latest leader epochs of the state's log (coordinator/share/shorter_log.ts). */
+    /** Sluice extension: the latest leader epochs of the state's log (coordinator/share/state_shard.ts). */
     epochs: array("0+", { epoch: int32("0+"), startOffset: int64("0+") }, { tag: OWN_TAGS + 1 }),
   },
 });

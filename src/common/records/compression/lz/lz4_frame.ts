@@ -5,11 +5,10 @@
  */
 
 import { finish } from "../../../core/work/steps.ts";
-import { bomb, corrupt } from "../errors.ts";
+import { bomb, corrupt, Output } from "../output.ts";
 import { findFrame, type Framing, need } from "../frames.ts";
 import { setUint32At, uint32At, uint64At } from "../little_endian.ts";
 import { lz4CompressBlock, lz4DecompressBlock } from "./lz77.ts";
-import { Output } from "../output.ts";
 import { xxh32, xxh32Steps } from "./xxh32.ts";
 
 const MAGIC = 0x184d2204;

@@ -3,7 +3,7 @@
  * the module one block at a time, so that the module's memory stays small.
  */
 
-import { bomb, corrupt } from "../errors.ts";
+import { bomb, corrupt } from "../output.ts";
 import { SCALAR_WASM_BASE64, TABLE_BYTES, WASM_BASE64 } from "./lz77_wasm.ts";
 
 /** Padding after each buffer, because the WebAssembly copy loops may overrun their range by this many bytes. */
@@ -62,9 +62,10 @@ interface Instance {
 
 /** Bun has no SIMD on an x64 processor without AVX, which is the default of many virtual machines. */
 function compile(): WebAssembly.Module {
-  const decode = (base64: string) => Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
-  const vector = decode(WASM_BASE64);
-  return new WebAssembly.Module(WebAssembly.validate(vector) ? vector : decode(SCALAR_WASM_BASE64));
+  const vector = Uint8Array.fromBase64(WASM_BASE64);
+  return new WebAssembly.Module(
+    WebAssembly.validate(vector) ? vector : Uint8Array.fromBase64(SCALAR_WASM_BASE64),
+  );
 }
 
 function instantiate(): Instance {

@@ -5,9 +5,8 @@
  */
 
 import { finish } from "../../../core/work/steps.ts";
-import { bomb, corrupt } from "../errors.ts";
+import { bomb, corrupt, Output } from "../output.ts";
 import { snappyCompressBlock, snappyElementSteps } from "./lz77.ts";
-import { Output } from "../output.ts";
 import type { Framing } from "../frames.ts";
 
 /**

@@ -1,35 +1,22 @@
 /** Converts JSON and typed values to Avro's binary encoding (specification 1.12, "Binary Encoding"). */
 
 import { ByteWriter } from "../../../core/bytes/byte_writer.ts";
-import { messageOf } from "../../../core/errors.ts";
-import { parseExact } from "../../../core/text/exact_json.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { encodeUtf8 } from "../../../core/bytes/utf8.ts";
+import { WrittenNumber } from "../../../core/text/exact_json.ts";
 import { roundingOf } from "../../floats.ts";
 import { quoted } from "../../json/text.ts";
 import { Path } from "../../path.ts";
-import { type OnRounding, SchemaError } from "../../schema.ts";
+import type { OnRounding } from "../../schema.ts";
 import { entriesOf, isRecord, TYPE_HINT, typeOf } from "../../typed.ts";
+import { type AvroType, nameOf, type PrimitiveType, type RecordType, type UnionType } from "../types.ts";
 import { ambiguousDecimal, conversionOf, describe, type ScalarType, storedOf } from "./scalars.ts";
-import { UNIT_HINT, unitMistakeOf } from "./time_units.ts";
-import { type AvroType, nameOf, type RecordType, type UnionType } from "../types.ts";
 import { choicesOf, closestChoice, defaultChoice, givenFields, typedChoice } from "./unions.ts";
 
 /** The maximum length of a list of names in an error message, in characters. */
 const MAX_SHOWN = 100;
 
 type Form = "json" | "mixed" | "typed" | "default";
-
-/** Encodes a JSON text in Avro's binary encoding. Throws {@link SchemaError} if the JSON does not match `type`. */
-export function encode(type: AvroType, json: string, onRounding?: OnRounding): Uint8Array {
-  let value: unknown;
-  try {
-    value = parseExact(json);
-  } catch (error) {
-    throw new SchemaError(`The value is not JSON: ${messageOf(error)}`);
-  }
-  return encodeValue(type, value, "json", onRounding);
-}
 
 /**
  * Encodes a value. `form` is "json" for parsed JSON text, "mixed" for an application's value in the shape of JSON,
@@ -189,4 +176,38 @@ class Encoder {
     const hint = typeof value === "string" && !value.isWellFormed() ? ", which is not valid Unicode" : "";
     return this.#path.fail(`expected ${describe(type).slice(0, MAX_SHOWN)}, not ${quoted(value)}${hint}`);
   }
+}
+
+// Finds numbers that are written to a time field in another unit than its own. A number does not carry its unit, so one
+// that is copied from `timestamp-micros` to `timestamp-nanos` becomes a time in 1970. This is a heuristic: the encoder
+// reports the result as a warning, and does not convert the number.
+
+const UNITS = [["millis", 1], ["micros", 1e3], ["nanos", 1e6]] as const;
+/** A number that one unit puts in these years is, in the other units, before April 1970 or after the year 9999. */
+const [FIRST_MS, LAST_MS] = [Date.UTC(1980, 0), Date.UTC(2200, 0)];
+const DAY_MS = 86_400_000;
+
+const UNIT_HINT =
+  "convert it to the field's unit (a bigint for a long, a number for an int), or write the time as text";
+
+/** Returns a sentence if `value` looks like a time in another unit than that of `type`; otherwise null. */
+function unitMistakeOf(type: PrimitiveType, given: unknown, isTyped: boolean): string | null {
+  const value = given instanceof WrittenNumber ? Number(given.text) : given;
+  const logical = type.attributes.get("logicalType");
+  if (typeof logical !== "string" || (typeof value !== "bigint" && typeof value !== "number")) return null;
+  const unit = /^(local-)?timestamp-/.test(logical)
+    ? unitOfTimestamp(Number(value))
+    : isTyped && /^time-(millis|micros)$/.test(logical)
+    ? unitOfTime(value)
+    : undefined;
+  if (unit === undefined || logical.endsWith(unit)) return null;
+  return `the number ${value} looks like a time in ${unit}, but is written as ${logical}`;
+}
+
+const unitOfTimestamp = (count: number) =>
+  UNITS.find(([, perMs]) => count >= FIRST_MS * perMs && count < LAST_MS * perMs)?.[0];
+
+/** The size of a time of day says little. But a typed `time-millis` is a number, and a `time-micros` is a bigint. */
+function unitOfTime(value: number | bigint): string | undefined {
+  return value <= 0 ? undefined : typeof value === "number" && value < DAY_MS ? "millis" : "micros";
 }

@@ -2,7 +2,6 @@
 
 import { Buffer } from "node:buffer";
 import { WrittenNumber } from "../../../core/text/exact_json.ts";
-import { toHex } from "../../../core/bytes/hex.ts";
 import { type Long, toLong } from "../../../core/bytes/long.ts";
 import { parseMoment } from "../../../core/text/moment.ts";
 import { javaUuid } from "../../../core/bytes/uuid.ts";
@@ -131,7 +130,7 @@ function decimal(precision: number, scale: number, size: number | null): Readabl
         onInvalid?.(`invalid decimal of ${bytes.length} bytes`);
         return null;
       }
-      const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x${toHex(bytes)}`));
+      const value = BigInt.asIntN(bytes.length * 8, BigInt(`0x${bytes.toHex()}`));
       const { length } = String(value < 0n ? -value : value);
       if (length > precision) {
         onInvalid?.(`the decimal's precision is ${precision} digits, but the value has ${length}`);

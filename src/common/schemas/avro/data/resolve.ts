@@ -13,10 +13,9 @@ import {
   type PrimitiveType,
   type RecordType,
 } from "../types.ts";
-import { choose, readFloat, readInteger } from "./binary.ts";
 import { encodeValue } from "./encode.ts";
 import { describe } from "./scalars.ts";
-import type { TypedReader } from "./typed.ts";
+import { choose, readFloat, readInteger, type TypedReader } from "./typed.ts";
 
 const STRING: PrimitiveType = { kind: "string", attributes: new Map() };
 

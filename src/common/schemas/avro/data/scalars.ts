@@ -4,10 +4,9 @@
  */
 
 import { Buffer } from "node:buffer";
-import { toBase64 } from "../../../core/bytes/base64.ts";
 import type { Long } from "../../../core/bytes/long.ts";
 import { longOf, plainNumber, WrittenNumber } from "../../../core/text/exact_json.ts";
-import { isNotFinite } from "../defaults.ts";
+import { isNotFinite } from "../../floats.ts";
 import { AS_BASE64, typeOf } from "../../typed.ts";
 import { dateUnitOf, readableBytes, readableNumber } from "./logical.ts";
 import { type AvroType, type EnumType, type FixedType, nameOf, type PrimitiveType } from "../types.ts";
@@ -85,7 +84,7 @@ function storedOfObject(type: ScalarType, value: object): Stored {
     case "Uint8Array": {
       const bytes = value as Uint8Array;
       if (type.kind === "bytes" || (type.kind === "fixed" && type.size === bytes.length)) return bytes;
-      return type.kind === "string" ? toBase64(bytes) : undefined;
+      return type.kind === "string" ? bytes.toBase64() : undefined;
     }
   }
   return undefined;

@@ -14,7 +14,7 @@ import {
 } from "@bufbuild/protobuf/wkt";
 
 import { candidatesFor, inScope } from "../names.ts";
-import { DESCRIPTORS, parseTextOptions, setOptions } from "./option_parser.ts";
+import { DESCRIPTORS, parseTextOptions, setOptions } from "./parser.ts";
 import { Tokens } from "./tokens.ts";
 
 interface Options extends Message {

@@ -1,6 +1,6 @@
 /** Parses a .proto file (proto2, proto3 or editions), without resolving type names or interpreting options. */
 
-import { create } from "@bufbuild/protobuf";
+import { create, createRegistry, type Message, ScalarType } from "@bufbuild/protobuf";
 import {
   type DescriptorProto,
   DescriptorProto_ExtensionRangeSchema,
@@ -11,6 +11,11 @@ import {
   EnumDescriptorProto_EnumReservedRangeSchema as EnumRangeSchema,
   EnumDescriptorProtoSchema,
   EnumValueDescriptorProtoSchema,
+  type FieldDescriptorProto,
+  FieldDescriptorProto_Label as Label,
+  FieldDescriptorProto_Type as Type,
+  FieldDescriptorProtoSchema,
+  file_google_protobuf_descriptor,
   type FileDescriptorProto,
   FileDescriptorProtoSchema,
   MessageOptionsSchema,
@@ -20,10 +25,7 @@ import {
   type ServiceDescriptorProto,
   ServiceDescriptorProtoSchema,
 } from "@bufbuild/protobuf/wkt";
-
-import { type FieldPlace, MAX_ENUM_END, MAX_FIELD_END, parseField } from "./field_parser.ts";
-import { MAX_DEPTH, parseOption, parseOptions, setOptions, type WrittenOption } from "./option_parser.ts";
-import { Tokens, unescapeString } from "./tokens.ts";
+import { escapeBytes, Tokens, unescapeBytes, unescapeString } from "./tokens.ts";
 
 type FieldContainer = Pick<FieldPlace, "fields" | "messages" | "oneofIndex">;
 
@@ -255,4 +257,255 @@ function addPresence(message: DescriptorProto): void {
     taken.add(name);
     field.oneofIndex = message.oneofDecl.push(create(OneofDescriptorProtoSchema, { name })) - 1;
   }
+}
+
+// Parses the fields of a message.
+
+/** Protobuf's built-in scalar types, by name. */
+export const SCALARS: ReadonlyMap<string, Type> = new Map(
+  Object.entries(ScalarType).flatMap(([name, type]) =>
+    typeof type === "number" ? [[name.toLowerCase(), type as number]] : []
+  ),
+);
+const INVALID_MAP_KEY_TYPES = ["double", "float", "bytes"];
+/** Field numbers must be below `MAX_FIELD_END`, and enum values must be below `MAX_ENUM_END`. */
+export const MAX_FIELD_END = 0x2000_0000;
+export const MAX_ENUM_END = 0x8000_0000;
+
+/** The lists that the parser fills: one for fields, and one for the message types of groups and map entries. */
+export interface FieldPlace {
+  readonly fields: FieldDescriptorProto[];
+  readonly messages: DescriptorProto[];
+  readonly oneofIndex?: number;
+  readonly syntax: string;
+  /** Parses the body of a group. */
+  group(message: DescriptorProto): void;
+}
+
+function parseField(tokens: Tokens, place: FieldPlace): void {
+  const field = create(FieldDescriptorProtoSchema);
+  if (place.oneofIndex !== undefined) field.oneofIndex = place.oneofIndex;
+  const hasLabel = parseLabel(tokens, field, place);
+  const typeName = tokens.path("the type of a field");
+  if (typeName === "map" && tokens.accept("<")) {
+    if (hasLabel || place.oneofIndex !== undefined) tokens.fail("no label and no oneof for a map");
+    return parseMap(tokens, field, place);
+  }
+  const needsLabel = place.oneofIndex === undefined && place.syntax !== "proto3" &&
+    place.syntax !== "editions";
+  if (needsLabel && !hasLabel) tokens.fail(`"required", "optional" or "repeated" before ${typeName}`);
+  if (typeName === "group" && place.syntax !== "proto3") return parseGroup(tokens, field, place);
+  setType(field, typeName);
+  parseRest(tokens, field);
+  place.fields.push(field);
+}
+
+function parseLabel(tokens: Tokens, field: FieldDescriptorProto, place: FieldPlace): boolean {
+  field.label = Label.OPTIONAL;
+  if (place.oneofIndex !== undefined) return false;
+  if (tokens.accept("repeated")) field.label = Label.REPEATED;
+  else if (place.syntax !== "proto3" && tokens.accept("required")) field.label = Label.REQUIRED;
+  else if (!tokens.accept("optional")) return false;
+  else if (place.syntax === "proto3") field.proto3Optional = true;
+  return true;
+}
+
+/** Sets the type of a field. A named type counts as a message until name resolution finds that it is an enum. */
+function setType(field: FieldDescriptorProto, name: string): void {
+  const scalar = SCALARS.get(name);
+  field.type = scalar ?? Type.MESSAGE;
+  if (scalar === undefined) field.typeName = name;
+}
+
+/** Parses the part of a field after its type: the name, the number and the options. */
+function parseRest(tokens: Tokens, field: FieldDescriptorProto): void {
+  field.name = tokens.take("name", "the name of a field");
+  parseNumberAndOptions(tokens, field);
+  tokens.expect(";");
+}
+
+function parseNumberAndOptions(tokens: Tokens, field: FieldDescriptorProto): void {
+  tokens.expect("=");
+  field.number = tokens.integer("the number of a field");
+  if (field.number < 1 || field.number >= MAX_FIELD_END) {
+    tokens.fail(`a number from 1 to ${MAX_FIELD_END - 1} for ${field.name}`);
+  }
+  const options = parseOptions(tokens).filter(({ name: [first], identifierValue: value }) => {
+    if (first!.isExtension || !value) return true;
+    const text = value.startsWith('"') ? value.slice(1, -1) : value;
+    if (first!.namePart === "json_name") field.jsonName = unescapeString(text);
+    else if (first!.namePart !== "default") return true;
+    // A descriptor stores the default value of a bytes field in escaped form.
+    else if (field.type === Type.BYTES) field.defaultValue = escapeBytes(unescapeBytes(text));
+    else field.defaultValue = unescapeString(text);
+    return false;
+  });
+  setOptions(field, options);
+}
+
+/** Parses the text after `map<`. A map is a list of messages that have a key and a value. */
+function parseMap(tokens: Tokens, field: FieldDescriptorProto, { fields, messages }: FieldPlace): void {
+  const key = create(FieldDescriptorProtoSchema, { name: "key", number: 1, label: Label.OPTIONAL });
+  const value = create(FieldDescriptorProtoSchema, { name: "value", number: 2, label: Label.OPTIONAL });
+  const keyType = tokens.path("the type of a key");
+  if (!SCALARS.has(keyType) || INVALID_MAP_KEY_TYPES.includes(keyType)) {
+    tokens.fail(`a whole number, bool or string before it`);
+  }
+  setType(key, keyType);
+  tokens.expect(",");
+  setType(value, tokens.path("the type of a value"));
+  tokens.expect(">");
+  field.label = Label.REPEATED;
+  field.type = Type.MESSAGE;
+  parseRest(tokens, field);
+  field.typeName = entryName(field.name);
+  fields.push(field);
+  const entry = { name: field.typeName, field: [key, value], options: { mapEntry: true } };
+  messages.push(create(DescriptorProtoSchema, entry));
+}
+
+/** The name of a map's entry message: FooBarEntry for foo_bar. */
+export function entryName(field: string): string {
+  return `${field.replace(/(?:^|_+)([^_]?)/g, (_, first: string) => first.toUpperCase())}Entry`;
+}
+
+function parseGroup(tokens: Tokens, field: FieldDescriptorProto, place: FieldPlace): void {
+  const name = tokens.take("name", "the name of a group");
+  field.name = name.toLowerCase();
+  field.type = Type.GROUP;
+  field.typeName = name;
+  parseNumberAndOptions(tokens, field);
+  const message = create(DescriptorProtoSchema, { name });
+  place.group(message);
+  place.fields.push(field);
+  place.messages.push(message);
+}
+
+// Parses options. Each value is kept as canonical text in `identifierValue`. `options.ts` interprets it later.
+
+/** How deeply messages may be nested, in a schema and in the value of an option. */
+const MAX_DEPTH = 64;
+
+/** A registry of the types in Protobuf's descriptor.proto, including the option messages. */
+export const DESCRIPTORS = createRegistry(file_google_protobuf_descriptor);
+
+export interface WrittenOption {
+  readonly name: readonly NamePart[];
+  readonly identifierValue: string;
+}
+
+interface NamePart {
+  readonly namePart: string;
+  readonly isExtension: boolean;
+}
+
+/** Parses one option assignment, such as `(my.option).part = VALUE`. */
+function parseOption(tokens: Tokens): WrittenOption {
+  const name: NamePart[] = [];
+  do {
+    const isExtension = tokens.accept("(");
+    const namePart = isExtension
+      ? tokens.path("the name of an option")
+      : tokens.take("name", "the name of an option");
+    if (isExtension) tokens.expect(")");
+    name.push({ namePart, isExtension });
+  } while (tokens.accept("."));
+  tokens.expect("=");
+  return { name, identifierValue: parseValue(tokens, 0) };
+}
+
+/** Parses an option list such as `[a = 1, b = 2]`, if present. */
+function parseOptions(tokens: Tokens): WrittenOption[] {
+  const options: WrittenOption[] = [];
+  if (!tokens.accept("[")) return options;
+  do options.push(parseOption(tokens)); while (tokens.accept(","));
+  tokens.expect("]");
+  return options;
+}
+
+/** Replaces the options of an element, but keeps its `mapEntry` flag. */
+export function setOptions(
+  element: Message & { options?: Message | undefined },
+  uninterpretedOption: readonly WrittenOption[],
+): void {
+  if (uninterpretedOption.length === 0 && element.options === undefined) return;
+  const type = DESCRIPTORS.getMessage(element.$typeName)!.field["options"]!.message!;
+  const { mapEntry } = { mapEntry: false, ...element.options };
+  element.options = create(type, { uninterpretedOption, ...mapEntry && { mapEntry } });
+}
+
+/** Parses a number or an identifier, such as an enum value, with an optional sign. */
+function parseWord(tokens: Tokens): string {
+  const sign = tokens.accept("-") ? "-" : (tokens.accept("+"), "");
+  return sign +
+    (tokens.isNextKind("name") ? tokens.take("name", "a value") : tokens.take("number", "a value"));
+}
+
+/** Parses a value in Protobuf's text format and returns it in the canonical layout. */
+function parseValue(tokens: Tokens, depth: number): string {
+  if (depth > MAX_DEPTH) tokens.fail(`at most ${MAX_DEPTH} levels of messages`);
+  if (tokens.isNextKind("string")) return `"${tokens.string("a value")}"`;
+  if (tokens.accept("[")) return listText(parseItems(tokens, depth));
+  const end = tokens.accept("{") ? "}" : tokens.accept("<") ? ">" : null;
+  if (end === null) return parseWord(tokens);
+  return `{\n${indent(parseFields(tokens, end, depth))}}`;
+}
+
+/** Parses the items of a list, after its opening bracket. */
+function parseItems(tokens: Tokens, depth: number): string[] {
+  const values: string[] = [];
+  while (!tokens.accept("]")) {
+    values.push(parseValue(tokens, depth + 1));
+    if (!tokens.isNext("]")) tokens.expect(",");
+  }
+  return values;
+}
+
+const listText = (values: readonly string[]) => `[\n${indent(values.join(",\n"))}]`;
+
+/** Parses the fields of a message in text format, up to the closing symbol `end`. A repeated name means a list. */
+function parseFields(tokens: Tokens, end: string, depth: number): string {
+  const fields = new Map<string, { isList: boolean; readonly values: string[] }>();
+  while (!tokens.accept(end)) {
+    const { namePart, isExtension } = parseFieldName(tokens);
+    const name = isExtension ? `[${namePart}]` : namePart;
+    const field = fields.get(name) ?? { isList: false, values: [] };
+    const isList = tokens.accept("[");
+    field.isList = isList || fields.has(name);
+    for (const value of isList ? parseItems(tokens, depth + 1) : [parseValue(tokens, depth + 1)]) {
+      field.values.push(value);
+    }
+    fields.set(name, field);
+    if (!tokens.accept(",")) tokens.accept(";");
+  }
+  return Array.from(
+    fields,
+    ([name, { isList, values }]) => `${name}: ${isList ? listText(values) : values[0]}`,
+  ).join(",\n");
+}
+
+/** Parses a field name and the colon after it. The colon is optional before a message value. */
+function parseFieldName(tokens: Tokens): NamePart {
+  const isExtension = tokens.accept("[");
+  let name = isExtension ? tokens.path("the name of a field") : tokens.take("name", "the name of a field");
+  if (isExtension) {
+    if (tokens.accept("/")) name += `/${tokens.path("the name of a type")}`;
+    tokens.expect("]");
+  }
+  if (!tokens.accept(":") && !tokens.isNext("{") && !tokens.isNext("<")) tokens.fail('":"');
+  return { namePart: name, isExtension };
+}
+
+/** Parses an options message in Protobuf's text format into a list of options. */
+export function parseTextOptions(tokens: Tokens): WrittenOption[] {
+  const options: WrittenOption[] = [];
+  while (!tokens.isNextKind("end")) {
+    options.push({ name: [parseFieldName(tokens)], identifierValue: parseValue(tokens, 0) });
+  }
+  return options;
+}
+
+/** Indents each line by two spaces, including blank lines, as in the canonical text. */
+export function indent(text: string): string {
+  return text === "" ? "" : `${text.replace(/\n$/, "").replace(/^/gm, "  ")}\n`;
 }

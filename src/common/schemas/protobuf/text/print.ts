@@ -1,28 +1,31 @@
 /** Prints a Protobuf schema exactly as Confluent's registry does: same order, same white space, no comments. */
 
-import { isFieldSet } from "@bufbuild/protobuf";
+import { clone, isFieldSet, isMessage } from "@bufbuild/protobuf";
 import { protoCamelCase } from "@bufbuild/protobuf/reflect";
 import {
   type DescriptorProto,
+  DescriptorProtoSchema,
   Edition,
   type EnumDescriptorProto,
+  EnumDescriptorProtoSchema,
   type FieldDescriptorProto,
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as Type,
   FieldDescriptorProtoSchema,
   type FileDescriptorProto,
+  FileDescriptorProtoSchema,
   type MethodDescriptorProto,
   type ServiceDescriptorProto,
   type UninterpretedOption,
 } from "@bufbuild/protobuf/wkt";
-
-import { entryName, MAX_ENUM_END, MAX_FIELD_END, SCALARS } from "./field_parser.ts";
-import { indent } from "./option_parser.ts";
+import { compareTexts } from "../../../core/collections/lists.ts";
+import { holdersIn } from "./options.ts";
+import { entryName, indent, MAX_ENUM_END, MAX_FIELD_END, parseFile, SCALARS, setOptions } from "./parser.ts";
 import { escapeString } from "./tokens.ts";
 
 const SCALAR_NAMES: ReadonlyMap<Type, string> = new Map([...SCALARS].map(([name, type]) => [type, name]));
 
-/** A schema element with options in the textual form that `option_parser.ts` produces. */
+/** A schema element with options in the textual form that `parser.ts` produces. */
 interface WithOptions {
   readonly options?: { readonly uninterpretedOption: readonly UninterpretedOption[] } | undefined;
 }
@@ -226,4 +229,55 @@ function fieldOptions(field: FieldDescriptorProto): string[] {
 function block(kinds: readonly (readonly string[])[]): string {
   const text = kinds.filter((lines) => lines.length > 0).map((lines) => indent(lines.join(""))).join("\n");
   return text === "" ? "{}\n" : `{\n${text}}\n`;
+}
+
+// Normalizes Protobuf schemas, so that equivalent schemas print as the same text.
+
+/**
+ * Returns a copy of a schema with its fields, enum values and options sorted. Messages keep their order, because
+ * clients refer to them by index. The type names in `resolved` must be fully qualified.
+ */
+export function normalize(resolved: FileDescriptorProto): FileDescriptorProto {
+  const file = clone(FileDescriptorProtoSchema, resolved);
+  if (file.syntax === "proto2") file.syntax = "";
+  sortImports(file);
+  for (const { of } of holdersIn(file)) {
+    of.options?.uninterpretedOption.sort((a, b) => compareTexts(nameOf(a), nameOf(b)));
+    of.extension?.sort(byNumber);
+    if (isMessage(of, DescriptorProtoSchema)) of.field.sort(byNumber);
+    else if (!isMessage(of, EnumDescriptorProtoSchema)) continue;
+    else of.value.sort((a, b) => byNumber(a, b) || compareTexts(a.name, b.name));
+    of.reservedRange.sort((a, b) => a.start - b.start);
+    of.reservedName.sort();
+  }
+  return file;
+}
+
+/** Returns the canonical text of a schema without its custom options and its extension declarations. */
+export function withoutExtensions(canonical: string): string {
+  const file = parseFile(canonical);
+  for (const { of } of holdersIn(file)) {
+    if (of.extension !== undefined) of.extension = [];
+    setOptions(of, of.options?.uninterpretedOption.filter(({ name }) => !name[0]!.isExtension) ?? []);
+  }
+  return printFile(file);
+}
+
+function sortImports(file: FileDescriptorProto): void {
+  const namesAt = (indexes: readonly number[]) => new Set(indexes.map((index) => file.dependency[index]!));
+  const isPublic = namesAt(file.publicDependency);
+  const isWeak = namesAt(file.weakDependency);
+  file.dependency = [...new Set(file.dependency)].sort();
+  const placesOf = (names: ReadonlySet<string>) =>
+    file.dependency.flatMap((name, index) => names.has(name) ? [index] : []);
+  file.publicDependency = placesOf(isPublic);
+  file.weakDependency = placesOf(isWeak);
+}
+
+function byNumber(a: { readonly number: number }, b: { readonly number: number }): number {
+  return a.number - b.number;
+}
+
+function nameOf({ name }: UninterpretedOption): string {
+  return name.map(({ namePart }) => namePart).join(".");
 }

@@ -3,7 +3,6 @@
  * file. For tests, an unsigned token can be generated. Options and configs have Kafka's names (KIP-255, KIP-768).
  */
 
-import { toBase64 } from "../../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { UsageError } from "../../../core/errors.ts";
 import { pathOfFileUrl } from "../../../core/text/file_url.ts";
@@ -165,7 +164,7 @@ async function fetchToken(
   if (client.scope !== null) body.set("scope", client.scope);
   const headers = {
     accept: "application/json",
-    authorization: `Basic ${toBase64(encodeUtf8(`${client.id}:${client.secret}`))}`,
+    authorization: `Basic ${encodeUtf8(`${client.id}:${client.secret}`).toBase64()}`,
   };
   const request = { method: "POST", body, headers };
   const text = await askProvider(
@@ -199,7 +198,7 @@ const UNSIGNED_SECONDS = 3_600;
 
 function unsignedToken(sub: string, nowMs: number): string {
   const part = (value: object) =>
-    toBase64(encodeUtf8(JSON.stringify(value))).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+    encodeUtf8(JSON.stringify(value)).toBase64({ alphabet: "base64url", omitPadding: true });
   const iat = Math.floor(nowMs / 1000);
   return `${part({ alg: "none" })}.${part({ sub, iat, exp: iat + UNSIGNED_SECONDS })}.`;
 }

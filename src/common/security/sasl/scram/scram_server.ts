@@ -1,6 +1,5 @@
 /** The server side of SCRAM-SHA-256 and -512 (RFC 5802), with Kafka's extension for delegation tokens (KIP-48). */
 
-import { toBase64 } from "../../../core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import type { Principal } from "../../principal.ts";
 import { refused, type SaslExchange, type SaslStep } from "../exchange.ts";
@@ -75,8 +74,8 @@ export function scramExchange(
       );
     }
     const { salt, iterations } = account.credential;
-    const nonce = `${first.nonce}${toBase64(randomBytes(NONCE_BYTES))}`;
-    const serverFirst = `r=${nonce},s=${toBase64(salt)},i=${iterations}`;
+    const nonce = `${first.nonce}${randomBytes(NONCE_BYTES).toBase64()}`;
+    const serverFirst = `r=${nonce},s=${salt.toBase64()},i=${iterations}`;
     challenge = { account, nonce, firstMessages: `${first.bare},${serverFirst}` };
     return { type: "challenge", token: encodeUtf8(serverFirst) };
   };
@@ -99,7 +98,7 @@ export function scramExchange(
     const isRight = isProven(credential);
     if (!isPeer && isMadeUp) return invalid("there is no such user");
     if (!isPeer && !isRight) return invalid(`wrong password of user ${JSON.stringify(principal.name)}`);
-    const signature = toBase64(hmac(mechanism, (isPeer ? peer : credential).serverKey, authMessage));
+    const signature = hmac(mechanism, (isPeer ? peer : credential).serverKey, authMessage).toBase64();
     const login = { principal: account.principal, expiresAtMs: account.expiresAtMs };
     return { type: "accepted", token: encodeUtf8(`v=${signature}`), login };
   };

@@ -3,20 +3,15 @@
  * here is stored or influences a decision of the coordinator.
  */
 
+import { isSameList } from "../../../../common/core/collections/lists.ts";
 import { firstOf } from "../../../../common/core/text/amounts.ts";
-import { type Commit, type Group, isOfType } from "../group.ts";
+import { AssignedGroup } from "../assigned/assigned_group.ts";
+import { AWAY_EPOCH, MemberState } from "../assigned/member.ts";
+import { subscribedTopicsOf } from "../classic/classic_group.ts";
+import { type Commit, type Group, type GroupTypes, isOfType } from "../group.ts";
 import type { OffsetStore } from "../offsets/offset_store.ts";
-import type { GroupConfig } from "../types.ts";
-import {
-  type AnyMember,
-  instanceIdOf,
-  isAwaited,
-  isWaiting,
-  membersOf,
-  sessionTimeoutOf,
-  subscriptionOf,
-} from "./members.ts";
-import type { ActivityEvent, Departure } from "./types.ts";
+import type { GroupConfig, GroupRecord } from "../types.ts";
+import { type ActivityEvent, type Departure, replacedBy } from "./events.ts";
 
 const MAX_NAMES = 10;
 const RESUME_NOTE =
@@ -182,4 +177,130 @@ export class ActivityRecorder {
       })),
     };
   }
+}
+
+// Derives the events of consumer, share and streams groups. These groups change only when their records are committed,
+// so comparing a group before and after a write finds every change, and none for a write that has failed.
+
+const AWAY_REASON = "a static member keeps its partitions until it returns or its session expires";
+
+interface MemberChange {
+  readonly before: AnyMember | undefined;
+  readonly after: AnyMember | undefined;
+}
+
+/** Call this before a write. The returned function takes the group after the write, and records the differences. */
+export function watchWrite(
+  activity: ActivityRecorder,
+  { group: previous, records }: {
+    readonly group: Group | undefined;
+    readonly records: readonly GroupRecord[];
+  },
+): (group: Group | undefined) => void {
+  const memberIds = [...new Set(records.flatMap(({ key }) => "memberId" in key ? [key.memberId] : []))];
+  const before = memberIds.map((id) => previous && membersOf(previous).get(id));
+  const epoch = previous?.epoch;
+  const hash = metadataHashOf(previous);
+  return (group) => {
+    if (group === undefined) return;
+    const changes = memberIds.map((id, index) => ({
+      before: before[index],
+      after: membersOf(group).get(id),
+    }));
+    const [memberReason] = recordMemberChanges(activity, group, changes);
+    if (group.type === "classic") return;
+    if (group !== previous || group.epoch !== epoch) {
+      const otherReason = metadataHashOf(group) === hash
+        ? "the settings of the assignment or the assignable partitions changed"
+        : "a subscribed topic was created, deleted or given more partitions";
+      activity.onRebalanceStarted(group, memberReason ?? otherReason);
+    }
+    if (isSettled(group)) activity.onSettled(group);
+  };
+}
+
+/** Records the members that joined or left. Returns the changes that may have caused a rebalance. */
+function recordMemberChanges(
+  activity: ActivityRecorder,
+  group: Group,
+  changes: readonly MemberChange[],
+): string[] {
+  const reasons: string[] = [];
+  const newcomer = changes.find(({ before, after }) => before === undefined && after !== undefined)?.after;
+  for (const { before, after } of changes) {
+    if (before === after) continue;
+    if (after === undefined) {
+      const departure = newcomer === undefined ? activity.departures.get(before!) : replacedBy(newcomer);
+      if (departure === undefined) continue;
+      activity.onDeparted(group, before!, departure);
+      reasons.push(`${before!.memberId}: ${departure.reason}`);
+    } else if (before === undefined || (isAway(before) && !isAway(after))) {
+      activity.onJoined(group, after);
+      reasons.push(`${after.memberId}: new member`);
+    } else if (isAway(after) && !isAway(before)) {
+      activity.onDeparted(group, after, { kind: "left", reason: AWAY_REASON });
+    } else if (!isSameList(subscriptionOf(group, before), subscriptionOf(group, after))) {
+      activity.onSubscribed(group, after, subscriptionOf(group, before));
+      reasons.push(`${after.memberId}: subscription changed`);
+    }
+  }
+  return reasons;
+}
+
+function isAway(member: AnyMember): boolean {
+  return "epoch" in member && member.epoch === AWAY_EPOCH;
+}
+
+function metadataHashOf(group: Group | undefined): unknown {
+  return group !== undefined && "metadataHash" in group ? group.metadataHash : undefined;
+}
+
+function isSettled(group: Group): boolean {
+  // A share group is Stable even while its next assignment is pending.
+  if (isOfType(group, "share")) return group.assignmentEpoch >= group.epoch;
+  return group.members.size === 0 || group.state === "Stable";
+}
+
+// A common view of the members of all group types.
+
+export type AnyMember = NonNullable<ReturnType<GroupTypes[keyof GroupTypes]["members"]["get"]>>;
+
+export function membersOf(group: Group): ReadonlyMap<string, AnyMember> {
+  return (group as GroupTypes[keyof GroupTypes]).members;
+}
+
+function instanceIdOf(member: AnyMember): string | null {
+  if ("groupInstanceId" in member) return member.groupInstanceId;
+  return "instanceId" in member ? member.instanceId : null;
+}
+
+/** The topics and the pattern that a member subscribes to, as far as the coordinator knows them. */
+export function subscriptionOf(group: Group, member: AnyMember): readonly string[] {
+  if ("pattern" in member && member.pattern !== "") return [...member.topicNames, member.pattern];
+  if ("topicNames" in member) return member.topicNames;
+  const protocol = "protocols" in member && group.protocolType === "consumer"
+    ? member.protocols[0]
+    : undefined;
+  return (protocol && subscribedTopicsOf(protocol.metadata)) ?? [];
+}
+
+function sessionTimeoutOf({ type, groupId }: Group, member: AnyMember, config: GroupConfig): number {
+  if ("sessionTimeoutMs" in member) return member.sessionTimeoutMs;
+  if ("classic" in member && member.classic !== null) return member.classic.sessionTimeoutMs;
+  return config[type as Exclude<typeof type, "classic">].sessionTimeoutMs(groupId);
+}
+
+/** Whether the group's rebalance cannot finish until this member acts. */
+function isAwaited(group: Group, member: AnyMember): boolean {
+  if (isOfType(group, "classic") && "awaitingJoin" in member) {
+    if (group.state === "PreparingRebalance") return member.awaitingJoin === null;
+    return group.state === "CompletingRebalance" && group.pendingSync.has(member.memberId);
+  }
+  if (!(group instanceof AssignedGroup && "state" in member)) return false;
+  return member.state === MemberState.UNREVOKED || member.epoch < group.assignmentEpoch;
+}
+
+/** Whether the member waits for a JoinGroup or SyncGroup response, and therefore sends no heartbeats. */
+function isWaiting(member: AnyMember): boolean {
+  return "awaitingJoin" in member && (member.awaitingJoin !== null || member.awaitingSync !== null);
 }

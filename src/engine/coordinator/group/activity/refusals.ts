@@ -5,7 +5,7 @@ import { ErrorCode } from "../../../../common/protocol/error_codes.ts";
 import { type Commit, type Group, isOfType } from "../group.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { RequestOf } from "../types.ts";
-import { membersOf } from "./members.ts";
+import { membersOf } from "./recorder.ts";
 
 type Join = Pick<RequestOf<"joinGroup">, "context" | "request">;
 

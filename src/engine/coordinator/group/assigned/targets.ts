@@ -1,20 +1,9 @@
-/** Decides when a group needs new target assignments, and which of them have changed. */
+/** Detects changes of a target assignment, and of the topics for which it was computed. */
 
 import { type Long, toLong } from "../../../../common/core/bytes/long.ts";
 import { isSameList } from "../../../../common/core/collections/lists.ts";
 import type { TopicsImage } from "../../../../common/metadata/image.ts";
-import type { GroupTimes } from "../types.ts";
-import type { AssignedGroup } from "./assigned_group.ts";
 import type { Target } from "./member.ts";
-
-/** Whether the assignment interval has passed since the last assignment. */
-export function isAssignmentDue(
-  { groupId, assignmentTimestampMs: lastMs }: Pick<AssignedGroup, "groupId" | "assignmentTimestampMs">,
-  wallMs: number,
-  times: GroupTimes,
-): boolean {
-  return lastMs === 0 || wallMs < lastMs || wallMs >= lastMs + times.assignmentIntervalMs(groupId);
-}
 
 export function sameAssignment<Key>(one: Target<Key>, other: Target<Key>): boolean {
   if (one.size !== other.size) return false;

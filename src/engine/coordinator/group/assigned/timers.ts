@@ -1,10 +1,10 @@
 /** The session timeouts and revocation deadlines of the members of consumer and streams groups. */
 
-import { Deadline } from "../deadlines.ts";
+import { Deadline } from "../../../../common/core/collections/deadlines.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { AssignedGroup, MemberTimer } from "./assigned_group.ts";
 import { type AssignedMember, MemberState } from "./member.ts";
-import { missedRebalance, sessionExpired } from "../activity/departures.ts";
+import { missedRebalance, sessionExpired } from "../activity/events.ts";
 
 type Member = AssignedMember<string>;
 

@@ -1,19 +1,21 @@
 /**
  * The state of a classic consumer group: its members, their protocols, and the requests that wait. The transitions
- * between its phases are in rebalance.ts, join.ts, sync.ts and leave.ts.
+ * between its phases are in rebalance.ts, join.ts, sync.ts and session.ts.
  */
 
 import { assert } from "../../../../common/core/assert.ts";
+import { ByteReader } from "../../../../common/core/bytes/bytes.ts";
+import { Deadline } from "../../../../common/core/collections/deadlines.ts";
+import { isSameList } from "../../../../common/core/collections/lists.ts";
+import { DecodeError } from "../../../../common/core/errors.ts";
 import { ErrorCode } from "../../../../common/protocol/error_codes.ts";
-import { Deadline } from "../deadlines.ts";
 import type { MemberTimer } from "../assigned/assigned_group.ts";
 import type { Commit, Group, RetentionStart } from "../group.ts";
+import { TopicUse } from "../offsets/topic_use.ts";
 import { groupTombstone } from "../records.ts";
 import type { ShareGroup } from "../share/share_group.ts";
-import { hasSameTopics, subscribedTopicsOf } from "./subscription.ts";
 import type { ClassicGroupState, GroupRecord, Token } from "../types.ts";
 import { validateClassicCommit } from "./validate.ts";
-import { TopicUse } from "../offsets/topic_use.ts";
 
 /** The protocol type of groups whose subscriptions and assignments the broker can read. */
 export const CONSUMER_PROTOCOL_TYPE = "consumer";
@@ -336,4 +338,32 @@ export class ClassicGroup implements Group {
       else this.protocolSupport.set(name, count);
     }
   }
+}
+
+// Reads the topics that a member subscribes to, for the protocol type "consumer". Every version of
+// ConsumerProtocolSubscription begins like version 0: an int16 version, then the topics. So only that part is read. The
+// client is free to choose these bytes, so unreadable bytes are not an error.
+
+/** Returns the topics in a member's metadata, or null if the bytes are not a valid subscription. */
+export function subscribedTopicsOf(metadata: Uint8Array): string[] | null {
+  try {
+    const reader = new ByteReader(metadata);
+    if (reader.readInt16() < 0) return null;
+    const count = reader.readArrayLength(2);
+    if (count < 0) return null;
+    const topics: string[] = [];
+    for (let index = 0; index < count; index++) topics.push(reader.readString());
+    return topics;
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+}
+
+/** Whether `metadata` begins with the same topics as the valid subscription `known`. It decodes no names. */
+function hasSameTopics(metadata: Uint8Array, known: Uint8Array): boolean {
+  const view = new DataView(known.buffer, known.byteOffset, known.byteLength);
+  let end = 6;
+  for (let count = view.getInt32(2); count > 0; count--) end += 2 + view.getInt16(end);
+  return isSameList(metadata.subarray(0, end), known.subarray(0, end));
 }

@@ -7,10 +7,11 @@
 
 import { ErrorCode } from "../../../../common/protocol/error_codes.ts";
 import type { SyncGroupRequest } from "../../../../common/protocol/messages/14_sync_group.ts";
-import { appendErrorToResponse } from "../../append_error.ts";
+import { appendErrorToResponse } from "../../in_flight.ts";
 import { type ClassicGroup, NO_BYTES } from "./classic_group.ts";
-import { syncConsumerGroup } from "../consumer/changeover/classic_members.ts";
+import { syncConsumerGroup } from "../consumer/classic_members.ts";
 import {
+  dropSurplusMembers,
   NO_ASSIGNMENTS,
   onMemberSynced,
   prepareRebalance,
@@ -20,7 +21,6 @@ import {
 import { groupMetadataRecord } from "../records.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { RequestOf } from "../types.ts";
-import { dropSurplusMembers } from "./record_size.ts";
 import { validateGeneration } from "./validate.ts";
 
 /**

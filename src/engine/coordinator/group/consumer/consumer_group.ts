@@ -7,14 +7,15 @@
 import type { Uuid } from "../../../../common/core/ids.ts";
 import type { TopicsImage } from "../../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../../common/protocol/error_codes.ts";
+import type { ConsumerGroupHeartbeatRequest } from "../../../../common/protocol/messages/68_consumer_group_heartbeat.ts";
+import type { ConsumerGroupRecord } from "../../../../common/protocol/records/group_record_types.ts";
+import { AssignedGroup, checkCommit, checkOffsetFetch } from "../assigned/assigned_group.ts";
+import { type AssignedMember, newMember } from "../assigned/member.ts";
 import { sharedNames, SubscribedTopics } from "../assigned/subscriptions.ts";
 import type { MemberProtocol } from "../classic/classic_group.ts";
 import type { Commit, Group, RetentionStart } from "../group.ts";
+import type { GroupShardState } from "../shard_state.ts";
 import type { GroupRecord, OffsetFetchGroup } from "../types.ts";
-import { checkCommit, checkOffsetFetch } from "../assigned/commit_check.ts";
-import { groupTombstones } from "./records/tombstones.ts";
-import { AssignedGroup } from "../assigned/assigned_group.ts";
-import { type AssignedMember, newMember } from "../assigned/member.ts";
 
 export interface ConsumerMember extends AssignedMember<Uuid> {
   readonly topicNames: readonly string[];
@@ -27,7 +28,7 @@ export interface ConsumerMember extends AssignedMember<Uuid> {
 }
 
 /** The session timeout and protocols from a classic member's last JoinGroup request. */
-export interface ClassicMetadata {
+interface ClassicMetadata {
   readonly sessionTimeoutMs: number;
   /** The protocols that the member supports. The coordinator always selects the first one. */
   readonly protocols: readonly MemberProtocol[];
@@ -139,4 +140,58 @@ export class ConsumerGroup extends AssignedGroup<Uuid, ConsumerMember> implement
       }
     }
   }
+}
+
+// The records that delete a consumer group, a member or a pattern.
+
+export function patternTombstone(groupId: string, pattern: string): ConsumerGroupRecord {
+  return { type: "pattern", key: { groupId, regularExpression: pattern }, value: null };
+}
+
+export function memberTombstones(groupId: string, memberId: string): ConsumerGroupRecord[] {
+  const key = { groupId, memberId };
+  return [
+    { type: "current", key, value: null },
+    { type: "target", key, value: null },
+    { type: "member", key, value: null },
+  ];
+}
+
+function groupTombstones({ groupId, members, patterns, hasPartitionMetadata }: ConsumerGroup) {
+  const records: ConsumerGroupRecord[] = [...members.keys()].flatMap((id) => memberTombstones(groupId, id));
+  for (const pattern of patterns.keys()) records.push(patternTombstone(groupId, pattern));
+  if (hasPartitionMetadata) records.push({ type: "partitionMetadata", key: { groupId }, value: null });
+  records.push({ type: "targets", key: { groupId }, value: null });
+  records.push({ type: "consumerGroup", key: { groupId }, value: null });
+  return records;
+}
+
+// Decides which subscription patterns of a consumer group need a new match against all topic names (KIP-848).
+
+/**
+ * The minimum time between two matches of a pattern, if topics or permissions have changed. Matching is expensive,
+ * because it scans every topic.
+ */
+const MIN_REFRESH_MS = 10_000;
+
+/**
+ * Returns the regular expressions that the broker must evaluate before it passes this heartbeat to the shard: the
+ * sender's new one, and those with an old result. `topicsVersion` changes with the set of topics and with permissions.
+ */
+export function patternsToMatch(
+  shard: GroupShardState,
+  { groupId, memberId, subscribedTopicRegex }: ConsumerGroupHeartbeatRequest,
+  { topicsVersion, nowMs }: { readonly topicsVersion: number; readonly nowMs: number },
+): string[] {
+  const group = shard.groupOf(groupId, "consumer");
+  const patterns = new Set<string>();
+  const own = subscribedTopicRegex ?? group?.members.get(memberId)?.pattern ?? "";
+  if (own !== "" && group?.patterns.has(own) !== true) patterns.add(own);
+  for (const [pattern, matched] of group?.patterns ?? []) {
+    const isCurrent = matched.topicsVersion === topicsVersion;
+    const refreshMs = isCurrent ? shard.config.consumer.patternRefreshMs : MIN_REFRESH_MS;
+    // Uses the absolute difference, because the wall clock may have been set back.
+    if (Math.abs(nowMs - matched.timestampMs) >= refreshMs) patterns.add(pattern);
+  }
+  return [...patterns];
 }

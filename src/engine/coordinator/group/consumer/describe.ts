@@ -7,7 +7,7 @@ import type { GroupShardState } from "../shard_state.ts";
 import type { DescribedConsumerGroup, RequestOf } from "../types.ts";
 import { NO_PARTITIONS } from "../assigned/member.ts";
 import type { ConsumerGroup, ConsumerMember } from "./consumer_group.ts";
-import { preferredAssignor } from "./draft.ts";
+import { preferredAssignor } from "./heartbeat.ts";
 
 /** The protocol of a member (KIP-1099). */
 const MemberType = { CLASSIC: 0, CONSUMER: 1 } as const;

@@ -7,31 +7,41 @@
  * tells the broker for which partitions to request that. This file also removes members whose session expires.
  */
 
+import { Deadline } from "../../../../common/core/collections/deadlines.ts";
 import type { Uuid } from "../../../../common/core/ids.ts";
 import type { PlainSteps } from "../../../../common/core/work/steps.ts";
 import type { TopicsImage } from "../../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../../common/protocol/error_codes.ts";
 import type { ShareGroupHeartbeatRequest } from "../../../../common/protocol/messages/76_share_group_heartbeat.ts";
 import type { ShareGroupRecord } from "../../../../common/protocol/records/group_record_types.ts";
-import { metadataHashOf, subscriptionOf, topicIdsOf } from "../assigned/subscriptions.ts";
-import type { GroupTimer } from "../classic/classic_group.ts";
-import { NO_PARTITIONS } from "../assigned/member.ts";
-import { isAssignmentDue, sameAssignment } from "../assigned/targets.ts";
-import { heartbeatError } from "../consumer/heartbeat.ts";
+import type { OnSettled } from "../../in_flight.ts";
 import { isRefusal, type Refusal, refuse } from "../../refusal.ts";
+import { leftBy, sessionExpired } from "../activity/events.ts";
+import { reassign, type RecordFormat, removalRecords } from "../assigned/engine.ts";
+import { NO_PARTITIONS } from "../assigned/member.ts";
+import { metadataHashOf, subscriptionOf, topicIdsOf } from "../assigned/subscriptions.ts";
+import { sameAssignment } from "../assigned/targets.ts";
 import { RETRY_MS } from "../assigned/timers.ts";
-import { Deadline } from "../deadlines.ts";
-import type { OnSettled } from "../in_flight.ts";
+import type { GroupTimer } from "../classic/classic_group.ts";
+import { heartbeatError } from "../consumer/heartbeat.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { Assignment, RequestOf } from "../types.ts";
 import { assignShares } from "./assignor.ts";
-import { listOf, memberTombstones } from "./records.ts";
-import { blankMember, type ShareGroup, type ShareMember } from "./share_group.ts";
+import { blankMember, listOf, memberTombstones, type ShareGroup, type ShareMember } from "./share_group.ts";
 import { findShareGroup, missingPartitions, startInitializing, writeChange } from "./state_changes.ts";
 import type { ShareHeartbeatResponse, StateWork } from "./types.ts";
-import { leftBy, sessionExpired } from "../activity/departures.ts";
 
 type Heartbeat = RequestOf<"shareHeartbeat">;
+
+const SHARE_RECORDS: RecordFormat<Uuid> = {
+  memberTombstones,
+  targetRecord: (groupId, memberId, target) => (
+    { type: "shareTarget", key: { groupId, memberId }, value: { topicPartitions: listOf(target) } }
+  ),
+  targetsRecord: (groupId, assignmentEpoch, assignmentTimestamp) => (
+    { type: "shareTargets", key: { groupId }, value: { assignmentEpoch, assignmentTimestamp } }
+  ),
+};
 
 export function* stepShareHeartbeat(shard: GroupShardState, event: Heartbeat): PlainSteps<void> {
   const { token, request, groupId } = event;
@@ -166,7 +176,6 @@ function* planGroup(
 ): PlainSteps<Plan> {
   const { groupId } = group;
   const topics = shard.topics!;
-  const { wallMs } = shard.now;
   const members = new Map(group.members).set(member.memberId, member);
   const names = group.subscribed.of(members);
   const metadataHash = metadataHashOf(topics, names);
@@ -176,26 +185,18 @@ function* planGroup(
     (group.assignmentEpoch >= group.epoch && hasUnassigned(group, names, topics));
   const epoch = group.epoch + (isChanged ? 1 : 0);
   if (isChanged) records.push({ type: "shareGroup", key: { groupId }, value: { epoch, metadataHash } });
-  let plan: Plan = { assignmentEpoch: group.assignmentEpoch, targets: group.targets };
-  if (group.assignmentEpoch < epoch && isAssignmentDue(group, wallMs, shard.config.share)) {
+  const assign = () => {
     const subscribers = Array.from(members.values(), (one) => ({
       memberId: one.memberId,
       topicIds: topicIdsOf(topics, one.topicNames),
       before: group.targets.get(one.memberId) ?? NO_PARTITIONS,
     }));
-    plan = { assignmentEpoch: epoch, targets: yield* assignShares(subscribers, initialized) };
-    for (const [memberId, target] of plan.targets) {
-      const before = group.targets.get(memberId);
-      if (before !== undefined && sameAssignment(before, target)) continue;
-      records.push({
-        type: "shareTarget",
-        key: { groupId, memberId },
-        value: { topicPartitions: listOf(target) },
-      });
-    }
-    const value = { assignmentEpoch: epoch, assignmentTimestamp: wallMs };
-    records.push({ type: "shareTargets", key: { groupId }, value });
-  }
+    return assignShares(subscribers, initialized);
+  };
+  const targets = yield* reassign(shard, group, { epoch, format: SHARE_RECORDS, records, assign });
+  const plan: Plan = targets === null
+    ? { assignmentEpoch: group.assignmentEpoch, targets: group.targets }
+    : { assignmentEpoch: epoch, targets };
   const missing = missingPartitions(group, names, topics);
   if (missing.length === 0 && plan.assignmentEpoch >= epoch) {
     group.settledTopics = records.length === 0 ? topics : null;
@@ -237,18 +238,12 @@ export function removeShareMembers(
   const { groupId } = group;
   const members = new Map(group.members);
   for (const memberId of memberIds) members.delete(memberId);
-  const epoch = group.epoch + 1;
-  const records = memberIds.flatMap((memberId) => memberTombstones(groupId, memberId));
-  const metadataHash = metadataHashOf(shard.topics!, group.subscribed.of(members));
-  records.push({ type: "shareGroup", key: { groupId }, value: { epoch, metadataHash } });
-  if (members.size === 0) {
-    records.push({
-      type: "shareTargets",
-      key: { groupId },
-      value: { assignmentEpoch: epoch, assignmentTimestamp: 0 },
-    });
-  }
-  shard.write(groupId, records, onSettled);
+  const value = {
+    epoch: group.epoch + 1,
+    metadataHash: metadataHashOf(shard.topics!, group.subscribed.of(members)),
+  };
+  const nextEpoch = [{ type: "shareGroup", key: { groupId }, value } as const];
+  shard.write(groupId, removalRecords(group, memberIds, { format: SHARE_RECORDS, nextEpoch }), onSettled);
 }
 
 /** Restarts a member's session timeout. If the member is no longer in the group, cancels the timeout instead. */

@@ -4,18 +4,20 @@
  * timers and caches, this state is built from committed records of `__consumer_offsets`.
  */
 
-import type { Uuid } from "../../../../common/core/ids.ts";
 import type { Long } from "../../../../common/core/bytes/long.ts";
+import type { Deadline } from "../../../../common/core/collections/deadlines.ts";
+import type { Uuid } from "../../../../common/core/ids.ts";
 import type { TopicsImage } from "../../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../../common/protocol/error_codes.ts";
-import type { ShareGroupRecord } from "../../../../common/protocol/records/group_record_types.ts";
+import {
+  type ShareGroupRecord,
+  shareRecordTypes,
+} from "../../../../common/protocol/records/group_record_types.ts";
+import { NO_PARTITIONS } from "../assigned/member.ts";
 import { equalNames, sharedNames, SubscribedTopics } from "../assigned/subscriptions.ts";
 import type { GroupTimer } from "../classic/classic_group.ts";
-import { NO_PARTITIONS } from "../assigned/member.ts";
-import type { Deadline } from "../deadlines.ts";
 import type { Group } from "../group.ts";
-import type { Assignment } from "../types.ts";
-import { assignmentOf, memberTombstones } from "./records.ts";
+import type { Assignment, GroupRecord } from "../types.ts";
 
 export interface ShareMember {
   readonly memberId: string;
@@ -180,4 +182,30 @@ export class ShareGroup implements Group {
   #update(memberId: string, fields: Partial<ShareMember>): void {
     this.members.set(memberId, { ...this.members.get(memberId) ?? blankMember(memberId), ...fields });
   }
+}
+
+// The `__consumer_offsets` record types that store a share group (KIP-932), all in version 0.
+
+export function isShareRecord(record: GroupRecord): record is ShareGroupRecord {
+  return record.type in shareRecordTypes;
+}
+
+/** An assignment in the format of records and responses. */
+export function listOf(assignment: Assignment): { topicId: Uuid; partitions: number[] }[] {
+  return Array.from(assignment, ([topicId, partitions]) => ({ topicId, partitions: [...partitions] }));
+}
+
+function assignmentOf(
+  topics: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[] = [],
+): Assignment {
+  return new Map(topics.map(({ topicId, partitions }) => [topicId, partitions.toSorted((a, b) => a - b)]));
+}
+
+export function memberTombstones(groupId: string, memberId: string): ShareGroupRecord[] {
+  const key = { groupId, memberId };
+  return [
+    { type: "shareCurrent", key, value: null },
+    { type: "shareTarget", key, value: null },
+    { type: "shareMember", key, value: null },
+  ];
 }

@@ -14,11 +14,10 @@ import type { ShareGroupRecord } from "../../../../common/protocol/records/group
 import { NO_PARTITIONS } from "../assigned/member.ts";
 import { isRefusal, type Refusal, refuse } from "../../refusal.ts";
 import { cachedByPair } from "../assigned/subscriptions.ts";
-import type { OnSettled } from "../in_flight.ts";
+import type { OnSettled } from "../../in_flight.ts";
 import type { GroupShardState } from "../shard_state.ts";
 import type { Assignment, RequestOf } from "../types.ts";
-import { listOf } from "./records.ts";
-import { ShareGroup, type StatePartitions } from "./share_group.ts";
+import { listOf, ShareGroup, type StatePartitions } from "./share_group.ts";
 import type { StartingPartition, StateChange, StateChangeResponse, StatePartition } from "./types.ts";
 
 const NO_STATE: StatePartitions = {

@@ -3,8 +3,7 @@
  * it processes an active task, and only copies the state of a standby or warm-up task.
  */
 
-import type { AssignedMember, Held, Owned } from "../assigned/member.ts";
-import type { Roles } from "../assigned/reconcile.ts";
+import type { AssignedMember, Held, Owned, Roles } from "../assigned/member.ts";
 
 /** The roles, by the names of their lists in messages and records. */
 export const ROLES = ["activeTasks", "standbyTasks", "warmupTasks"] as const;

@@ -8,9 +8,8 @@ import { ErrorCode } from "../../../../common/protocol/error_codes.ts";
 import type { GroupFacts, GroupFinding } from "./facts.ts";
 import { fetchFindings } from "./fetches.ts";
 import { memberFindings } from "./members.ts";
-import { readNextBatches } from "./next_batches.ts";
+import { positionsToRead, progressFindings, readNextBatches } from "./progress.ts";
 import { offsetFindings, uncommittedPartitions } from "./offsets.ts";
-import { positionsToRead, progressFindings } from "./progress.ts";
 import { type PartitionCounts, subscriptionFindings } from "./subscriptions.ts";
 import { findBlocked, mayReadCommitted, transactionFindings } from "./transactions.ts";
 

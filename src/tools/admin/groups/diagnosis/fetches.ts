@@ -75,8 +75,8 @@ export function* fetchFindings(facts: GroupFacts): Generator<GroupFinding> {
   }
   const { commitAgeMs, hasAllReaders, members } = activity;
   const isRecent = (ageMs: number) => ageMs >= 0 && ageMs < LASTING_MS;
-  // Automatic commits repeat the same offsets. Earlier releases report only the last commit.
-  const mayBeAdvancing = !isSettled(facts) || isRecent(Math.max(activity.progressAgeMs, commitAgeMs));
+  // Automatic commits repeat the same offsets.
+  const mayBeAdvancing = !isSettled(facts) || isRecent(activity.progressAgeMs);
   if (lagging.length > 0 && activity.omittedClientIds.length > 0) {
     const ids = Array.from(new Set(activity.omittedClientIds), (id) => `"${id}"`);
     const text =

@@ -3,7 +3,12 @@
 import { topicsAllowing } from "../../../../client/admin/access/permissions.ts";
 import { describeConfigs, ResourceType } from "../../../../client/admin/configs.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
-import { BrokerError, isConnectionError, NotServedError, UnreachableError } from "../../../../client/errors.ts";
+import {
+  BrokerError,
+  isConnectionError,
+  NotServedError,
+  UnreachableError,
+} from "../../../../client/errors.ts";
 import type { GroupDescription } from "../../../../client/group/group_admin.ts";
 import type { PartitionLag } from "../../../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../../../client/group/start_offsets.ts";

@@ -21,11 +21,17 @@ import {
   PARTITIONERS,
 } from "../../../../client/partitioner.ts";
 import type { SchemaParts } from "../../../../client/topic_schemas.ts";
+import type { Long } from "../../../../common/core/bytes/long.ts";
+import { latin1Of } from "../../../../common/core/text/text_file.ts";
 import { isInternalTopic } from "../../../../common/core/topic_names.ts";
-import { hasSchema, isPlainText, RECORD_PARTS, schemaDataOf } from "../../../../common/schemas/wire_format.ts";
+import {
+  hasSchema,
+  isPlainText,
+  RECORD_PARTS,
+  schemaDataOf,
+} from "../../../../common/schemas/wire_format.ts";
 import { OperationError } from "../../errors.ts";
 import { oneOf, optional } from "../../schema.ts";
-import { expiryCheckOf } from "../expiry.ts";
 import { type InputRecord, withWarning } from "../input_record.ts";
 import type { OptionNames } from "./draft.ts";
 
@@ -226,5 +232,70 @@ export class Target {
       } to ` +
         `partition all records by key, or ${option}keep`,
     );
+  }
+}
+
+// Refuses records that retention may delete as soon as they are stored, because they keep an old timestamp.
+
+/** Kafka's default of `retention.ms`, which is assumed for a topic whose configs cannot be read. */
+const DEFAULT_RETENTION_MS = 604_800_000;
+/** Younger records are live traffic, which is never refused and needs no request for configs. */
+const MIN_AGE_MS = 60_000;
+
+export function mayBeExpired(timestamp: Long | undefined, nowMs: number): boolean {
+  return timestamp !== undefined && timestamp >= 0 && timestamp < nowMs - MIN_AGE_MS;
+}
+
+/**
+ * Returns a function that throws `OperationError` for an expired timestamp. `configs` are those of the topic, or empty if
+ * they cannot be read. The message omits the retention, which the sender may not be authorized to read.
+ */
+function expiryCheckOf(configs: ReadonlyMap<string, string | null>) {
+  const known = configs.get("retention.ms") ?? null;
+  const retentionMs = Number(known ?? DEFAULT_RETENTION_MS);
+  const deletes = retentionMs >= 0 && (configs.get("cleanup.policy") ?? "delete").includes("delete") &&
+    configs.get("message.timestamp.type") !== "LogAppendTime";
+  const limit = known === null
+    ? "the default retention of 7 days (the topic's retention.ms could not be read)"
+    : "the topic's retention.ms";
+  return (timestamp: Long | undefined, nowMs: number): void => {
+    if (!deletes || !mayBeExpired(timestamp, nowMs) || timestamp! >= nowMs - retentionMs) return;
+    throw new OperationError(
+      "invalid",
+      `the field "timestamp" is older than ${limit}, so the record may be deleted at once; raise the retention, ` +
+        "or remove the field",
+    );
+  };
+}
+
+// Detects records that would overwrite a newer value when an export is imported into a compacted topic. The source
+// topic can have one key in several partitions, if partitions were added or its producers used different partitioners.
+// The import merges these into one partition, but the export is not ordered across partitions.
+
+/** The memory for about a million keys. Further keys keep the order of the input. */
+const MAX_BYTES = 128 * 1024 * 1024;
+const ENTRY_BYTES = 100;
+
+export class NewestCopies {
+  /** The newest record so far, by its source topic, target partition and key. */
+  readonly #newest = new Map<string, { readonly partition: number; readonly timestamp: number | bigint }>();
+  #bytes = 0;
+
+  /**
+   * Whether a newer record with this key, from another source partition, came earlier in the input. The caller must
+   * then drop this record, or send it before that one. Otherwise remembers this record, so call it in the order of the
+   * input.
+   */
+  isSuperseded(record: InputRecord, target: Pick<Target, "partitionOf" | "isCompacted">): boolean {
+    if (!target.isCompacted) return false;
+    const { key, origin } = record;
+    const { topic = "", partition, timestamp } = origin ?? {};
+    if (key === null || partition === undefined || timestamp === undefined) return false;
+    const name = `${topic}/${target.partitionOf(record)}/${latin1Of(key)}`;
+    const last = this.#newest.get(name);
+    if (last !== undefined && last.partition !== partition && last.timestamp > timestamp) return true;
+    if (last === undefined) this.#bytes += ENTRY_BYTES + name.length;
+    if (last !== undefined || this.#bytes <= MAX_BYTES) this.#newest.set(name, { partition, timestamp });
+    return false;
   }
 }

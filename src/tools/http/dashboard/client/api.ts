@@ -1,5 +1,6 @@
 /** The dashboard's HTTP requests, from the browser to the node or `sluice dashboard` process that serves the page. */
 
+import { signal } from "@preact/signals";
 import { messageOf } from "../../../../common/core/errors.ts";
 import { urlPath } from "../../../../common/core/text/url_path.ts";
 import { parseGiven, printExact } from "../../../../common/core/text/exact_json.ts";
@@ -23,6 +24,16 @@ export class ApiError extends Error {
 
 /** The failure of a request that changes something, after which the change may have been made or not. */
 export class UnknownOutcome extends ApiError {}
+
+/** The request of an operation that changes the cluster. */
+export interface ChangeRequest {
+  readonly method: "POST" | "PUT" | "PATCH" | "DELETE";
+  readonly address: string;
+  readonly body?: unknown;
+}
+
+/** Counts the finished calls of {@link write}. */
+export const writes = signal(0);
 
 /** Encloses the reason why a path is invalid. An escaped name cannot contain it. */
 const INVALID = "\0";
@@ -58,9 +69,9 @@ export async function request<T>(
   method: string,
   address: string,
   body?: unknown,
-  signal?: AbortSignal,
+  stop?: AbortSignal,
 ): Promise<T> {
-  const { response, text } = await send(method, address, body, signal);
+  const { response, text } = await send(method, address, body, stop);
   let result: unknown = null;
   try {
     result = text === "" ? null : parseGiven(text);
@@ -83,10 +94,12 @@ export async function write<T>(method: string, address: string, body?: unknown):
       error.status,
       error.problem,
     );
+  } finally {
+    writes.value++;
   }
 }
 
-async function send(method: string, address: string, body: unknown, signal?: AbortSignal) {
+async function send(method: string, address: string, body: unknown, stop?: AbortSignal) {
   const url = here(address);
   try {
     const response = await fetch(url, {
@@ -96,11 +109,11 @@ async function send(method: string, address: string, body: unknown, signal?: Abo
         ...(body === undefined ? {} : { "content-type": "application/json" }),
       },
       ...(body === undefined ? {} : { body: printExact(body) }),
-      ...(signal === undefined ? {} : { signal }),
+      ...(stop === undefined ? {} : { signal: stop }),
     });
     return { response, text: await response.text() };
   } catch (error) {
-    if (signal?.aborted) throw error;
+    if (stop?.aborted) throw error;
     throw new ApiError("The server of this page does not respond. Is it running?", 0);
   }
 }

@@ -22,6 +22,7 @@ import { Topic } from "./screens/topics/topic.tsx";
 import { Topics } from "./screens/topics/topics.tsx";
 import { loadSession, session, startLive } from "./state/live.ts";
 import { pageAt, type PageName } from "./state/pages.ts";
+import { startQueries } from "./state/response.ts";
 import { followLocation, route } from "./state/route.ts";
 import { startTheme } from "./state/theme.ts";
 import { startChecks } from "./state/findings.ts";
@@ -91,6 +92,7 @@ function App() {
 
 startTheme();
 followLocation();
+startQueries();
 startLive();
 startChecks();
 void loadSession();

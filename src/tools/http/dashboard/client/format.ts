@@ -1,6 +1,7 @@
 /** Formats numbers, sizes and times for display. */
 
 import { humanBytes } from "../../../../common/core/text/amounts.ts";
+import { lagPrefix } from "../../../../common/core/lag.ts";
 import { sum } from "../../../../common/core/collections/lists.ts";
 
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
@@ -119,11 +120,20 @@ export function plural(amount: number, one: string, many = `${one}s`): string {
   return `${whole.format(amount)} ${amount === 1 ? one : many}`;
 }
 
-/** Formats a total lag. If some partitions are unavailable or hidden, the total is marked as a lower bound. */
+/** Formats a lag as a lower bound if partitions are unavailable or hidden, and as an upper bound for a share group. */
 export function lagText(
-  { lag, isLagComplete }: { readonly lag: number | null; readonly isLagComplete: boolean },
+  { lag, isLagComplete, lacksOffsets, type }: {
+    readonly lag: number | null;
+    readonly isLagComplete: boolean;
+    readonly lacksOffsets?: boolean | undefined;
+    readonly type: string;
+  },
   format = count,
 ): string {
-  if (isLagComplete || lag === null) return format(lag);
-  return lag === 0 ? UNKNOWN : `at least ${format(lag)}`;
+  // Records without a commit count in `lag`, but the client may skip them, so it is not even a lower bound.
+  if (lacksOffsets) return "unknown";
+  const prefix = lagPrefix(type, lag);
+  if (isLagComplete || lag === null) return prefix + format(lag);
+  if (lag === 0) return UNKNOWN;
+  return prefix === "" ? `at least ${format(lag)}` : `${prefix}${format(lag)} in the known partitions`;
 }

@@ -15,6 +15,9 @@ import {
   pulse,
   session,
 } from "./state/live.ts";
+import { clock } from "./format.ts";
+import { DialogHost } from "./parts/dialog.tsx";
+import { outdatedSince } from "./state/response.ts";
 import { route } from "./state/route.ts";
 import { chooseTheme, type Theme, theme } from "./state/theme.ts";
 import { isClusterHidden, isStale, runsApplications, troubles } from "./state/view.ts";
@@ -112,7 +115,13 @@ function StaleNote() {
       </div>
     );
   }
-  if (!isStale.value) return null;
+  if (!isStale.value) {
+    return outdatedSince.value === null ? null : (
+      <div class="lost" role="status">
+        Some data could not be refreshed, and is shown as of {clock(new Date(outdatedSince.value))}.
+      </div>
+    );
+  }
   return (
     <div class="lost" role="status">
       {connection.value === "lost"
@@ -196,6 +205,7 @@ export function Frame({ children }: { children: ComponentChildren }) {
         <SessionBar />
         <FollowersNote />
         <StaleNote />
+        <DialogHost />
         {children}
       </main>
     </div>

@@ -10,9 +10,7 @@
 
 import { lagGauge } from "../../../../common/core/lag.ts";
 import { finish, type PlainSteps } from "../../../../common/core/work/steps.ts";
-import type { NodeTraffic } from "../../live/live.ts";
-import type { GroupOffsets } from "../group_offsets.ts";
-import type { Layout, Past, Pulse } from "../snapshot.ts";
+import type { GroupSnapshot, Layout, Past, Pulse } from "../snapshot.ts";
 import { Speed } from "./speed.ts";
 import { groupRateSeries } from "./series_names.ts";
 
@@ -33,18 +31,6 @@ export type Sample = number | null;
 
 /** The values of all series at one time, in parts. A part that has not changed is the same object, and costs no work. */
 type Values = readonly ReadonlyMap<string, number>[];
-
-/** The part of a live update that the charts need. */
-interface ChartedValues extends Pick<Pulse, "atMs" | "version" | "offsets" | "offsetsAtMs" | "quorum"> {
-  readonly groups: readonly GroupOffsets[] | null;
-  readonly local: NodeTraffic | null;
-}
-
-/** `layout` may be null if it has not changed since the previous sample. */
-export interface HistorySample {
-  readonly layout: Layout | null;
-  readonly pulse: ChartedValues;
-}
 
 export interface HistoryOptions {
   /** If two samples are more than this many milliseconds apart, charts show a gap. */
@@ -67,12 +53,14 @@ export class History {
   readonly #maxSeries: number;
   readonly #produceRates: Speed;
   readonly #consumeRates: Speed;
+  /** The ids of the groups that had members in the last sample. */
+  #activeGroups: ReadonlySet<string> = new Set();
 
   constructor({ gapMs, smoothing = SMOOTHING, maxSeries = Infinity }: HistoryOptions) {
     this.#gapMs = gapMs;
     this.#maxSeries = maxSeries;
     this.#produceRates = new Speed(smoothing.ends, seriesOfPartition);
-    this.#consumeRates = new Speed(smoothing.groups, seriesOfReader);
+    this.#consumeRates = new Speed(smoothing.groups, (place) => ["out", ...readerAt(place).series]);
   }
 
   /** Returns the values of a series, one for each entry of `times`; null where the value is unknown. */
@@ -86,12 +74,12 @@ export class History {
   }
 
   /** Adds a sample from a live update. If the update has no group data, the lag series keep their last values. */
-  add(layout: Layout, pulse: ChartedValues): void {
+  add(layout: Layout, pulse: Pulse): void {
     finish(this.addInSteps(layout, pulse));
   }
 
   /** Like {@link add}, for a node that must serve its clients meanwhile. */
-  *addInSteps(layout: Layout, pulse: ChartedValues): PlainSteps<void> {
+  *addInSteps(layout: Layout, pulse: Pulse): PlainSteps<void> {
     const lastSeconds = this.times.at(-1);
     const seconds = pulse.atMs / 1_000;
     if (lastSeconds !== undefined && seconds <= lastSeconds) return;
@@ -107,18 +95,29 @@ export class History {
     const sample = gaugesOf(pulse);
     if (ends.size > 0) yield* this.#produceRates.add(pulse.offsetsAtMs, ends);
     if (groups === null) this.#repeatLastValues("lag:", sample);
-    else {yield* this.#consumeRates.add(
-        pulse.atMs,
-        yield* this.#countersOf(groups, () => committedOffsetsOf(groups)),
-      );}
+    else yield* this.#addCommits(pulse.groupsAtMs, groups);
     // A rate needs two samples. Until the second sample arrives, the chart repeats the last known rates.
     if (ends.size > 0 && this.#produceRates.rates.size === 0) this.#repeatLastValues("in", sample);
     if (ends.size > 0 && this.#consumeRates.rates.size === 0) this.#repeatLastValues("out", sample);
-    // Also stores the end offsets. {@link ageOf} later uses them to convert a committed offset to a time lag.
     yield* this.#push(
       seconds,
-      ends.size > 0 ? [sample, this.#produceRates.rates, this.#consumeRates.rates, ends] : [sample],
+      ends.size > 0 ? [sample, this.#produceRates.rates, this.#consumeRates.rates] : [sample],
     );
+  }
+
+  /**
+   * Only the commits of members are known to be consumption. Without members, a reset of offsets is the same request as
+   * the commit of a consumer that assigns its own partitions.
+   */
+  *#addCommits(atMs: number, groups: readonly GroupSnapshot[]): PlainSteps<void> {
+    const committed = yield* this.#countersOf(groups, () => committedOffsetsOf(groups));
+    const before = this.#activeGroups;
+    const now = new Set(groups.filter(({ members }) => members.length > 0).map(({ groupId }) => groupId));
+    this.#activeGroups = now;
+    yield* this.#consumeRates.add(atMs, committed, (place) => {
+      const { groupId, series } = readerAt(place);
+      return before.has(groupId) && now.has(groupId) ? [] : series;
+    });
   }
 
   *#countersOf(
@@ -170,20 +169,6 @@ export class History {
     const [before, last] = this.times.slice(-2);
     const usualMs = last === undefined ? 0 : (last - before!) * 1_500;
     return Math.max(this.#gapMs, Math.min(usualMs, COARSE_INTERVAL_S * 1_500));
-  }
-
-  /**
-   * Returns how many milliseconds ago the partition's end offset was last at or below `offset`. Returns null if the
-   * page's history does not reach back that far.
-   */
-  ageOf(topic: string, partition: number, offset: number): number | null {
-    const ends = this.series(`end:${topic}/${partition}`);
-    const now = this.times.at(-1) ?? 0;
-    for (let index = ends.length - 1; index >= 0; index--) {
-      const end = ends[index];
-      if (typeof end === "number" && end <= offset) return (now - this.times[index]!) * 1_000;
-    }
-    return null;
   }
 
   /** Copies the last value of every series whose name starts with `beginning` into `sample`. */
@@ -255,7 +240,7 @@ function valueIn(values: Values, name: string): Sample {
 /** Totals matter most, then topics and groups by their highest rate or lag, and last the single partitions. */
 function weightOf(name: string, values: readonly Sample[]): number {
   if (!name.includes(":") || name.startsWith("quorumLag:")) return Number.MAX_SAFE_INTEGER;
-  if (name.startsWith("end:") || isOfPartition(name)) return -1;
+  if (isOfPartition(name)) return -1;
   return values.reduce<number>((most, value) => Math.max(most, value ?? 0), 0);
 }
 
@@ -264,7 +249,7 @@ function isOfPartition(name: string): boolean {
   return name.startsWith("in:") && name.includes("/");
 }
 
-/** End offsets by the name of their series, without partitions whose leader does not respond. */
+/** End offsets keyed by `topic/partition`, without partitions whose leader does not respond. */
 function* endsOf(
   { topics }: Layout,
   offsets: NonNullable<Pulse["offsets"]>,
@@ -272,7 +257,7 @@ function* endsOf(
   const ends = new Map<string, number>();
   for (const [index, { name }] of topics.entries()) {
     for (const [partition, end] of (offsets[index]?.ends ?? []).entries()) {
-      if (end >= 0) ends.set(`end:${name}/${partition}`, end);
+      if (end >= 0) ends.set(`${name}/${partition}`, end);
     }
     yield;
   }
@@ -280,7 +265,7 @@ function* endsOf(
 }
 
 /** Returns the committed offsets of the groups, keyed by `topic/partition/group`. */
-function* committedOffsetsOf(groups: readonly GroupOffsets[]): PlainSteps<Map<string, number>> {
+function* committedOffsetsOf(groups: readonly GroupSnapshot[]): PlainSteps<Map<string, number>> {
   const offsets = new Map<string, number>();
   for (const { groupId, committed } of groups) {
     for (const { topic, partition, offset } of committed) {
@@ -291,31 +276,30 @@ function* committedOffsetsOf(groups: readonly GroupOffsets[]): PlainSteps<Map<st
   return offsets;
 }
 
-function seriesOfPartition(endSeries: string): readonly string[] {
-  const place = endSeries.slice("end:".length);
+function seriesOfPartition(place: string): readonly string[] {
   const topic = place.slice(0, place.indexOf("/"));
   const own = [`in:${topic}`, `in:${place}`];
   return topic.startsWith("__") ? own : ["in", ...own];
 }
 
-function seriesOfReader(place: string): readonly string[] {
+/** The group of a key of {@link committedOffsetsOf}, and that group's series which include the key. */
+function readerAt(place: string) {
   const [topic = "", , ...group] = place.split("/");
   const groupId = group.join("/");
-  return ["out", groupRateSeries(groupId), `out:${topic}>${groupId}`];
+  return { groupId, series: [groupRateSeries(groupId), `out:${topic}>${groupId}`] };
 }
 
-function gaugesOf({ local, quorum, groups }: ChartedValues): Map<string, number> {
+function gaugesOf({ load, quorum, groups }: Pulse): Map<string, number> {
   const sample = new Map<string, number>();
   const put = (name: string, value: number | null | undefined) => {
     if (value !== null && value !== undefined) sample.set(name, value);
   };
-  if (local !== null && local.windowMs > 0) {
-    put("bytesIn", local.totals.bytesInPerSecond);
-    put("bytesOut", local.totals.bytesOutPerSecond);
-    for (const api of ["produce", "fetch"] as const) {
-      put(`${api}P50`, local[api].p50Ms);
-      put(`${api}P99`, local[api].p99Ms);
-    }
+  put("bytesIn", load?.bytesInPerSecond);
+  put("bytesOut", load?.bytesOutPerSecond);
+  for (const api of ["produce", "fetch"]) {
+    const latency = load?.apis.find(({ name }) => name.toLowerCase() === api);
+    put(`${api}P50`, latency?.p50Ms);
+    put(`${api}P99`, latency?.p99Ms);
   }
   for (const { id, lag } of quorum?.replicas ?? []) put(`quorumLag:${id}`, lag);
   for (const group of groups ?? []) put(`lag:${group.groupId}`, lagGauge(group));

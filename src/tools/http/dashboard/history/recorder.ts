@@ -8,9 +8,8 @@ import { runSteps } from "../../../../common/core/work/runner.ts";
 import { Repeater } from "../../../../common/platform/time/repeater.ts";
 import type { ConsoleContext } from "../../context.ts";
 import type { Past } from "../snapshot.ts";
-import { Sampler } from "../sampling/sampler.ts";
-import { ChangeSampler } from "./change_sampler.ts";
-import { History, type HistorySample } from "./history.ts";
+import type { ClusterSample } from "../sampling/sampler.ts";
+import { History } from "./history.ts";
 
 const PERIOD_MS = 10_000;
 /** Samples more than this many milliseconds apart are drawn as a gap, for example after the machine was suspended. */
@@ -33,22 +32,13 @@ export type RecorderParts = Pick<ConsoleContext, "clock" | "timers" | "stopping"
 
 export class HistoryRecorder {
   readonly #parts: RecorderParts;
-  readonly #sample: () => Promise<HistorySample>;
+  readonly #sample: () => Promise<ClusterSample>;
   readonly #history = new History({ gapMs: GAP_MS, smoothing: SMOOTHING, maxSeries: MAX_SERIES });
-  #layout: HistorySample["layout"] = null;
+  #layout: ClusterSample["layout"] | null = null;
 
-  constructor(parts: RecorderParts, sample: () => Promise<HistorySample>) {
+  constructor(parts: RecorderParts, sample: () => Promise<ClusterSample>) {
     this.#parts = parts;
     this.#sample = sample;
-  }
-
-  /** Creates the recorder for a node, or for a remote cluster. */
-  static of(context: ConsoleContext): HistoryRecorder {
-    let sampler: ChangeSampler | Sampler | undefined;
-    context.stopping.addEventListener("abort", () => sampler?.close(), { once: true });
-    // A remote cluster may not keep its groups in __consumer_offsets, or may hide that topic.
-    const open = () => "node" in context ? new ChangeSampler(context) : new Sampler(context);
-    return new HistoryRecorder(context, () => (sampler ??= open()).sample());
   }
 
   get past(): Past {
@@ -69,9 +59,8 @@ export class HistoryRecorder {
   async #recordSample(): Promise<void> {
     try {
       const { layout, pulse } = await this.#sample();
-      this.#layout = layout ?? this.#layout;
-      if (this.#layout === null) return;
-      await runSteps(this.#history.addInSteps(this.#layout, pulse), {
+      this.#layout = layout;
+      await runSteps(this.#history.addInSteps(layout, pulse), {
         loop: this.#parts,
         what: "dashboard history",
       });

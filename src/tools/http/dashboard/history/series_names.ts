@@ -2,7 +2,7 @@
  * The names of the dashboard's time series.
  *
  * `in`, `in:TOPIC` and `in:TOPIC/PARTITION` are produce rates. `out`, `out:GROUP` and `out:TOPIC>GROUP` are consume
- * rates, measured from committed offsets. `end:TOPIC/PARTITION` is an end offset, and `lag:GROUP` a total lag.
+ * rates, measured from committed offsets. `lag:GROUP` is a total lag.
  */
 
 /** The series of a group's total consume rate. An id with ">" gets an empty topic, so that the name is unambiguous. */
@@ -11,7 +11,7 @@ export function groupRateSeries(groupId: string): string {
 }
 
 export function topicOfSeries(series: string): string | undefined {
-  return /^(?:in|end):([^/]+)/.exec(series)?.[1] ?? /^out:([^>]+)>/.exec(series)?.[1];
+  return /^in:([^/]+)/.exec(series)?.[1] ?? /^out:([^>]+)>/.exec(series)?.[1];
 }
 
 export function groupOfSeries(series: string): string | undefined {

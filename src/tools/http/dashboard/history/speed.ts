@@ -7,7 +7,7 @@ import { mapSteps, type PlainSteps } from "../../../../common/core/work/steps.ts
 
 interface Interval {
   readonly seconds: number;
-  /** The increase of each series during the interval, by series name. */
+  /** The increase of each series during the interval, by series name; NaN if it is unknown. */
   readonly moved: ReadonlyMap<string, number>;
 }
 
@@ -37,8 +37,15 @@ export class Speed {
   /**
    * Adds the values of all counters at one point in time. A new counter is skipped until its second sample, and a
    * decrease counts as 0. A sample that is not newer than the last one is ignored.
+   *
+   * `doubtfulSeriesOf` is called for each counter that has increased. If it names any series, the increase may be no
+   * traffic: those series have no rate while it is in their average, and the other series leave it out.
    */
-  *add(atMs: number, positions: ReadonlyMap<string, number>): PlainSteps<void> {
+  *add(
+    atMs: number,
+    positions: ReadonlyMap<string, number>,
+    doubtfulSeriesOf: (position: string) => readonly string[] = () => [],
+  ): PlainSteps<void> {
     const last = this.#last;
     if (last !== null && atMs <= last.atMs) return;
     this.#last = { atMs, positions };
@@ -54,15 +61,19 @@ export class Speed {
     for (const [name, value] of positions) {
       const before = last.positions.get(name);
       if (before === undefined) continue;
-      for (const total of this.#totalsOf(name)) {
-        moved.set(total, (moved.get(total) ?? 0) + Math.max(0, value - before));
-      }
+      const doubtful = value > before ? doubtfulSeriesOf(name) : [];
+      const increase = doubtful.length > 0 ? 0 : Math.max(0, value - before);
+      for (const total of this.#totalsOf(name)) moved.set(total, (moved.get(total) ?? 0) + increase);
+      for (const series of doubtful) moved.set(series, NaN);
       yield;
     }
     const interval = { seconds, moved };
     this.#recent = [...this.#recent, interval].slice(-this.#intervals);
     const rates = new Map<string, number>();
-    yield* mapSteps([...moved.keys()], (name) => rates.set(name, this.#average(name)));
+    yield* mapSteps([...moved.keys()], (name) => {
+      const rate = this.#average(name);
+      if (!Number.isNaN(rate)) rates.set(name, rate);
+    });
     this.#rates = rates;
   }
 

@@ -3,6 +3,7 @@
 import type { Cluster } from "../../../../client/cluster.ts";
 import { compareTexts } from "../../../../common/core/collections/lists.ts";
 import { NO_NODE } from "../../../../common/core/ids.ts";
+import { SCHEMAS_TOPIC } from "../../../../common/core/topic_names.ts";
 import { VERSION } from "../../../../common/core/version.ts";
 import {
   brokerConfigs,
@@ -14,7 +15,7 @@ import type { HttpContext } from "../../context.ts";
 import type { BrokerLayout, Layout, TopicLayout } from "../snapshot.ts";
 import { describeLayout } from "../../../admin/cluster/status.ts";
 
-const isInternal = (name: string) => name.startsWith("__");
+const isInternal = (name: string) => name.startsWith("__") || name === SCHEMAS_TOPIC;
 const byName = (a: Pick<TopicLayout, "name">, b: Pick<TopicLayout, "name">) => compareTexts(a.name, b.name);
 
 /** The layout from a node's own metadata, which is available even when no broker responds. */
@@ -24,12 +25,15 @@ export function layoutOfImage(image: MetadataImage, { node, config }: HttpContex
     name,
     isInternal: isInternal(name),
     minInsyncReplicas: Number(topicConfigs(image, name).get("min.insync.replicas") ?? byDefault),
-    partitions: partitions.map(({ leader, leaderEpoch, replicas, isr, addingReplicas }) => ({
+    partitions: partitions.map((
+      { leader, leaderEpoch, replicas, isr, addingReplicas, removingReplicas },
+    ) => ({
       leader,
       leaderEpoch,
       replicas,
       isr,
       ...addingReplicas.length > 0 && { adding: addingReplicas },
+      ...removingReplicas.length > 0 && { removing: removingReplicas },
     })),
   }));
   const brokers = [...image.brokers.values()].map(brokerOf);
@@ -43,12 +47,13 @@ export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "v
     name,
     isInternal: isInternal(name),
     minInsyncReplicas,
-    partitions: partitions.map(({ leaderId: leader, leaderEpoch, replicas, isr, adding }) => ({
+    partitions: partitions.map(({ leaderId: leader, leaderEpoch, replicas, isr, adding, removing }) => ({
       leader,
       leaderEpoch,
       replicas,
       isr,
       ...adding && { adding },
+      ...removing && { removing },
     })),
   }));
   return {

@@ -21,7 +21,6 @@ export class Part<T> {
   readonly #pace: Pace<T>;
   readonly #load: () => Promise<T>;
   #value: T | null = null;
-  #isNew = false;
   #isFailing = false;
   /** The error of the last failed refresh. */
   failure: unknown;
@@ -45,11 +44,10 @@ export class Part<T> {
     return this.#isFailing;
   }
 
-  /** Returns the value if it has been refreshed since the last call of this method; otherwise null. */
-  takeNew(): T | null {
-    if (!this.#isNew) return null;
-    this.#isNew = false;
-    return this.#value;
+  /** Discards the value, and makes a refresh due. */
+  forget(): void {
+    this.#value = null;
+    this.expire();
   }
 
   /** Marks the value as outdated, so that it is refreshed next time. */
@@ -76,7 +74,6 @@ export class Part<T> {
   async #run(onFailure: (error: unknown) => void): Promise<void> {
     try {
       this.#value = await this.#load();
-      this.#isNew = true;
       this.#isFailing = false;
     } catch (error) {
       this.#isFailing = true;

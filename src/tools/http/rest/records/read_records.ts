@@ -17,7 +17,7 @@ import { recordOf, type SentRecord } from "./record_json.ts";
 import { type Destination, encodingFor } from "./write/schema_writer.ts";
 import { produceRecords } from "../../../admin/records/operations.ts";
 import { encodeDrafts } from "../../../admin/records/input/encode.ts";
-import { isEncoded } from "../../../admin/records/input/json_part.ts";
+import { isEncoded } from "../../../admin/records/input_record.ts";
 
 /** The label under which metrics report the time spent on parsing records. */
 const WORK = "reading records";

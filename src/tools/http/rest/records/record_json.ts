@@ -1,6 +1,6 @@
 /** The JSON form of records in the REST interface. */
 
-import type { InputRecord } from "../../../admin/records/input_record.ts";
+import { type Draft, type InputRecord, NO_SCHEMAS } from "../../../admin/records/input_record.ts";
 import type { FetchedRecord } from "../../../../client/consumer/fetched.ts";
 import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
 import { type ExportedPartition, recordFields } from "../../../admin/records/record_fields.ts";
@@ -14,7 +14,6 @@ import {
   storedText,
 } from "../../../admin/records/new_record.ts";
 import { draftOf, type OptionNames } from "../../../admin/records/input/draft.ts";
-import { type Draft, NO_SCHEMAS } from "../../../admin/records/input/json_part.ts";
 import type { Long } from "../../../../common/core/bytes/long.ts";
 import { SCHEMA_TYPES } from "../../../../common/schemas/schema.ts";
 import { partitionIndex } from "../../../admin/fields.ts";

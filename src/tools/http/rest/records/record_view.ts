@@ -16,8 +16,7 @@ import {
   type ReadableRecord,
   ReadableRecords,
 } from "../../../registry/reading/readable_records.ts";
-import { foundSchema, type SchemaFinder } from "../../../registry/schema_finder.ts";
-import { findNamed } from "../../../registry/reading/schema_named.ts";
+import { findNamed, foundSchema, type SchemaFinder } from "../../../registry/schema_finder.ts";
 import { parseSubject } from "../../../registry/subjects.ts";
 import type { RecordPart } from "../../../../common/schemas/wire_format.ts";
 import { maySee, maySeeSchema } from "../../registry/permissions.ts";

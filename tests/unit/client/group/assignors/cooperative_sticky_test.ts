@@ -4,7 +4,7 @@
  */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type {
   Assignments,
   AssignorMember,
@@ -119,16 +119,16 @@ Deno.test("assignor cooperative-sticky: a member's generation is read from its u
   assert.deepEqual(shown(assign(counts("t=1"), withGarbage)), { A: "t:0", B: "" });
 });
 
-Deno.test("assignor cooperative-sticky: random groups are stable within two rebalances, with each partition assigned exactly once", () => {
-  fc.assert(fc.property(groups, ({ partitionCounts, members }) => {
+Deno.test("assignor cooperative-sticky: random groups are stable within two rebalances, with each partition assigned exactly once", async () => {
+  await fc.assert(fc.property(groups, ({ partitionCounts, members }) => {
     const { assignments, rounds } = settle(partitionCounts, members);
     assertComplete(partitionCounts, members, assignments);
     assert.ok(rounds <= 2, `${rounds} rebalances`);
   }));
 });
 
-Deno.test("assignor cooperative-sticky: no member keeps a partition whose topic a member with at least two fewer partitions subscribes to", () => {
-  fc.assert(fc.property(groups, ({ partitionCounts, members }) => {
+Deno.test("assignor cooperative-sticky: no member keeps a partition whose topic a member with at least two fewer partitions subscribes to", async () => {
+  await fc.assert(fc.property(groups, ({ partitionCounts, members }) => {
     const { assignments } = settle(partitionCounts, members);
     for (const { memberId } of members) {
       const assigned = assignments.get(memberId)!;
@@ -141,15 +141,15 @@ Deno.test("assignor cooperative-sticky: no member keeps a partition whose topic 
   }));
 });
 
-Deno.test("assignor cooperative-sticky: with equal subscriptions, partition counts differ by at most one", () => {
-  fc.assert(fc.property(equalGroups, ({ partitionCounts, members }) => {
+Deno.test("assignor cooperative-sticky: with equal subscriptions, partition counts differ by at most one", async () => {
+  await fc.assert(fc.property(equalGroups, ({ partitionCounts, members }) => {
     const loads = [...settle(partitionCounts, members).assignments.values()].map(countPartitions);
     assert.ok(Math.max(...loads) - Math.min(...loads) <= 1, String(loads));
   }));
 });
 
-Deno.test("assignor cooperative-sticky: with equal subscriptions, a membership change moves the fewest partitions that balance allows", () => {
-  fc.assert(
+Deno.test("assignor cooperative-sticky: with equal subscriptions, a membership change moves the fewest partitions that balance allows", async () => {
+  await fc.assert(
     fc.property(equalGroups, fc.nat(7), fc.nat(3), ({ partitionCounts, members }, leaver, joiners) => {
       const start = after(members, settle(partitionCounts, members).assignments, 20);
       const stayed = start.filter((_, index) => index !== leaver % start.length || start.length === 1);
@@ -178,8 +178,8 @@ function mostThatMayStay(partitionCounts: PartitionCounts, members: readonly Ass
     Math.min(above, total % members.length);
 }
 
-Deno.test("assignor cooperative-sticky: a balanced assignment is left unchanged, even if the order of the members is reversed", () => {
-  fc.assert(fc.property(groups, ({ partitionCounts, members }) => {
+Deno.test("assignor cooperative-sticky: a balanced assignment is left unchanged, even if the order of the members is reversed", async () => {
+  await fc.assert(fc.property(groups, ({ partitionCounts, members }) => {
     const { assignments } = settle(partitionCounts, members);
     const current = after(members, assignments, 30);
     assert.deepEqual(shown(assign(partitionCounts, current)), shown(assignments));

@@ -1,7 +1,7 @@
 /** The assignors range and roundrobin against the examples of Kafka's documentation, and on random groups. */
 
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Assignor } from "../../../../../src/client/group/assignors/assignor.ts";
 import { rangeAssignor } from "../../../../../src/client/group/assignors/range.ts";
 import { roundRobinAssignor } from "../../../../../src/client/group/assignors/round_robin.ts";
@@ -81,8 +81,8 @@ for (const { name, assignor, partitions, members, expected } of examples) {
 }
 
 for (const assignor of [rangeAssignor, roundRobinAssignor]) {
-  Deno.test(`assignor ${assignor.name}: every partition goes to one member that subscribes to its topic`, () => {
-    fc.assert(fc.property(groups, ({ partitionCounts, members }) => {
+  Deno.test(`assignor ${assignor.name}: every partition goes to one member that subscribes to its topic`, async () => {
+    await fc.assert(fc.property(groups, ({ partitionCounts, members }) => {
       assertComplete(partitionCounts, members, assignor.assign(partitionCounts, members));
     }));
   });

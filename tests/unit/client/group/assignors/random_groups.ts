@@ -1,6 +1,6 @@
 /** Random groups of members that own random partitions, rightly or not. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { AssignorMember } from "../../../../../src/client/group/assignors/assignor.ts";
 import type { TopicPartitions } from "../../../../../src/client/group/consumer_protocol.ts";
 import { addTo } from "../../../../../src/common/core/collections/lists.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
-import { subscribedTopicsOf } from "../../../../../src/engine/coordinator/group/classic/subscription.ts";
+import * as fc from "fast-check";
+import { subscribedTopicsOf } from "../../../../../src/engine/coordinator/group/classic/classic_group.ts";
 import { ByteWriter } from "../../../../../src/common/core/bytes/bytes.ts";
 import { codecOf } from "../../../../../src/common/protocol/codec.ts";
 import { consumerProtocolSubscription } from "../../../../../src/common/protocol/records/groups/consumer_protocol.ts";
@@ -41,8 +41,8 @@ Deno.test("a subscription with a negative or oversized length field is parsed as
   for (const bytes of hostile) assert.equal(subscribedTopicsOf(new Uint8Array(bytes)), null);
 });
 
-Deno.test("the subscription parser never throws on arbitrary bytes", () => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
+Deno.test("the subscription parser never throws on arbitrary bytes", async () => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
     const topics = subscribedTopicsOf(bytes);
     assert.ok(topics === null || Array.isArray(topics));
   }));

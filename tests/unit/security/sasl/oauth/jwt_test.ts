@@ -6,7 +6,10 @@ import { silentLogger } from "../../../../../src/common/core/logger.ts";
 import type { Timers } from "../../../../../src/common/platform/platform.ts";
 import { signedTokens, unsecuredTokens } from "../../../../../src/common/security/sasl/oauth/jwt.ts";
 import { oauthBearerExchange } from "../../../../../src/common/security/sasl/oauth/oauth_bearer.ts";
-import { KeysUnavailable, ProviderKeys } from "../../../../../src/common/security/sasl/oauth/provider_keys.ts";
+import {
+  KeysUnavailable,
+  ProviderKeys,
+} from "../../../../../src/common/security/sasl/oauth/provider_keys.ts";
 import { NO_JITTER } from "../../../../harness/no_jitter.ts";
 
 const now = { wallMs: 1_800_000_000_000, monotonicMs: 0 };

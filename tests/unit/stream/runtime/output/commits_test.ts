@@ -12,7 +12,7 @@ import { Input } from "../../../../../src/stream/runtime/input.ts";
 import { LocalState } from "../../../../../src/stream/runtime/state/local_state.ts";
 import { defaultStreamOptions } from "../../../../../src/stream/runtime/options.ts";
 import { RunningTask } from "../../../../../src/stream/runtime/running_task.ts";
-import { TableFill } from "../../../../../src/stream/runtime/state/table_fill.ts";
+import { TableFill } from "../../../../../src/stream/runtime/state/restore.ts";
 import { exactlyOnceWriter } from "../../../../../src/stream/runtime/output/writer.ts";
 import { topologyOf } from "../../../../../src/stream/graph/subtopologies.ts";
 import { Task } from "../../../../../src/stream/task/task.ts";

@@ -9,9 +9,9 @@ import type { listPrograms, programLogs } from "../../../../admin/applications.t
 import { visible, visibleLines } from "../../../../../common/core/text/visible.ts";
 import { path } from "../api.ts";
 import { timestamp, UNKNOWN } from "../format.ts";
-import { Chip, Empty, Loaded, PageHead, Panel, type Tone } from "../parts/basics.tsx";
-import { ConfirmButton, DeleteDialog, DialogButton } from "../parts/dialog.tsx";
-import { ColumnTable } from "../parts/table.tsx";
+import { Chip, Empty, Loaded, Note, PageHead, Panel, type Tone } from "../parts/basics.tsx";
+import { DeleteButton, OperationButton } from "../parts/operation.tsx";
+import { List } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 import { runsApplications } from "../state/view.ts";
@@ -33,13 +33,13 @@ function Instances({ programs }: { programs: readonly Application[] }) {
   if (rows.length === 0) return null;
   return (
     <Panel title="Deployed applications" flush>
-      <ColumnTable
+      <List
         label="Deployed applications"
         rows={rows}
         keyOf={({ name, id }) => `${name}/${id}`}
         columns={[
           { head: "Application", cell: ({ name }) => <a href={hrefOf(["groups", name])}>{name}</a> },
-          { head: "Broker", class: "number", cell: ({ id }) => id },
+          { head: "Broker", number: ({ id }) => id, format: String },
           { head: "State", cell: stateOf },
           { head: "Tasks", cell: ({ tasks }) => tasks.join(", ") },
           { head: "Last error", class: "wrap", cell: ({ reason, lastError }) => reason ?? lastError ?? "" },
@@ -54,8 +54,15 @@ function Instances({ programs }: { programs: readonly Application[] }) {
  * applications.
  */
 export function Applications({ only }: { only?: string }) {
-  const programs = useApplications().response?.programs ?? [];
-  return <Instances programs={programs.filter(({ name }) => (only ?? name) === name)} />;
+  const programs = useApplications().response?.programs.filter(({ name }) => (only ?? name) === name) ?? [];
+  return (
+    <>
+      {programs.filter(({ state }) => state === "paused").map((one) => (
+        <Note key={one.name}>The application {linkTo(one)} is paused.</Note>
+      ))}
+      <Instances programs={programs} />
+    </>
+  );
 }
 
 export function ApplicationList() {
@@ -76,7 +83,7 @@ export function ApplicationList() {
           {({ programs }) => (
             <Panel flush>
               {programs.length === 0 ? none : (
-                <ColumnTable
+                <List
                   label="Stream applications"
                   rows={programs}
                   keyOf={({ name }) => name}
@@ -103,8 +110,9 @@ export function ApplicationPage({ name }: { name: string }) {
     everyMs: REFRESH_MS,
   });
   const application = listing.response?.programs.find((one) => one.name === name);
-  const [label, action] = application?.state === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
-  const change = { method: "POST", address: path("programs", name, action), body: {} } as const;
+  const [label, operation] = application?.state === "paused"
+    ? ["Resume", "resumeProgram"]
+    : ["Pause", "pauseProgram"];
   const lead = application && (
     <span class="row">
       {stateOf(application)} <a href={hrefOf(["groups", name])}>Lag, stores and topology</a>
@@ -115,38 +123,32 @@ export function ApplicationPage({ name }: { name: string }) {
       <PageHead title={name} crumb={{ label: "Stream applications", href: "#/programs" }} lead={lead}>
         {application && (
           <>
-            <ConfirmButton
+            <OperationButton
               label={label}
-              name={`${label} ${name}`}
-              look=""
-              change={change}
-              onDone={listing.askAgain}
-            >
-              A paused application keeps its offsets and state, and continues from there.
-            </ConfirmButton>
-            <DialogButton label="Remove" look="danger">
-              {(close) => (
-                <DeleteDialog
-                  title="Remove this application"
-                  name={name}
-                  address={path("programs", name)}
-                  list="programs"
-                  onClose={close}
-                >
-                  The application stops on all brokers. Its group and its topics are kept.
-                </DeleteDialog>
-              )}
-            </DialogButton>
+              title={`${label} ${name}`}
+              operation={operation}
+              given={{ program: name }}
+            />
+            <DeleteButton
+              label="Remove"
+              name={name}
+              operation="removeProgram"
+              given={{ program: name }}
+              list="programs"
+            />
           </>
         )}
       </PageHead>
       <div class="stack">
+        {listing.response && !application && (
+          <Note tone="warn">This application is not deployed. It may have been removed.</Note>
+        )}
         {application && <Instances programs={[application]} />}
-        <Panel title="Output" aside="the last 500 lines, newest first">
+        <Panel title="Output" aside="the last 500 lines">
           <Loaded of={logs}>
             {({ lines }) => (
               <pre>
-                {lines.toReversed().map((one) => `${timestamp(one.timestamp)} broker ${visible(one.broker)}: ${visibleLines(one.text)}`).join("\n") || "No output."}
+                {lines.map((one) => `${timestamp(one.timestamp)} broker ${visible(one.broker)}: ${visibleLines(one.text)}`).join("\n") || "No output."}
               </pre>
             )}
           </Loaded>

@@ -1,24 +1,22 @@
 /** @jsxImportSource preact */
-/**
- * The configs of a topic or a broker, with their sources and documentation; each can be changed unless it is read-only.
- * Also contains the dialog that adds partitions to a topic.
- */
+/** The configs of a topic or a broker, with their sources and documentation; each can be changed unless it is read-only. */
 
 import { useSignal } from "@preact/signals";
-import type { ComponentChildren } from "preact";
 import type { describeTopicConfigs } from "../../../../admin/configs/operations.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
-import { path } from "../api.ts";
+import {
+  POLICY_CONFIG,
+  POLICY_CONFIG_START,
+} from "../../../../../common/config/listeners/listener_prefix.ts";
 import { bytes, duration, UNKNOWN } from "../format.ts";
-import { Chip, Empty, Loaded, Note, Panel } from "../parts/basics.tsx";
-import { ChangeDialog, DialogButton } from "../parts/dialog.tsx";
+import { Chip, Loaded, Note, Panel } from "../parts/basics.tsx";
+import { DialogButton } from "../parts/dialog.tsx";
+import { OperationDialog } from "../parts/operation.tsx";
 import { Check, TextField } from "../parts/fields.tsx";
-import { type Column, ColumnTable } from "../parts/table.tsx";
+import { type Column, List } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { layout } from "../state/live.ts";
-import { useAddress } from "../state/route.ts";
-import type { TopicView } from "../state/view.ts";
 
 /** Durations above this many milliseconds (about a thousand years) are shown as "forever". */
 const FOR_EVER_MS = 3.2e13;
@@ -40,33 +38,37 @@ function inWords({ name, value }: Pick<Config, "name" | "value">): string | null
 /** The resource whose configs are shown: a topic or a broker. `address` is the REST path of its configs. */
 interface Owner {
   readonly address: string;
-  /**
-   * `source` is the config source that the API reports for a config that is set directly on this resource. `words` is
-   * the label that the table shows for that source.
-   */
-  readonly source: string;
-  readonly words: string;
+  /** The source that the API reports for a config that is set directly on this resource. */
+  readonly source: "topic" | "broker";
+  /** The input that names the resource in an operation. */
+  readonly given: Readonly<Record<string, string>>;
 }
 
-function EditConfig(
-  { owner, config, onDone, onClose }: {
-    owner: Owner;
-    config: Config;
-    onDone: () => void;
-    onClose: () => void;
-  },
-) {
+function EditConfig({ owner, config }: { owner: Owner; config: Config }) {
   const value = useSignal(config.value ?? "");
   const unset = useSignal(false);
-  const forAll = useSignal(config.source === "cluster");
+  // This row stands for all topic policies, which exist only for the whole cluster.
+  const isNewPolicy = config.name === POLICY_CONFIG;
+  const prefix = useSignal("");
+  const isForAll = config.source === "cluster" || isNewPolicy;
+  const forAll = useSignal(isForAll);
   const isOfBroker = owner.source === "broker";
-  const isForAll = isOfBroker && forAll.value;
-  const mayUnset = config.source === (isForAll ? "cluster" : owner.source);
+  const mayUnset = config.source === (isOfBroker && forAll.value ? "cluster" : owner.source);
   const isUnset = mayUnset && unset.value;
-  const body = { configs: { [config.name]: isUnset ? null : value.value } };
-  const change = { method: "PATCH", address: isForAll ? "/cluster/configs" : owner.address, body } as const;
+  const name = isNewPolicy ? POLICY_CONFIG_START + prefix.value : config.name;
+  const target = !isOfBroker ? "Topic" : forAll.value ? "Cluster" : "Broker";
+  const isEdited = isUnset || value.value !== (config.value ?? "") || forAll.value !== isForAll;
+  const configs = isEdited ? { [name]: isUnset ? null : value.value } : undefined;
   return (
-    <ChangeDialog title={config.name} action="Set" change={change} onDone={onDone} onClose={onClose}>
+    <OperationDialog
+      title={config.name}
+      action="Set"
+      operation={`alter${target}Configs`}
+      given={{ ...target !== "Cluster" && owner.given, configs }}
+    >
+      {isNewPolicy && (
+        <TextField label="Topic prefix" value={prefix} hint="An empty prefix covers all topics." />
+      )}
       <TextField
         label="Value"
         type={config.isSensitive ? "password" : "text"}
@@ -74,9 +76,9 @@ function EditConfig(
         disabled={isUnset}
         hint={documentationOf(config)}
       />
-      {isOfBroker && <Check label="For all brokers" value={forAll} />}
+      {isOfBroker && !isNewPolicy && <Check label="For all brokers" value={forAll} />}
       {mayUnset && <Check label="Reset to default" value={unset} />}
-    </ChangeDialog>
+    </OperationDialog>
   );
 }
 
@@ -84,44 +86,19 @@ function EditConfig(
 const documentationOf = ({ documentation }: Config) =>
   (documentation ?? "").replaceAll(/<\/?[a-z]+\b[^>]*>/g, " ");
 
-function MorePartitions({ topic, onClose }: { topic: TopicView; onClose: () => void }) {
-  const wanted = useSignal(String(topic.partitions.length + 1));
-  const partitions = Number(wanted.value);
-  const change = { method: "PATCH", address: path("topics", topic.name), body: { partitions } } as const;
-  return (
-    <ChangeDialog
-      title="More partitions"
-      action="Add partitions"
-      change={partitions > topic.partitions.length ? change : null}
-      onClose={onClose}
-    >
-      <p>
-        After the change, a key may map to a different partition, so records with the same key may be read out
-        of order. Partitions cannot be removed later.
-      </p>
-      <TextField
-        label="New number of partitions"
-        type="number"
-        min={topic.partitions.length + 1}
-        value={wanted}
-      />
-    </ChangeDialog>
-  );
-}
+/** Lets a long config name break after its dots, and not inside a word. */
+const breakable = (name: string) =>
+  name.split(/(?<=\.)/).flatMap((part, index) => [part, <wbr key={index} />]);
 
-/**
- * The table of a topic's or broker's configs. Configs that are set directly on that resource come first. `children` are
- * shown next to the search field.
- */
-export function ConfigTable({ owner, children }: { owner: Owner; children?: ComponentChildren }) {
+/** The table of a topic's or broker's configs. Configs that are set directly on that resource come first. */
+export function ConfigTable({ owner }: { owner: Owner }) {
   // Reloads the configs whenever the cluster metadata (`layout`) changes, because a config may have changed too.
   const configs = useResponse<Configs>(`${owner.address}?documentation=true`, {
     after: layout.value?.version,
   });
-  const filter = useAddress("find");
   const rank = ({ source }: Config) => source === owner.source ? 0 : source === "default" ? 2 : 1;
   const columns: Column<Config>[] = [
-    { head: "Config", class: "wrap", cell: ({ name }) => <code>{name}</code> },
+    { head: "Config", class: "wrap", cell: ({ name }) => <code>{breakable(name)}</code> },
     {
       head: "Value",
       class: "wrap",
@@ -135,7 +112,7 @@ export function ConfigTable({ owner, children }: { owner: Owner; children?: Comp
     },
     {
       head: "From",
-      cell: ({ source }) => source === owner.source ? <Chip tone="accent">{owner.words}</Chip> : source,
+      cell: ({ source }) => source === owner.source ? <Chip tone="accent">this {source}</Chip> : source,
     },
     {
       head: "Change",
@@ -143,50 +120,32 @@ export function ConfigTable({ owner, children }: { owner: Owner; children?: Comp
       cell: (config) =>
         !config.isReadOnly && (
           <DialogButton label="Change" name={`Change ${config.name}`} look="compact">
-            {(close) => (
-              <EditConfig owner={owner} config={config} onDone={configs.askAgain} onClose={close} />
-            )}
+            <EditConfig owner={owner} config={config} />
           </DialogButton>
         ),
     },
     {
       head: "Documentation",
       class: "wrap documentation quiet small",
+      // A search is for a name or a value, and the documentation mentions many other configs.
+      value: () => null,
       cell: (config) => <span title={documentationOf(config)}>{documentationOf(config)}</span>,
     },
   ];
   return (
-    <div class="stack">
-      <div class="row end">
-        <TextField label="Find" type="search" value={filter} placeholder="part of a name" class="grow" />
-        {children}
-      </div>
-      <Loaded of={configs}>
-        {(response) => {
-          const rows = response.configs.filter(({ name }) => name.includes(filter.value.toLowerCase()))
-            .sort((a, b) => rank(a) - rank(b));
-          return (
-            <Panel flush>
-              {response.warnings?.map((text) => <Note key={text} tone="warn">{text}</Note>)}
-              {rows.length === 0
-                ? <Empty title="No config name matches" />
-                : <ColumnTable label="Configs" rows={rows} keyOf={({ name }) => name} columns={columns} />}
-            </Panel>
-          );
-        }}
-      </Loaded>
-    </div>
-  );
-}
-
-export function TopicConfigs({ topic }: { topic: TopicView }) {
-  return (
-    <ConfigTable
-      owner={{ address: path("topics", topic.name, "configs"), source: "topic", words: "this topic" }}
-    >
-      <DialogButton label="More partitions">
-        {(close) => <MorePartitions topic={topic} onClose={close} />}
-      </DialogButton>
-    </ConfigTable>
+    <Loaded of={configs}>
+      {(response) => (
+        <Panel flush>
+          {response.warnings?.map((text) => <Note key={text} tone="warn">{text}</Note>)}
+          <List
+            label="Configs"
+            rows={response.configs.toSorted((a, b) => rank(a) - rank(b))}
+            keyOf={({ name }) => name}
+            columns={columns}
+            isMain
+          />
+        </Panel>
+      )}
+    </Loaded>
   );
 }

@@ -3,16 +3,18 @@
 
 import type { listConnections } from "../../../../admin/access/connections.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
+import { visible } from "../../../../../common/core/text/visible.ts";
 import { bytes, count, duration, plural, UNKNOWN } from "../format.ts";
 import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { TextField } from "../parts/fields.tsx";
-import { ColumnTable } from "../parts/table.tsx";
+import { List, useLimit } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { useAddress } from "../state/route.ts";
 import { ClientReport } from "./client_report.tsx";
 
 const REFRESH_MS = 5_000;
-const MAX_ROWS = 200;
+const FIRST_ROWS = 200;
+const MAX_ROWS = 100_000;
 
 type Listing = OutputOf<typeof listConnections>;
 
@@ -30,26 +32,39 @@ function ConnectionTable({ connections, total }: Listing) {
       flush
     >
       {total === 0 ? <Empty title="No connection to show" /> : (
-        <ColumnTable
+        <List
           label="Connections"
           rows={connections}
+          isMain
+          isFiltered
           keyOf={({ broker, listener, host, port }) => [broker, listener, host, port].join()}
           columns={[
-            { head: "Client id", cell: ({ clientId }) => clientId ?? UNKNOWN },
+            {
+              head: "Client",
+              class: "wrap",
+              cell: ({ clientId, software }) => (
+                <>
+                  {visible(clientId ?? UNKNOWN)} <span class="quiet words">{visible(software ?? "")}</span>
+                </>
+              ),
+            },
             ...connections.some(({ metrics }) => metrics?.length) ? [reports] : [],
             {
               head: "User",
-              cell: ({ user, via }) =>
-                via === null ? user ?? "not authenticated" : `${user} (via ${via.user})`,
+              class: "wrap",
+              cell: ({ user, via, host }) => (
+                <>
+                  {visible(via === null ? user ?? "not authenticated" : `${user} (via ${via.user})`)}{" "}
+                  <span class="quiet words">{host}</span>
+                </>
+              ),
             },
-            { head: "Host", cell: ({ host }) => host },
-            { head: "Software", cell: ({ software }) => software ?? UNKNOWN },
-            { head: "Broker", class: "number", cell: ({ broker }) => broker },
+            { head: "Broker", number: ({ broker }) => broker, format: String },
             { head: "Last request", cell: ({ lastApi }) => lastApi ?? UNKNOWN },
-            { head: "Open", class: "number", cell: ({ openMs }) => duration(openMs) },
-            { head: "Idle", class: "number", cell: ({ idleMs }) => duration(idleMs) },
-            { head: "Received", class: "number", cell: ({ receivedBytes }) => bytes(receivedBytes) },
-            { head: "Sent", class: "number", cell: ({ sentBytes }) => bytes(sentBytes) },
+            { head: "Open", number: ({ openMs }) => openMs, format: duration },
+            { head: "Idle", number: ({ idleMs }) => idleMs, format: duration },
+            { head: "Received", number: ({ receivedBytes }) => receivedBytes, format: bytes },
+            { head: "Sent", number: ({ sentBytes }) => sentBytes, format: bytes },
           ]}
         />
       )}
@@ -59,7 +74,8 @@ function ConnectionTable({ connections, total }: Listing) {
 
 export function Connections() {
   const match = useAddress("find");
-  const query = new URLSearchParams({ match: match.value, limit: String(MAX_ROWS), metrics: "true" });
+  const { limit, button } = useLimit(FIRST_ROWS, MAX_ROWS);
+  const query = new URLSearchParams({ match: match.value, limit: String(limit), metrics: "true" });
   const listing = useResponse<Listing>(`/cluster/connections?${query}`, { everyMs: REFRESH_MS });
   return (
     <>
@@ -81,6 +97,7 @@ export function Connections() {
                 </Note>
               ))}
               <ConnectionTable {...response} />
+              {response.total > response.connections.length && button}
             </>
           )}
         </Loaded>

@@ -3,36 +3,30 @@
 
 import type { listMirrors, MirrorStatus } from "../../../../admin/mirrors/status.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
-import { count, duration, UNKNOWN } from "../format.ts";
-import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
-import { ColumnTable } from "../parts/table.tsx";
+import { count, duration } from "../format.ts";
+import { Empty, Loaded, Note, PageHead, Panel, topicLink } from "../parts/basics.tsx";
+import { List } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 
 const REFRESH_MS = 5_000;
 
-const lagText = (lag: number | null) => lag === null ? UNKNOWN : count(lag);
-
 function Mirror({ name, source, state, lag, progress, topics, problems }: MirrorStatus) {
   const remaining = progress.remainingMs ? `, about ${duration(progress.remainingMs)} remaining` : "";
   return (
     <>
-      <Panel title={name} aside={`${state}, from ${source}, lag ${lagText(lag)}${remaining}`} flush>
+      <Panel title={name} aside={`${state}, from ${source}, lag ${count(lag)}${remaining}`} flush>
         {topics.length === 0 ? <Empty title="No mirrored topics" /> : (
-          <ColumnTable
+          <List
             label={`Topics of ${name}`}
             rows={topics}
             keyOf={(topic) => topic.name}
             columns={[
-              { head: "Topic", cell: (topic) => <a href={hrefOf(["topics", topic.name])}>{topic.name}</a> },
+              { head: "Topic", cell: (topic) => topicLink(topic.name) },
               { head: "State", cell: (topic) => topic.state },
-              { head: "Partitions", class: "number", cell: (topic) => count(topic.partitionCount) },
-              { head: "Lag", class: "number", cell: (topic) => lagText(topic.lag) },
-              {
-                head: "Time behind",
-                class: "number",
-                cell: ({ lagMs }) => lagMs === null ? UNKNOWN : duration(lagMs),
-              },
+              { head: "Partitions", number: (topic) => topic.partitionCount },
+              { head: "Lag", number: (topic) => topic.lag },
+              { head: "Time behind", number: ({ lagMs }) => lagMs, format: duration },
             ]}
           />
         )}

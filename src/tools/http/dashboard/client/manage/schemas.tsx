@@ -5,15 +5,19 @@
  */
 
 import { useSignal } from "@preact/signals";
-import { diffLines } from "diff";
+import { COMPATIBILITY_LEVELS } from "../../../../../common/config/table/schema_registry.ts";
+import { messageOf } from "../../../../../common/core/errors.ts";
 import { visible, visibleLines } from "../../../../../common/core/text/visible.ts";
 import { subjectBehind, subjectSegment } from "../../../../registry/subjects.ts";
 import { path } from "../api.ts";
-import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
-import { ChangeDialog, DialogButton } from "../parts/dialog.tsx";
+import { Loaded, Note, PageHead, Panel, textTools } from "../parts/basics.tsx";
+import { ChangeDialog, DialogButton, FormDialog } from "../parts/dialog.tsx";
 import { Choice, TextArea, TextField } from "../parts/fields.tsx";
 import { ValueView } from "../parts/json_view.tsx";
-import { ColumnTable } from "../parts/table.tsx";
+import { List } from "../parts/table.tsx";
+import { checkedName } from "../parts/operation_form.ts";
+import { usePlan } from "../parts/plan.tsx";
+import { nameText } from "../words.ts";
 import { isJson, prettyJson } from "../records/json_text.ts";
 import { SCHEMA_TYPES } from "../records/record_part.tsx";
 import { useResponse } from "../state/response.ts";
@@ -21,9 +25,6 @@ import { goTo, hrefOf, useAddress } from "../state/route.ts";
 
 /** The time limit for computing the diff of two schema versions, in milliseconds. */
 const DIFF_MS = 2_000;
-const LEVELS = ["BACKWARD", "FORWARD", "FULL"].flatMap((level) => [level, `${level}_TRANSITIVE`]).concat(
-  "NONE",
-);
 
 /** A schema version, as Confluent's Schema Registry API returns it. */
 interface Version {
@@ -51,29 +52,33 @@ function linesOf({ schema }: Version): string {
  * The dialog that registers a schema. If `latest` (the newest version of a subject) is given, the schema becomes the
  * next version and keeps the same references. Otherwise it starts a new subject.
  */
-function RegisterDialog(
-  { latest, onDone, onClose }: { latest?: Version; onDone: (subject: string) => void; onClose: () => void },
-) {
+function RegisterDialog({ latest }: { latest?: Version }) {
   const subject = useSignal(latest?.subject ?? "");
   const schemaType = useSignal(latest?.schemaType ?? "AVRO");
   const schema = useSignal(latest === undefined ? "" : linesOf(latest));
-
+  let fault: string | undefined;
+  try {
+    if (latest === undefined) checkedName(subject.value);
+  } catch (error) {
+    fault = messageOf(error);
+  }
   const body = { schema: schema.value, schemaType: schemaType.value, references: latest?.references ?? [] };
   const address = path("subjects", subjectSegment(subject.value), "versions");
+  const isComplete = subject.value !== "" && schema.value !== "" && fault === undefined;
+  const plan = usePlan(isComplete ? { method: "POST", address, body } : null);
   return (
     <ChangeDialog
       title="Register a schema"
       action="Register"
-      change={subject.value !== "" && schema.value !== "" ? { method: "POST", address, body } : null}
-      showsPlan
-      onDone={() => onDone(subject.value)}
-      onClose={onClose}
+      plan={plan}
+      onDone={() => latest ?? goTo(["schemas", subject.value])}
     >
       <TextField
         label="Subject"
         value={subject}
         disabled={latest !== undefined}
-        hint="TOPIC-value or TOPIC-key"
+        fault={fault}
+        hint={latest ? `The form began with version ${latest.version}.` : "TOPIC-value or TOPIC-key"}
       />
       <Choice label="Type" value={schemaType} options={Object.entries(SCHEMA_TYPES)} />
       <TextArea label="Schema" value={schema} placeholder="" class="tall" />
@@ -81,52 +86,71 @@ function RegisterDialog(
   );
 }
 
+/** Loads the newest version first, because the page may show an older one, whose fields an edit would restore. */
+function NewVersionDialog({ subject }: { subject: string }) {
+  const { response, problem } = useResponse<Version>(
+    path("subjects", subjectSegment(subject), "versions", "latest"),
+    { everyMs: Infinity },
+  );
+  if (response !== null) return <RegisterDialog latest={response} />;
+  return (
+    <FormDialog
+      title="Register a schema"
+      action="Register"
+      ready={false}
+      onSubmit={() => Promise.resolve()}
+    >
+      <Note tone={problem ? "bad" : "plain"}>{problem ?? "Loading"}</Note>
+    </FormDialog>
+  );
+}
+
 export function Schemas() {
   const subjects = useResponse<readonly Version[]>("/schemas?latestOnly=true&subjectPrefix=:*:");
-  const find = useAddress("find");
   return (
     <>
       <PageHead title="Schemas" lead="The subjects of the schema registry, each with its latest version.">
         <DialogButton label="Register a schema" look="main-action">
-          {(close) => <RegisterDialog onDone={(subject) => goTo(["schemas", subject])} onClose={close} />}
+          <RegisterDialog />
         </DialogButton>
       </PageHead>
-      <div class="stack">
-        <TextField label="Find" type="search" value={find} placeholder="part of a subject" />
-        <Loaded of={subjects}>
-          {(all) => {
-            const rows = all.filter(({ subject }) => subject.toLowerCase().includes(find.value.toLowerCase()))
-              .sort((a, b) => a.subject < b.subject ? -1 : 1);
-            return (
-              <Panel flush>
-                {rows.length === 0 ? <Empty title="No subjects" /> : (
-                  <ColumnTable
-                    label="Subjects"
-                    rows={rows}
-                    keyOf={({ subject }) => subject}
-                    columns={[
-                      {
-                        head: "Subject",
-                        class: "wrap",
-                        cell: ({ subject }) => <a href={hrefOf(["schemas", subject])}>{visible(subject)}</a>,
-                      },
-                      { head: "Type", cell: typeOf },
-                      { head: "Version", class: "number", cell: ({ version }) => version },
-                      { head: "Id", class: "number", cell: ({ id }) => id },
-                    ]}
-                  />
-                )}
-              </Panel>
-            );
-          }}
-        </Loaded>
-      </div>
+      <Loaded of={subjects}>
+        {(rows) => (
+          <Panel flush>
+            <List
+              label="Subjects"
+              rows={rows}
+              keyOf={({ subject }) => subject}
+              order="Subject"
+              empty="No subjects"
+              isMain
+              columns={[
+                {
+                  head: "Subject",
+                  cell: ({ subject }) => <a href={hrefOf(["schemas", subject])}>{nameText(subject)}</a>,
+                },
+                { head: "Type", cell: typeOf },
+                { head: "Version", number: ({ version }) => version, format: String },
+                { head: "Id", number: ({ id }) => id, format: String },
+              ]}
+            />
+          </Panel>
+        )}
+      </Loaded>
     </>
   );
 }
 
 function Difference({ before, after }: { before: Version; after: Version }) {
-  const changes = diffLines(linesOf(before), linesOf(after), { timeout: DIFF_MS });
+  const tools = textTools();
+  if (tools === null) return <p class="quiet">Loading</p>;
+  const [old, now] = [before, after].map((version) => {
+    const references = version.references?.map((one) =>
+      `refers to ${one.name}: ${one.subject}, version ${one.version}\n`
+    );
+    return linesOf(version) + (references?.join("") ?? "");
+  });
+  const changes = tools.diffLines(old!, now!, { timeout: DIFF_MS });
   if (changes === undefined) return <Note>The versions are too different to compare.</Note>;
   return (
     <pre class="difference">
@@ -138,33 +162,23 @@ function Difference({ before, after }: { before: Version; after: Version }) {
   );
 }
 
-function CompatibilityDialog(
-  { subject, level, onDone, onClose }: {
-    subject: string;
-    level: string;
-    onDone: () => void;
-    onClose: () => void;
-  },
-) {
+function CompatibilityDialog({ subject, level }: { subject: string; level: string }) {
   const chosen = useSignal(level);
-  const change = {
+  const plan = usePlan({
     method: "PUT",
     address: path("config", subjectSegment(subject)),
     body: { compatibility: chosen.value },
-  } as const;
+  });
   return (
     <ChangeDialog
       title="Compatibility of new versions"
       action="Set"
-      change={change}
-      showsPlan
-      onDone={onDone}
-      onClose={onClose}
+      plan={plan}
     >
       <Choice
         label="Level"
         value={chosen}
-        options={LEVELS.map((one) => [one, one])}
+        options={COMPATIBILITY_LEVELS.map((one) => [one, one])}
         hint="BACKWARD: the new schema reads old data. FORWARD: the old schema reads new data."
       />
     </ChangeDialog>
@@ -187,7 +201,6 @@ export function Subject({ subject }: { subject: string }) {
   const numbers = versions.response?.map(String) ?? [];
   const useVersion = (version: string | undefined) =>
     useResponse<Version>(version ? path("subjects", subjectSegment(subject), "versions", version) : null);
-  const { response: latest } = useVersion(numbers.at(-1));
   const shown = useVersion(chosen.value || numbers.at(-1));
   const other = useVersion(compared.value);
   const level = config.response?.compatibilityLevel;
@@ -204,14 +217,12 @@ export function Subject({ subject }: { subject: string }) {
       >
         {level && (
           <DialogButton label="Change compatibility">
-            {(close) => (
-              <CompatibilityDialog subject={subject} level={level} onDone={config.askAgain} onClose={close} />
-            )}
+            <CompatibilityDialog subject={subject} level={level} />
           </DialogButton>
         )}
-        {latest && (
+        {numbers.length > 0 && (
           <DialogButton label="New version" look="main-action">
-            {(close) => <RegisterDialog latest={latest} onDone={versions.askAgain} onClose={close} />}
+            <NewVersionDialog subject={subject} />
           </DialogButton>
         )}
       </PageHead>

@@ -1,9 +1,11 @@
 /** @jsxImportSource preact */
 /** Small components of the screens. */
 
+import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { visible, visibleLines } from "../../../../../common/core/text/visible.ts";
+import { lazily } from "../../../../../common/core/work/lazily.ts";
 import type { ResponseState } from "../state/response.ts";
 import { hrefOf, visits } from "../state/route.ts";
 
@@ -147,6 +149,25 @@ export function Tabs(
 }
 
 /** A link to a group's page. A group id may contain control characters, which the link shows as escapes. */
-export function GroupLink({ id }: { id: string }) {
-  return <a href={hrefOf(["groups", id])}>{visible(id)}</a>;
+export const groupLink = (id: string) => <a href={hrefOf(["groups", id])}>{visible(id)}</a>;
+export const topicLink = (name: string) => <a href={hrefOf(["topics", name])}>{name}</a>;
+
+/** Shows the parts of a text that are in backticks as code. */
+export function WithCode({ text }: { text: string }) {
+  return <>{text.split("`").map((part, index) => index % 2 === 1 ? <code key={index}>{part}</code> : part)}
+  </>;
 }
+
+/** Returns a function that gives a file of the dashboard, which its first call loads; null until then. */
+export function lazyModule<T>(url: URL): () => T | null {
+  const loaded = signal<T | null>(null);
+  const load = lazily(async () => void (loaded.value = await import(url.href)));
+  return () => {
+    void load();
+    return loaded.value;
+  };
+}
+
+export const textTools = lazyModule<typeof import("../text_tools.ts")>(
+  new URL("./text_tools.js", import.meta.url),
+);

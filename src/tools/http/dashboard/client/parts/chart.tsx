@@ -5,7 +5,7 @@
  * The data comes from `history`, which is not a signal. A bare `beat.value` subscribes to its changes.
  */
 
-import { type Signal, signal, useSignal, useSignalEffect } from "@preact/signals";
+import { type Signal, useSignal, useSignalEffect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import type uPlot from "uplot";
 import { visible } from "../../../../../common/core/text/visible.ts";
@@ -14,6 +14,7 @@ import { beat, history } from "../state/live.ts";
 import type { Sample } from "../../history/history.ts";
 import { noteInAddress, route } from "../state/route.ts";
 import { colour, colours } from "../state/theme.ts";
+import { lazyModule } from "./basics.tsx";
 
 export interface Line {
   /** The name of the data series in `history`. */
@@ -92,7 +93,7 @@ function Legend(
   );
 }
 
-const library = signal<typeof import("../plot.ts") | null>(null);
+const library = lazyModule<typeof import("../plot.ts")>(new URL("./plot.js", import.meta.url));
 
 export function Chart({ title, lines, format, height = 150, filled = true, steps = "any" }: ChartProps) {
   const container = useRef<HTMLDivElement>(null);
@@ -103,13 +104,11 @@ export function Chart({ title, lines, format, height = 150, filled = true, steps
   const drawn = useRef<{ readonly plot: uPlot; readonly lines: readonly Line[] } | null>(null);
   const pointed = useSignal<number | null>(null);
   const shape = lines.map(({ series }) => series).join("|");
+  const Plot = library()?.default;
 
   useEffect(() => {
     const element = container.current!;
-    const Plot = library.value?.default;
-    if (Plot === undefined) {
-      return void import(new URL("./plot.js", import.meta.url).href).then((loaded) => library.value = loaded);
-    }
+    if (Plot === undefined) return;
     const make = () => {
       drawn.current?.plot.destroy();
       const plot = new Plot(
@@ -131,7 +130,7 @@ export function Chart({ title, lines, format, height = 150, filled = true, steps
       drawn.current?.plot.destroy();
       drawn.current = null;
     };
-  }, [shape, height, library.value]);
+  }, [shape, height, Plot]);
 
   useSignalEffect(() => {
     beat.value;

@@ -1,21 +1,52 @@
 /** @jsxImportSource preact */
-/** Dialogs: forms for actions, and the confirmation before a deletion. */
+/** Dialogs, and the notice of what the last one has done. */
 
-import { useSignal } from "@preact/signals";
-import type { ComponentChildren } from "preact";
+import { signal, useSignal } from "@preact/signals";
+import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { messageOf } from "../../../../../common/core/errors.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { UnknownOutcome } from "../api.ts";
-import { goTo } from "../state/route.ts";
+import { session } from "../state/live.ts";
+import { parseRoute, route, visits } from "../state/route.ts";
 import { Note } from "./basics.tsx";
 import { TextField } from "./fields.tsx";
-import { type ChangeRequest, usePlan } from "./plan.tsx";
+import { Changes, type PlanState, Verdict } from "./plan.tsx";
 
-/**
- * A dialog with a form. The dialog is open as long as this component is rendered. The user can close it with the Escape
- * key or a button.
- */
+/** The open dialog is kept apart from its page, so that new data can neither change nor close it. */
+const openDialog = signal<VNode | null>(null);
+let opener: HTMLElement | null = null;
+const closeDialog = () => openDialog.value = null;
+
+const notice = signal<{ readonly text: string; readonly page: string } | null>(null);
+
+/** Says what an action has done, on the page that the browser shows now or is about to show. */
+export function announce(text: string): void {
+  notice.value = { text, page: parseRoute(location.hash).path.join("/") };
+}
+
+export function DialogHost() {
+  useLayoutEffect(() => visits.subscribe(closeDialog), []);
+  // Returns the focus when the dialog closes. `useEffect` would run a frame later, and take the focus from whatever the
+  // user has moved to.
+  useLayoutEffect(() => void (openDialog.value === null && opener?.focus()), [openDialog.value]);
+  const shown = notice.value?.page === route.value.path.join("/") ? notice.value : null;
+  return (
+    <>
+      <div class="notice" role="status">
+        {shown && (
+          <Note tone="good">
+            {visible(shown.text)}
+            <button type="button" class="button compact" onClick={() => notice.value = null}>Dismiss</button>
+          </Note>
+        )}
+      </div>
+      {openDialog.value}
+    </>
+  );
+}
+
+/** A dialog with a form, for a {@link DialogButton}. The user can close it with the Escape key or a button. */
 export function FormDialog(
   {
     title,
@@ -27,7 +58,7 @@ export function FormDialog(
     isStoppable,
     closing = "Cancel",
     onSubmit,
-    onClose,
+    footer,
     children,
   }: {
     title: string;
@@ -37,7 +68,7 @@ export function FormDialog(
     wide?: boolean;
     /** Whether only the button submits the form, and Enter in a field does not. A stored record cannot be undone. */
     sendsRecords?: boolean;
-    /** Whether closing the dialog stops the work that it has begun. */
+    /** Whether the dialog may be closed while it works. */
     isStoppable?: boolean;
     /** The label of the button that closes the dialog. */
     closing?: string;
@@ -46,18 +77,15 @@ export function FormDialog(
      * dialog stays open. Any other result closes the dialog.
      */
     onSubmit: () => Promise<void | "stay">;
-    onClose: () => void;
+    /** Stays in view with the buttons, however long the form is. */
+    footer?: ComponentChildren;
     children: ComponentChildren;
   },
 ) {
   const element = useRef<HTMLDialogElement>(null);
-  // Returns the focus to the opener when the dialog closes. The cleanup of `useEffect` would run a frame later, and
-  // take the focus from whatever the user has moved to.
-  useLayoutEffect(() => {
-    const opener = document.activeElement as HTMLElement | null;
-    element.current?.showModal();
-    return () => opener?.isConnected && opener.focus();
-  }, []);
+  useLayoutEffect(() => element.current?.showModal(), []);
+  // Work that ends after its dialog was closed must not close a later dialog.
+  const close = () => element.current?.isConnected && closeDialog();
   const busy = useSignal(false);
   const problem = useSignal<{ readonly error: unknown } | null>(null);
   const submit = async (event: Event) => {
@@ -67,7 +95,7 @@ export function FormDialog(
     busy.value = true;
     problem.value = null;
     try {
-      if (await onSubmit() !== "stay") onClose();
+      if (await onSubmit() !== "stay") close();
     } catch (error) {
       problem.value = { error };
     } finally {
@@ -87,164 +115,116 @@ export function FormDialog(
       ref={element}
       class={wide ? "wide" : ""}
       aria-label={title}
-      onClose={onClose}
+      onClose={close}
       onCancel={(event) => mustStay && event.preventDefault()}
     >
       <form onSubmit={(event) => void submit(event)} onKeyDown={onKeyDown}>
         <h2>{visible(title)}</h2>
         {children}
-        {problem.value !== null && (
-          <Note tone={problem.value.error instanceof UnknownOutcome ? "warn" : "bad"}>
-            {messageOf(problem.value.error)}
-          </Note>
-        )}
-        <div class="actions">
-          <button type="button" class="button" disabled={mustStay} onClick={onClose}>{closing}</button>
-          <button
-            type="submit"
-            class={`button main-action ${danger ? "danger" : ""}`}
-            disabled={!ready || busy.value}
-            // The second click of a double click would repeat the action, or confirm a plan that nobody has read.
-            onClick={(event) => event.detail > 1 && event.preventDefault()}
-          >
-            {busy.value ? "Working…" : action}
-          </button>
-        </div>
+        <footer>
+          {footer}
+          {problem.value !== null && (
+            <Note tone={problem.value.error instanceof UnknownOutcome ? "warn" : "bad"}>
+              {messageOf(problem.value.error)}
+            </Note>
+          )}
+          <div class="actions">
+            <button type="button" class="button" disabled={mustStay} onClick={close}>{closing}</button>
+            <button
+              type="submit"
+              class={`button main-action ${danger ? "danger" : ""}`}
+              // A disabled button would lose the keyboard focus while it works.
+              disabled={!ready}
+              aria-disabled={busy.value}
+              // The second click of a double click would repeat the action, or confirm a plan that nobody has read.
+              onClick={(event) => event.detail > 1 && event.preventDefault()}
+            >
+              {busy.value ? "Working…" : action}
+            </button>
+          </div>
+        </footer>
       </form>
     </dialog>
   );
 }
 
-/**
- * A dialog whose form describes one change; `change` is null while the form is incomplete. With `danger` or
- * `showsPlan`, the plan (the server's preview of the change) is on the screen before the user confirms it. With
- * `confirms`, the user must also type that name.
- */
-export function ChangeDialog(
-  { change, danger = false, showsPlan = danger, confirms, onDone, children, ...dialog }: {
-    title: string;
-    action: string;
-    danger?: boolean;
-    change: ChangeRequest | null;
-    showsPlan?: boolean;
-    confirms?: string;
-    onDone?: () => void;
-    onClose: () => void;
-    children: ComponentChildren;
-  },
-) {
-  const plan = usePlan(change, { isAutomatic: showsPlan });
+export interface ChangeDialogProps {
+  readonly title: string;
+  readonly action: string;
+  readonly danger?: boolean;
+  readonly plan: PlanState;
+  /** A name that the user must type to confirm. */
+  readonly confirms?: string;
+  /** Replaces the summary in the notice, for a change that goes on in the background. */
+  readonly started?: string;
+  readonly onDone?: () => void;
+  readonly children: ComponentChildren;
+}
+
+/** A dialog whose form describes one change. Its plan is on the screen before the user can confirm it. */
+export function ChangeDialog({ plan, confirms, started, onDone, children, ...dialog }: ChangeDialogProps) {
   const typed = useSignal("");
-  const submit = async () => await plan.run() ? onDone?.() : "stay" as const;
-  const isConfirmed = confirms === undefined || typed.value === confirms;
+  const submit = async () => {
+    const result = await plan.run();
+    if (result === null) return "stay" as const;
+    onDone?.();
+    return announce([started ?? result[0], ...result.slice(1)].join(" "));
+  };
+  const isAllowed = (confirms ?? "") === typed.value && !session.value.remote?.isReadOnly;
   return (
     <FormDialog
       {...dialog}
-      danger={danger}
-      wide={showsPlan}
-      ready={change !== null && isConfirmed && !(showsPlan && (plan.plan === null || plan.isRefused))}
+      wide
+      ready={plan.isReady && isAllowed}
+      footer={plan.shown && <Verdict shown={plan.shown} fields={plan.fields} />}
       onSubmit={submit}
     >
       {children}
-      {showsPlan && (
-        <div>
-          <button
-            type="button"
-            class="button compact"
-            disabled={change === null}
-            onClick={() => void plan.preview()}
-          >
-            Preview
-          </button>
-        </div>
-      )}
-      {plan.view}
       {confirms !== undefined && <TextField label={`Type ${confirms} to confirm`} value={typed} />}
+      <div>
+        <button
+          type="button"
+          class="button compact"
+          disabled={!plan.preview}
+          onClick={() => void plan.preview?.()}
+        >
+          Preview
+        </button>
+      </div>
+      {plan.shown && <Changes shown={plan.shown} />}
     </FormDialog>
   );
 }
 
 /**
- * A button that opens a dialog for changing the cluster. A read-only dashboard hides the button through the CSS class
- * `changes`, unless `hasPreview` is set.
+ * A button that opens its child, a dialog. A read-only dashboard hides the button through the CSS class `changes`,
+ * unless `hasPreview` says that the dialog is useful there too.
  */
 export function DialogButton(
-  { label, name, look = "", hasPreview = false, children }: {
+  { label, name, look = "", disabled, hasPreview, children }: {
     label: string;
     /** The button's name for screen readers. Set it if the visible label alone is ambiguous. */
-    name?: string;
+    name?: string | undefined;
     look?: string;
-    /**
-     * Whether the dialog first shows a preview of the change. Such a dialog is also available on a read-only dashboard.
-     */
-    hasPreview?: boolean;
-    children: (close: () => void) => ComponentChildren;
+    disabled?: boolean | undefined;
+    hasPreview?: boolean | undefined;
+    children: VNode;
   },
 ) {
-  const isOpen = useSignal(false);
+  const open = (event: MouseEvent) => {
+    opener = event.currentTarget as HTMLElement;
+    notice.value = null;
+    openDialog.value = children;
+  };
   return (
-    <>
-      <button
-        type="button"
-        class={`button ${hasPreview ? "" : "changes"} ${look}`}
-        aria-label={name}
-        onClick={() => isOpen.value = true}
-      >
-        {label}
-      </button>
-      {isOpen.value && children(() => isOpen.value = false)}
-    </>
-  );
-}
-
-/** A button that asks for confirmation, then sends a request that needs no further input. */
-export function ConfirmButton(
-  { label, name, look = "compact danger", change, onDone, children }: {
-    label: string;
-    name: string;
-    look?: string;
-    change: ChangeRequest;
-    onDone: () => void;
-    children: ComponentChildren;
-  },
-) {
-  return (
-    <DialogButton label={label} name={name} look={look}>
-      {(close) => (
-        <ChangeDialog title={name} action={label} danger change={change} onDone={onDone} onClose={close}>
-          <p>{children}</p>
-        </ChangeDialog>
-      )}
-    </DialogButton>
-  );
-}
-
-/**
- * Deletes the resource at `address` after the user has typed its name, and then opens the list of the remaining
- * resources.
- */
-export function DeleteDialog(
-  { title, name, address, list, onClose, children }: {
-    title: string;
-    name: string;
-    address: string;
-    /** The list screen to open after the deletion, such as "groups". */
-    list: string;
-    onClose: () => void;
-    children: ComponentChildren;
-  },
-) {
-  return (
-    <ChangeDialog
-      title={title}
-      action="Delete permanently"
-      danger
-      change={{ method: "DELETE", address }}
-      confirms={name}
-      onDone={() => goTo([list])}
-      onClose={onClose}
+    <button
+      type="button"
+      class={`button ${hasPreview ? "" : "changes"} ${look}`}
+      aria-label={name}
+      disabled={disabled}
+      onClick={open}
     >
-      <p>{children}</p>
-    </ChangeDialog>
+      {label}
+    </button>
   );
 }

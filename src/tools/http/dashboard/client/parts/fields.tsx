@@ -5,18 +5,28 @@ import type { Signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
 import { visible } from "../../../../../common/core/text/visible.ts";
-import { zone } from "../format.ts";
+import { Note, WithCode } from "./basics.tsx";
 
 interface FieldProps {
   readonly label: string;
   readonly value: Pick<Signal<string>, "value">;
   readonly hint?: string | undefined;
+  /** The error of the entry, which is shown at the field. */
+  readonly fault?: string | undefined;
   readonly class?: string | undefined;
+}
+
+function Hint({ id, text }: { id: string; text: string }) {
+  return (
+    <span class="hint" id={`${id}-hint`}>
+      <WithCode text={text} />
+    </span>
+  );
 }
 
 /** A control with its label above and the hint below it. */
 function Field(
-  { id, label, hint, class: look = "", children }: Omit<FieldProps, "value"> & {
+  { id, label, hint, fault, class: look = "", children }: Omit<FieldProps, "value"> & {
     id: string;
     children: ComponentChildren;
   },
@@ -25,23 +35,23 @@ function Field(
     <div class={`field ${look}`}>
       <label for={id}>{visible(label)}</label>
       {children}
-      {hint && <span class="hint" id={`${id}-hint`}>{hint}</span>}
+      {fault && <Note tone="bad">{fault}</Note>}
+      {hint && <Hint id={id} text={hint} />}
     </div>
   );
 }
 
 export function TextField(
-  { label, value, hint, class: look, type = "text", ...input }: FieldProps & {
-    type?: "text" | "password" | "number" | "search" | "datetime-local";
+  { label, value, hint, fault, class: look, type = "text", ...input }: FieldProps & {
+    type?: "text" | "password" | "number" | "search";
     placeholder?: string;
-    required?: boolean;
     min?: number;
     disabled?: boolean;
   },
 ) {
   const id = useId();
   return (
-    <Field id={id} label={label} hint={hint} class={look}>
+    <Field id={id} label={label} hint={hint} fault={fault} class={look}>
       <input
         {...input}
         // The cast is needed because Preact has an attribute type for each input type, but no common type.
@@ -49,25 +59,12 @@ export function TextField(
         id={id}
         class="input"
         value={value.value}
-        step={1}
         autocomplete="off"
         spellcheck={false}
         aria-describedby={hint && `${id}-hint`}
         onInput={(event) => value.value = event.currentTarget.value}
       />
     </Field>
-  );
-}
-
-/** A date and time in the user's time zone, which the field names. */
-export function TimeField(props: FieldProps) {
-  const at = new Date(props.value.value);
-  return (
-    <TextField
-      {...props}
-      type="datetime-local"
-      hint={`UTC${zone(Number.isNaN(at.getTime()) ? new Date() : at)}`}
-    />
   );
 }
 
@@ -109,16 +106,23 @@ export function Choice(
   );
 }
 
-export function Check({ label, value }: { label: string; value: Signal<boolean> }) {
+export function Check(
+  { label, value, hint }: Pick<FieldProps, "label" | "hint"> & { value: Pick<Signal<boolean>, "value"> },
+) {
+  const id = useId();
   return (
-    <label class="check">
-      <input
-        type="checkbox"
-        checked={value.value}
-        onChange={(event) => value.value = event.currentTarget.checked}
-      />
-      {label}
-    </label>
+    <div class="field">
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={value.value}
+          aria-describedby={hint && `${id}-hint`}
+          onChange={(event) => value.value = event.currentTarget.checked}
+        />
+        {label}
+      </label>
+      {hint && <Hint id={id} text={hint} />}
+    </div>
   );
 }
 

@@ -9,25 +9,24 @@
 
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import { type ChangeResult, RISK_TEXTS, type ShownPlan } from "../../../../admin/change.ts";
+import {
+  type ChangeResult,
+  kindText,
+  RISK_TEXTS,
+  type ShownPlan,
+  summaryOf,
+} from "../../../../admin/change.ts";
 import { messageOf } from "../../../../../common/core/errors.ts";
 import { printExact } from "../../../../../common/core/text/exact_json.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
-import { ApiError, request, UnknownOutcome, write } from "../api.ts";
-import { count, plural } from "../format.ts";
-import { detailText, planText } from "../words.ts";
+import { ApiError, type ChangeRequest, request, UnknownOutcome, write } from "../api.ts";
+import { count, plural, totalBytes } from "../format.ts";
 import { Chip, Note, type Tone } from "./basics.tsx";
-import { ColumnTable } from "./table.tsx";
-
-/** The request of an operation that changes the cluster. */
-export interface ChangeRequest {
-  readonly method: "POST" | "PUT" | "PATCH" | "DELETE";
-  readonly address: string;
-  readonly body?: unknown;
-}
+import { inFormTerms } from "./operation_form.ts";
+import { List } from "./table.tsx";
 
 /** The debounce delay before a plan is requested, in milliseconds. */
-const TYPING_MS = 200;
+const TYPING_MS = 300;
 const TONES: Readonly<Record<string, Tone>> = { done: "good", refused: "bad", unknown: "warn" };
 
 interface Shown {
@@ -37,64 +36,69 @@ interface Shown {
   /** The results of a run that has failed in part. */
   readonly results?: readonly ChangeResult[];
   readonly problem?: string;
+  /** The errors that belong to fields of the form, by field. */
+  readonly faults?: Readonly<Record<string, string>>;
   /** Whether the change may have been made despite `problem`. */
   readonly isUnknown?: boolean;
   /** Whether an earlier run may have made a part of the change, so that `plan` is its rest. */
   readonly hasBegun?: boolean;
 }
 
+/** A rebalance reports refused reassignments in its response, and any operation may have warnings. */
+type Output = {
+  readonly moves?: readonly { readonly problem?: { readonly detail: string } }[];
+  readonly warnings?: readonly string[];
+} | null;
+
 const withQuery = (address: string, query: string) =>
   `${address}${address.includes("?") ? "&" : "?"}${query}`;
 
-/**
- * Plans and runs a change; `change` is null while the form is incomplete. With `isAutomatic`, the plan is shown as soon
- * as the form is complete. Otherwise `run` fetches the plan and applies it at once, unless it has a warning or a risk.
- * Such a plan is shown, and needs a second `run`.
- */
-export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = {}) {
+const fetchPlan = ({ method, address, body }: ChangeRequest) =>
+  request<ShownPlan>(method, withQuery(address, "plan=true"), body);
+
+function failureOf(error: unknown, fields: readonly string[]): Pick<Shown, "problem" | "faults"> {
+  const all = error instanceof ApiError ? error.problem.faults ?? [] : [];
+  const faults = all.flatMap(({ at, detail }) => {
+    const [field = "", ...inner] = at.replace(/^\//, "").split("/");
+    const place = inner.map((key) => /^\d+$/.test(key) ? `entry ${Number(key) + 1}: ` : `${key}: `).join("");
+    return fields.includes(field) ? [[field, place + detail]] : [];
+  });
+  return faults.length > 0 && faults.length === all.length
+    ? { faults: Object.fromEntries(faults) }
+    : { problem: messageOf(error) };
+}
+
+export type PlanState = ReturnType<typeof usePlan>;
+
+/** Previews and runs a change; `change` is null while the form is incomplete. `fields` can show their own errors. */
+export function usePlan(change: ChangeRequest | null, fields: readonly string[] = []) {
   const key = printExact(change);
   const last = useSignal<Shown | null>(null);
   const latest = useRef(key);
   latest.current = key;
   const shown = last.value?.key === key ? last.value : null;
-  const fetchPlan = ({ method, address, body }: ChangeRequest) =>
-    request<ShownPlan>(method, withQuery(address, "plan=true"), body);
   const preview = async () => {
-    const made = await fetchPlan(change!).then(
-      (plan) => ({ plan }),
-      (error) => ({ problem: messageOf(error) }),
-    );
+    const made = await fetchPlan(change!).then((plan) => ({ plan }), (error) => failureOf(error, fields));
     if (latest.current === key) last.value = { key, ...made };
   };
   useEffect(() => {
-    if (!isAutomatic || change === null) return;
+    if (change === null) return;
     const timer = setTimeout(() => void preview(), TYPING_MS);
     return () => clearTimeout(timer);
   }, [key]);
-  /** Resolves with whether the change was made; if not, the dialog shows why. */
-  const run = async (): Promise<boolean> => {
-    const plan = shown?.plan ?? await fetchPlan(change!);
-    if (
-      shown?.plan === undefined && (isAutomatic || plan.changes.some(({ warning, risk }) => warning ?? risk))
-    ) {
-      last.value = { key, plan };
-      return false;
-    }
+  /** Resolves with the sentences that say what was done; null if the dialog shows why the change was not made. */
+  const run = async (): Promise<readonly string[] | null> => {
+    const plan = shown!.plan!;
     const { method, address, body } = change!;
     try {
-      const response = await write<PlanResponse>(
-        method,
-        withQuery(address, `ifPlan=${plan.id}`),
-        plan.input ?? body,
-      );
-      const refused = response?.moves?.flatMap(({ problem }) => problem?.detail ?? []) ?? [];
-      if (refused.length === 0) return true;
-      last.value = {
-        key,
-        problem: `${count(refused.length)} of ${plural(plan.changes.length, "reassignment")} refused: ${
-          refused[0]
-        }`,
-      };
+      const output = await write<Output>(method, withQuery(address, `ifPlan=${plan.id}`), plan.input ?? body);
+      const refused = output?.moves?.flatMap(({ problem }) => problem?.detail ?? []) ?? [];
+      if (refused.length === 0) {
+        const warnings = output?.warnings?.map((text) => `Warning: ${text}.`) ?? [];
+        return [summaryOf(plan.changes, { isDone: true }), ...warnings];
+      }
+      const amount = `${count(refused.length)} of ${plural(plan.changes.length, "reassignment")}`;
+      last.value = { key, problem: `${amount} refused: ${refused[0]}` };
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const { plan: newer, changes = [] } = error.problem;
@@ -115,25 +119,42 @@ export function usePlan(change: ChangeRequest | null, { isAutomatic = false } = 
         ...changes.length > 1 && { results: changes },
       };
     }
-    return false;
+    return null;
   };
-  const isRefused = shown?.plan?.changes.some(({ outcome }) => outcome === "refused") === true;
-  return { plan: shown?.plan ?? null, isRefused, preview, run, view: shown && <PlanView shown={shown} /> };
+  const changes = shown?.plan?.changes ?? [];
+  const isReady = changes.length > 0 && !changes.some(({ outcome }) => outcome === "refused");
+  return { shown, fields, faults: shown?.faults, isReady, preview: change && preview, run };
 }
 
-/** A rebalance reports refused reassignments in its response. */
-type PlanResponse = { readonly moves?: readonly { readonly problem?: { readonly detail: string } }[] } | null;
-
-function PlanView({ shown: { plan, results, problem, isUnknown, hasBegun } }: { shown: Shown }) {
-  const changes = results ?? plan?.changes;
-  const warnings = new Set(changes?.flatMap(({ warning }) => warning ?? []));
-  const refusal = results === undefined ? changes?.find(({ outcome }) => outcome === "refused") : undefined;
+/** The refusal of a plan, or else its summary. */
+export function Verdict(
+  { shown: { plan, results, problem, isUnknown }, fields }: { shown: Shown; fields: readonly string[] },
+) {
+  const refusal = plan?.changes.find(({ outcome }) => outcome === "refused");
+  const failure = problem ?? (refusal && (refusal.reason ?? "The change is refused."));
+  const moves = plan?.changes.filter(({ kind }) => kind === "partition") ?? [];
   return (
     <>
-      {problem === undefined && refusal !== undefined && (
-        <Note tone="bad">{visible(refusal.reason ?? "The change is refused.")}</Note>
+      {failure !== undefined && <Note tone={isUnknown ? "warn" : "bad"}>{inFormTerms(failure, fields)}</Note>}
+      {plan && !results && !refusal && (
+        <p role="status">
+          <b>{summaryOf(plan.changes)}</b>
+          {moves.some(({ copyBytes }) => copyBytes !== undefined) &&
+            ` Data to copy: ${totalBytes(moves.map(({ copyBytes = null }) => copyBytes))}.`}
+        </p>
       )}
-      {problem !== undefined && <Note tone={isUnknown ? "warn" : "bad"}>{problem}</Note>}
+    </>
+  );
+}
+
+/** The warnings and the single changes of a plan. */
+export function Changes({ shown: { plan, results, hasBegun } }: { shown: Shown }) {
+  const changes = results ?? plan?.changes ?? [];
+  // The verdict says all about a single change that is refused.
+  if (changes.length === 0 || (changes.length === 1 && changes[0]!.outcome === "refused")) return null;
+  const warnings = new Set(changes.flatMap(({ warning }) => warning ?? []));
+  return (
+    <>
       {hasBegun && plan?.input !== undefined && (
         <Note>
           The first attempt may have partly succeeded, so a retry uses the same targets. Preview makes a new
@@ -141,41 +162,27 @@ function PlanView({ shown: { plan, results, problem, isUnknown, hasBegun } }: { 
         </Note>
       )}
       {[...warnings].map((text) => <Note key={text} tone="warn">{`Warning: ${text}.`}</Note>)}
-      {changes?.length === 0 && <p role="status">Nothing would change.</p>}
-      {results === undefined && refusal === undefined && changes !== undefined && changes.length > 0 && (
-        <p>{planText(changes)}</p>
-      )}
-      {changes !== undefined && changes.length > 0 && (
-        <ColumnTable
-          label="Changes"
-          rows={changes}
-          keyOf={({ kind, name, details }) => `${kind} ${name} ${details}`}
-          columns={[
-            {
-              head: "Change",
-              class: "wrap",
-              cell: ({ action, kind, name }) => visible(`${action} ${kind} ${name}`),
-            },
-            {
-              head: "Details",
-              class: "wrap",
-              cell: ({ details }) => visible(details.map(detailText).join(", ")),
-            },
-            { head: "Note", class: "wrap", cell: NoteOfChange },
-          ]}
-        />
-      )}
+      <List
+        label="Changes"
+        rows={changes}
+        keyOf={({ kind, name, details }) => `${kind} ${name} ${details}`}
+        columns={[
+          {
+            head: "Change",
+            class: "wrap",
+            cell: ({ action, kind, name }) => `${action} ${kindText(kind)} ${name}`,
+          },
+          { head: "Details", class: "wrap", cell: ({ details }) => details.join(", ") },
+          { head: "Note", class: "wrap", cell: noteOf },
+        ]}
+      />
     </>
   );
 }
 
-function NoteOfChange({ outcome, risk, reason = "" }: ChangeResult) {
-  if (outcome === "planned") {
-    return <>{risk && <Chip tone="warn">{RISK_TEXTS[risk]}</Chip>} {visible(reason)}</>;
-  }
-  return (
-    <>
-      <Chip tone={TONES[outcome] ?? "plain"}>{outcome}</Chip> {visible(reason)}
-    </>
-  );
+function noteOf({ outcome, risk, reason = "" }: ChangeResult) {
+  const chip = outcome === "planned"
+    ? risk && <Chip tone="warn">{RISK_TEXTS[risk]}</Chip>
+    : <Chip tone={TONES[outcome] ?? "plain"}>{outcome}</Chip>;
+  return <>{chip} {visible(reason)}</>;
 }

@@ -1,13 +1,15 @@
 /** @jsxImportSource preact */
-/** Tables: a generic table, a paged table described by its columns, and a sortable table. */
+/** The table of all lists, which sorts, filters and pages its rows. */
 
 import { useSignal } from "@preact/signals";
-import type { ComponentChildren } from "preact";
+import { type ComponentChildren, isValidElement, toChildArray } from "preact";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { count } from "../format.ts";
 import { useAddress } from "../state/route.ts";
+import { Empty } from "./basics.tsx";
+import { TextField } from "./fields.tsx";
 
-/** A table that scrolls horizontally in a narrow window, also with the keyboard. `heads` are its `th` elements. */
+/** The markup of a table. It scrolls horizontally in a narrow window, also with the keyboard. */
 export function Table(
   { label, heads, class: look, children }: {
     label: string;
@@ -32,67 +34,141 @@ export function Table(
 
 interface Head {
   readonly head: string;
-  /** The CSS class of the column, such as `number` for right-aligned numbers. */
+  /** The CSS class of the column: `number` aligns it to the right, and `wrap` lets its text break. */
   readonly class?: string;
-  /** Whether the header is visible only to screen readers. Used for a column that needs no label. */
+  /** Whether the header is visible only to screen readers. Such a column is not sorted. */
   readonly isHeadHidden?: boolean;
 }
 
-export interface Column<T> extends Head {
+type Value = string | number | null | undefined;
+
+interface CellColumn<T> extends Head {
   cell(row: T): ComponentChildren;
+  /** The value to sort and filter by; by default the text of the cell. */
+  value?(row: T): Value;
 }
 
-export function headsOf(columns: readonly Head[]) {
-  return columns.map(({ head, class: look, isHeadHidden }) => (
-    <th key={head} class={look}>{isHeadHidden ? <span class="hidden">{head}</span> : head}</th>
-  ));
+interface NumberColumn<T> extends Head {
+  number(row: T): number | null | undefined;
+  /** By default, the number is shown as a count. */
+  format?(value: number | null | undefined): string;
 }
 
-interface RowsProps<T> {
+export type Column<T> = CellColumn<T> | NumberColumn<T>;
+
+function withCell<T>(column: Column<T>): CellColumn<T> {
+  if ("cell" in column) return column;
+  const { head, number, format = count } = column;
+  return { head, class: "number", value: number, cell: (row) => format(number(row)) };
+}
+
+export function HeadCell({ head, class: look, isHeadHidden }: Head) {
+  return <th class={look}>{isHeadHidden ? <span class="hidden">{head}</span> : head}</th>;
+}
+
+function textOf(content: ComponentChildren): string {
+  return toChildArray(content).map((one) => isValidElement(one) ? textOf(one.props.children) : one).join("");
+}
+
+const valueOf = <T,>({ value, cell }: CellColumn<T>, row: T) => value ? value(row) : textOf(cell(row));
+
+const collator = new Intl.Collator("en", { numeric: true });
+
+/** An unknown value is smaller than all others. */
+function compare(a: Value, b: Value): number {
+  if (typeof a === "string" || typeof b === "string") return collator.compare(`${a ?? ""}`, `${b ?? ""}`);
+  return Math.sign((a ?? -Infinity) - (b ?? -Infinity)) || 0;
+}
+
+const PAGE_ROWS = 100;
+/** A list with more rows than this has a field to filter it. */
+const FEW_ROWS = 10;
+/** A longer text may break anywhere, so that it leaves the other columns in view. */
+const SHORT_TEXT = 24;
+
+interface ListProps<T> {
   readonly label: string;
   readonly class?: string;
   readonly rows: readonly T[];
+  readonly columns: readonly Column<NoInfer<T>>[];
   /** The key that identifies a row. */
   readonly keyOf: (row: NoInfer<T>) => string | number;
+  /** The head of the column that is sorted at first, after a minus for descending order. */
+  readonly order?: string;
+  /** The message for a list without rows. */
+  readonly empty?: string;
+  /** Whether the list is the subject of its page, whose URL then holds its filter and order. */
+  readonly isMain?: boolean;
+  /** Whether the page has a field of its own that filters the rows. */
+  readonly isFiltered?: boolean;
 }
 
-/** Escapes control characters in a text cell, because names from the cluster may contain them. */
-const shown = (cell: ComponentChildren) => typeof cell === "string" ? visible(cell) : cell;
-
-const PAGE_ROWS = 100;
-
-export function ColumnTable<T>(
-  { label, class: look, rows, keyOf, columns, heads = headsOf(columns) }: RowsProps<T> & {
-    columns: readonly Column<NoInfer<T>>[];
-    heads?: ComponentChildren;
-  },
+export function List<T>(
+  { label, class: look, rows, keyOf, order = "", empty = "None", isMain, isFiltered, ...list }: ListProps<T>,
 ) {
-  const chosen = useSignal(0);
-  const last = Math.max(0, Math.ceil(rows.length / PAGE_ROWS) - 1);
-  const page = Math.min(chosen.value, last);
-  const from = page * PAGE_ROWS;
-  const to = Math.min(from + PAGE_ROWS, rows.length);
-  const targets = { First: 0, Previous: Math.max(0, page - 1), Next: Math.min(last, page + 1), Last: last };
+  const find = useAddress(isMain && !isFiltered ? "find" : null);
+  const sort = useAddress(isMain ? "sort" : null, order);
+  const page = useSignal(0);
+  if (rows.length === 0) return <Empty title={empty} />;
+  const columns = list.columns.map(withCell);
+  const wanted = find.value.toLowerCase();
+  const searched = columns.filter((one) => !one.isHeadHidden && one.class !== "number");
+  const matching = rows.filter((row) =>
+    wanted === "" || searched.some((one) => `${valueOf(one, row) ?? ""}`.toLowerCase().includes(wanted))
+  );
+  const isDown = sort.value.startsWith("-");
+  const by = columns.find(({ head }) => head === sort.value.replace(/^-/, ""));
+  const sorted = matching.map((row) => ({ row, value: by && valueOf(by, row) }))
+    .sort((a, b) => (isDown ? -1 : 1) * compare(a.value, b.value));
+  const last = Math.max(0, Math.ceil(sorted.length / PAGE_ROWS) - 1);
+  const current = Math.min(page.value, last);
+  const shown = sorted.slice(current * PAGE_ROWS, (current + 1) * PAGE_ROWS);
+  const heads = columns.map((column) => {
+    if (column.isHeadHidden || rows.length === 1) return <HeadCell key={column.head} {...column} />;
+    const direction = column !== by ? "none" : isDown ? "descending" : "ascending";
+    const choose = () => {
+      sort.value = (column === by ? !isDown : column.class === "number") ? `-${column.head}` : column.head;
+      page.value = 0;
+    };
+    return (
+      <th key={column.head} class={column.class} aria-sort={direction}>
+        <button type="button" class="sort" onClick={choose}>{column.head}</button>
+      </th>
+    );
+  });
+  const targets = {
+    First: 0,
+    Previous: Math.max(0, current - 1),
+    Next: Math.min(last, current + 1),
+    Last: last,
+  };
   return (
     <>
-      <Table label={label} class={look} heads={heads}>
-        {rows.slice(from, to).map((row) => (
-          <tr key={keyOf(row)}>
-            {columns.map(({ head, class: look, cell }) => <td key={head} class={look}>{shown(cell(row))}
-            </td>)}
-          </tr>
-        ))}
-      </Table>
+      {!isFiltered && (isMain || rows.length > FEW_ROWS || wanted !== "") && (
+        <TextField label={isMain ? "Find" : `Find in ${label}`} type="search" value={find} class="find" />
+      )}
+      {shown.length === 0
+        ? <Empty title="No row matches" />
+        : (
+          <Table label={label} class={look} heads={heads}>
+            {shown.map(({ row }) => (
+              <tr key={keyOf(row)}>{columns.map((one) => <Cell key={one.head} column={one} row={row} />)}</tr>
+            ))}
+          </Table>
+        )}
       {last > 0 && (
         <div class="row more" role="group" aria-label={`Pages of ${label}`}>
-          <span class="quiet">Rows {count(from + 1)} to {count(to)} of {count(rows.length)}</span>
+          <span class="quiet">
+            Rows {count(current * PAGE_ROWS + 1)} to {count(current * PAGE_ROWS + shown.length)} of{" "}
+            {count(sorted.length)}
+          </span>
           {Object.entries(targets).map(([name, target]) => (
             <button
               key={name}
               type="button"
               class="button"
-              disabled={target === page}
-              onClick={() => chosen.value = target}
+              disabled={target === current}
+              onClick={() => page.value = target}
             >
               {name}
             </button>
@@ -103,53 +179,21 @@ export function ColumnTable<T>(
   );
 }
 
-export interface SortableColumn<T> extends Head {
-  /** The column's name in the URL. */
-  readonly id: string;
-  /** The value to sort by. */
-  value(row: T): string | number;
-  /** The cell's content, if it differs from the value. */
-  cell?(row: T): ComponentChildren;
+function Cell<T>({ column, row }: { column: CellColumn<T>; row: T }) {
+  const content = column.cell(row);
+  const look = column.class ?? (`${valueOf(column, row)}`.length > SHORT_TEXT ? "wrap" : undefined);
+  // Names from the cluster may contain control characters.
+  return <td class={look}>{typeof content === "string" ? visible(content) : content}</td>;
 }
 
-/**
- * A table that the user sorts with its column headers. The URL holds the sort order; for example, `-lag` puts the
- * largest lag first. `order` is the default sort order. Numeric columns start in descending order.
- */
-export function SortedTable<T>(
-  { rows, columns, order, ...others }: RowsProps<T> & {
-    columns: readonly SortableColumn<T>[];
-    order: string;
-  },
-) {
-  const chosen = useAddress("sort", order);
-  const isDown = chosen.value.startsWith("-");
-  const by = columns.find(({ id }) => id === chosen.value.replace(/^-/, "")) ?? columns[0]!;
-  const sorted = rows.toSorted((a, b) => (isDown ? -1 : 1) * compare(by.value(a), by.value(b)));
-  const heads = columns.map((column) => {
-    const isOn = column === by;
-    const isNextDown = isOn ? !isDown : column.class === "number";
-    return (
-      <th
-        key={column.id}
-        class={column.class}
-        aria-sort={isOn ? isDown ? "descending" : "ascending" : "none"}
-      >
-        <button
-          type="button"
-          class="sort"
-          data-on={isOn ? isDown ? "down" : "up" : undefined}
-          onClick={() => chosen.value = isNextDown ? `-${column.id}` : column.id}
-        >
-          {column.head}
-        </button>
-      </th>
-    );
-  });
-  const cells = columns.map(({ value, cell = value, ...column }) => ({ ...column, cell }));
-  return <ColumnTable {...others} rows={sorted} columns={cells} heads={heads} />;
-}
-
-function compare(a: string | number, b: string | number): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+/** The limit of a list that the server cuts, and the button that raises it up to `most`. */
+export function useLimit(first: number, most: number) {
+  const limit = useSignal(first);
+  const raise = () => limit.value = Math.min(most, limit.value * 10);
+  const button = limit.value < most && (
+    <div class="more">
+      <button type="button" class="button" onClick={raise}>Load more</button>
+    </div>
+  );
+  return { limit: limit.value, button };
 }

@@ -1,6 +1,6 @@
 /** @jsxImportSource preact */
 /**
- * Dialogs for all matches of a search: export them to a file, or produce them again to a chosen topic. Both run the
+ * Dialogs for all matches of a search: count them, export them to a file, or produce them again to a chosen topic. All run the
  * record search again to its end. A send reads only committed records, whatever the search shows.
  */
 
@@ -11,7 +11,7 @@ import { printExact } from "../../../../../common/core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { count, plural } from "../format.ts";
 import { Note } from "../parts/basics.tsx";
-import { FormDialog } from "../parts/dialog.tsx";
+import { announce, FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice } from "../parts/fields.tsx";
 import type { Columns } from "./columns.ts";
 import { exportFormats, undecodedIn } from "./export_text.ts";
@@ -50,6 +50,7 @@ function useAllMatches(search: RecordSearch, overrides = {}) {
         count(progress.total)
       }`;
     }
+    return matches;
   };
   const shown = (
     <>
@@ -70,11 +71,7 @@ function Conditions({ search: { isEdited, conditions, topic } }: { search: Recor
 }
 
 export function ExportDialog(
-  { search, columns: { paths, problems }, onClose }: {
-    search: RecordSearch;
-    columns: Columns;
-    onClose: () => void;
-  },
+  { search, columns: { paths, problems } }: { search: RecordSearch; columns: Columns },
 ) {
   const extension = useSignal("jsonl");
   const { forEach, status, isPartial } = useAllMatches(search);
@@ -87,7 +84,7 @@ export function ExportDialog(
     const { mediaType, head, line } = exportFormats[extension.value]!;
     const parts = [new Blob([head(paths)])];
     let length = 0;
-    await forEach((records) => {
+    const exported = await forEach((records) => {
       const text = records.map((record) => line(record, paths)).join("");
       if ((length += text.length) > MAX_EXPORT_LENGTH) {
         throw new Error("The export is larger than 1 GB; use sluice consume --filter.");
@@ -99,6 +96,7 @@ export function ExportDialog(
     const href = URL.createObjectURL(new Blob(parts, { type: mediaType }));
     Object.assign(document.createElement("a"), { href, download: name }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
+    announce(`Exported ${plural(exported, "record")} to ${name}.`);
     // The dialog stays to say what the file lacks.
     return isPartial() || undecoded.value ? "stay" as const : undefined;
   };
@@ -109,7 +107,6 @@ export function ExportDialog(
       action="Export"
       ready={!search.isEdited && refusals.length === 0}
       onSubmit={save}
-      onClose={onClose}
     >
       <Conditions search={search} />
       <Choice
@@ -134,6 +131,33 @@ function undecodedText({ count, partition, offset, problem }: UnreadableRecords)
     `the first is at offset ${offset} of partition ${partition}: ${problem}`;
 }
 
+/** Runs the search to its end, to give the total of its matches. */
+export function CountDialog({ search }: { search: RecordSearch }) {
+  const { forEach, status } = useAllMatches(search);
+  const total = useSignal<number | null>(null);
+  const run = async () => {
+    total.value = null;
+    total.value = await forEach(() => {});
+    return "stay" as const;
+  };
+  return (
+    <FormDialog
+      isStoppable
+      title="Count all matches"
+      action="Count"
+      closing="Close"
+      ready={!search.isEdited}
+      onSubmit={run}
+    >
+      <Conditions search={search} />
+      {status}
+      {total.value !== null && (
+        <Note tone="good">{`The total is ${plural(total.value, "match", "matches")}.`}</Note>
+      )}
+    </FormDialog>
+  );
+}
+
 /** The sends that have not finished, by search and target. A dialog that is opened again continues them. */
 const unfinished = new Map<string, BulkSend>();
 
@@ -152,7 +176,7 @@ function useCountedMatches(search: RecordSearch) {
   return { matches: counted.value, stop, status: shown };
 }
 
-export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClose: () => void }) {
+export function SendAllDialog({ search }: { search: RecordSearch }) {
   const target = useTarget(search.topic);
   const { matches, stop, status } = useCountedMatches(search);
   const repeatsUnknown = useSignal(false);
@@ -214,7 +238,6 @@ export function SendAllDialog({ search, onClose }: { search: RecordSearch; onClo
       ready={!search.isEdited && target.topic !== "" && sendableCount > 0}
       closing={bulk === undefined ? "Cancel" : "Close"}
       onSubmit={send}
-      onClose={onClose}
     >
       <Conditions search={search} />
       <p>

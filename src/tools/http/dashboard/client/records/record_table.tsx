@@ -4,11 +4,12 @@
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { visible, visibleLines } from "../../../../../common/core/text/visible.ts";
-import { count, timestamp } from "../format.ts";
-import { hrefOf, route } from "../state/route.ts";
+import { count, plural, timestamp } from "../format.ts";
+import { hrefOf } from "../state/route.ts";
 import { Chip, Note } from "../parts/basics.tsx";
 import { CopyButton } from "../parts/copy_button.tsx";
-import { headsOf, Table } from "../parts/table.tsx";
+import { DialogButton } from "../parts/dialog.tsx";
+import { HeadCell, Table } from "../parts/table.tsx";
 import { columnsIn, fieldOf } from "./columns.ts";
 import { decodedOf, jsonLineOf, type StoredRecord, textOf } from "./stored_record.ts";
 import { SendAgainDialog } from "./send_again.tsx";
@@ -23,13 +24,13 @@ const transactionNotes = {
 };
 
 /** Null differs from the text "null" in its style, and for a value in its name too. */
-function preview(text: string | null, nameOfNull = "null") {
+export function preview(text: string | null, nameOfNull = "null") {
   if (text === null) return <i class="quiet">{nameOfNull}</i>;
   return visibleLines(text.slice(0, PREVIEW).replaceAll("\r\n", "\n"));
 }
 
 function headerValue({ value, valueBase64 }: StoredRecord["headers"][number]) {
-  const text = value ?? valueBase64 ?? null;
+  const text = valueBase64 === undefined ? value ?? null : `base64 ${valueBase64}`;
   return text === null ? preview(null) : visibleLines(text);
 }
 
@@ -43,15 +44,16 @@ function isForRow(event: MouseEvent): boolean {
 }
 
 /** Returns a link that opens the records screen at this record. */
-function linkTo({ partition, offset }: StoredRecord): string {
+export function recordHref(
+  { topic, partition, offset }: Pick<StoredRecord, "topic" | "partition" | "offset">,
+): string {
   const query = { partition: String(partition), from: "offset", offset: String(offset) };
-  return hrefOf(route.value.path, query);
+  return hrefOf(["topics", topic, "records"], query);
 }
 
 function RecordRows(
   { record, paths, onOpen }: { record: StoredRecord; paths: readonly string[]; onOpen: () => void },
 ) {
-  const isSending = useSignal(false);
   const open = useSignal(false);
   const toggle = () => {
     open.value = !open.value;
@@ -95,7 +97,7 @@ function RecordRows(
             <div class="stack">
               <p class="quiet small">
                 Partition {partition}, offset {count(offset)}, {timestamp(record.timestamp)} ·{" "}
-                <a href={linkTo(record)}>link to this record</a>
+                <a href={recordHref(record)}>link to this record</a>
               </p>
               {record.transaction && <Note tone="warn">{transactionNotes[record.transaction]}</Note>}
               <div class="row">
@@ -104,11 +106,10 @@ function RecordRows(
                   return text ? <CopyButton key={part} label={`Copy the ${part}`} text={() => text} /> : null;
                 })}
                 <CopyButton label="Copy the record" text={() => jsonLineOf(record)} />
-                <button type="button" class="button compact changes" onClick={() => isSending.value = true}>
-                  Send again
-                </button>
+                <DialogButton label="Send again" look="compact">
+                  <SendAgainDialog record={record} />
+                </DialogButton>
               </div>
-              {isSending.value && <SendAgainDialog record={record} onClose={() => isSending.value = false} />}
               <RecordPart record={record} part="value" />
               <RecordPart record={record} part="key" />
               {headers.length > 0 && (
@@ -127,6 +128,13 @@ function RecordRows(
                 </div>
               )}
             </div>
+          </td>
+        </tr>
+      )}
+      {record.skippedBefore !== undefined && (
+        <tr class="detail">
+          <td colSpan={6 + paths.length}>
+            <Note tone="warn">{`${plural(record.skippedBefore, "record")} skipped here.`}</Note>
           </td>
         </tr>
       )}
@@ -158,7 +166,11 @@ export function RecordTable(
 ) {
   const fields = columnsIn(columns).paths.map((head) => ({ head }));
   return (
-    <Table label="Records" class="records" heads={headsOf([...heads, ...fields, { head: "Value" }])}>
+    <Table
+      label="Records"
+      class="records"
+      heads={[...heads, ...fields, { head: "Value" }].map((one) => <HeadCell key={one.head} {...one} />)}
+    >
       {records.map((record) => (
         <CachedRows
           key={`${record.partition}/${record.offset}`}

@@ -4,14 +4,16 @@
  * they arrive.
  */
 
-import { type Signal, useSignal } from "@preact/signals";
+import type { Signal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { count, plural, zone } from "../format.ts";
 import { Empty, Note, Panel } from "../parts/basics.tsx";
-import { Choice, TextField, TimeField } from "../parts/fields.tsx";
+import { Choice, TextField } from "../parts/fields.tsx";
+import { DialogButton } from "../parts/dialog.tsx";
+import { bootstrap } from "../screens/first_record.tsx";
 import { hrefOf, noteInAddress, route, useAddress } from "../state/route.ts";
 import type { TopicView } from "../state/view.ts";
-import { ExportDialog, SendAllDialog } from "./bulk.tsx";
+import { CountDialog, ExportDialog, SendAllDialog } from "./bulk.tsx";
 import { ALL, FOLLOW, MAX_DRAWN, MISSED, RecordSearch } from "./record_search.ts";
 import { RecordTable } from "./record_table.tsx";
 import { columnsIn } from "./columns.ts";
@@ -26,7 +28,7 @@ const beginnings = [
 ] as const;
 
 const types = [
-  ["", "written"] as const,
+  ["", "automatic"] as const,
   ...["long", "int", "short", "double", "uuid", "hex", "string"].map((type) => [type, type] as const),
 ];
 
@@ -55,8 +57,10 @@ function SearchForm(
       {from.value === "offset" && (
         <TextField label="Offset" type="number" min={0} value={search.offset} class="narrow" />
       )}
-      {from.value === "time" && <TimeField label="Time" value={search.time} />}
-      {from.value === "time" && <TimeField label="Until" value={search.until} />}
+      {from.value === "time" && (
+        <TextField label="Time (UTC)" value={search.time} placeholder="-10m or 2026-01-31T12:00" />
+      )}
+      {from.value === "time" && <TextField label="Until (UTC)" value={search.until} placeholder="now" />}
       <TextField label="Key contains" type="search" value={search.key} class="grow" />
       <TextField label="Value contains" type="search" value={search.value} class="grow" />
       <Choice label="Read keys as" value={search.keyAs} options={types} class="narrow" />
@@ -76,11 +80,13 @@ function SearchForm(
       <button type="submit" class="button main-action">{from.value === FOLLOW ? "Follow" : "Search"}</button>
       {search.held.value !== null
         ? <button type="button" class="button" onClick={search.showHeld}>Resume</button>
-        : search.isBusy.value && search.arrived.value !== null && (
-          <button type="button" class="button" onClick={search.pause}>Pause</button>
-        )}
-      {search.isBusy.value && (
-        <button type="button" class="button" onClick={() => search.stop()}>
+        : search.isFollowing && <button type="button" class="button" onClick={search.pause}>Pause</button>}
+      {search.isBusy.value && !search.isFollowing && (
+        <button
+          type="button"
+          class="button"
+          onClick={() => search.stop()}
+        >
           Stop
         </button>
       )}
@@ -88,7 +94,9 @@ function SearchForm(
   );
 }
 
-function statusOf({ found, progress: { value: progress }, arrived, held, isBusy }: RecordSearch): string {
+function statusOf(
+  { found, progress: { value: progress }, arrived, held, isBusy, offline }: RecordSearch,
+): string {
   if (arrived.value !== null) {
     return `${held.value === null ? "" : "Paused: "}${plural(found.value.length, "record")} shown, ${
       count(arrived.value)
@@ -101,17 +109,21 @@ function statusOf({ found, progress: { value: progress }, arrived, held, isBusy 
       plural(progress.scanned, "record")
     } could not be read`;
   }
-  if (progress.isDone) return `${matches}; read all ${plural(progress.scanned, "record")}`;
+  const scope = offline.value.length > 0 ? " of the available partitions" : "";
+  if (progress.isDone) return `${matches}; read all ${plural(progress.scanned, "record")}${scope}`;
   return `${isBusy.value ? "Searching: " : ""}${matches}; read ${count(progress.covered)} of ${
     count(progress.total)
   }`;
 }
 
-function Nothing({ search: { isBusy, arrived, progress, problem, topic } }: { search: RecordSearch }) {
+function Nothing(
+  { search: { isBusy, arrived, progress, problem, topic, conditions, offline } }: { search: RecordSearch },
+) {
   if (isBusy.value) {
     return <Empty title={arrived.value === null ? "Searching" : "Waiting for the next record"} />;
   }
   if (problem.value !== null || progress.value?.isDone !== true) return <Empty title="No match so far" />;
+  if (offline.value.length > 0) return <Empty title="No match in the available partitions" />;
   if (progress.value.unreadable !== undefined) return <Empty title="No match among the readable records" />;
   if (progress.value.scanned > 0) {
     return (
@@ -122,9 +134,12 @@ function Nothing({ search: { isBusy, arrived, progress, problem, topic } }: { se
       </Empty>
     );
   }
+  if (conditions.some(([name, text]) => name === "since" || (name === "from" && text !== "earliest"))) {
+    return <Empty title="No records at or after this position" />;
+  }
   return (
     <Empty title="No records here">
-      <pre>{`echo '{"hello":"world"}' | sluice produce ${topic}`}</pre>
+      <pre>{`echo '{"hello":"world"}' | sluice produce ${topic}${bootstrap().option}`}</pre>
     </Empty>
   );
 }
@@ -176,15 +191,40 @@ function Resets({ texts }: { texts: readonly string[] }) {
   );
 }
 
-export function Records({ topic }: { topic: TopicView }) {
+function Offline({ partitions }: { partitions: readonly number[] }) {
+  if (partitions.length === 0) return null;
+  const names = partitions.toSorted((a, b) => a - b).join(", ");
+  return (
+    <Note tone="warn">
+      {partitions.length === 1
+        ? `Partition ${names} was offline when the search began, so its`
+        : `Partitions ${names} were offline when the search began, so their`}{" "}
+      records are missing here until you search or follow again. To count, export or send matches, choose an
+      available partition.
+    </Note>
+  );
+}
+
+/** Says so if a search that begins at one record, as its link does, has found a later record first. */
+function MissingRecord({ search: { conditions, found } }: { search: RecordSearch }) {
+  const { partition, from, key, value, filter } = Object.fromEntries(conditions);
+  const isLater = found.value.length > 0 && found.value.every(({ offset }) => offset > Number(from));
+  if (partition === undefined || (key ?? value ?? filter) !== undefined || !isLater) return null;
+  return (
+    <Note tone="warn">
+      Partition {partition} has no record to show at offset{" "}
+      {from}. It may have been deleted, or belong to a transaction that is not committed. These are the next
+      records.
+    </Note>
+  );
+}
+
+/** Each increase of `changes` repeats the search. Following shows new records by itself. */
+export function Records({ topic, changes }: { topic: TopicView; changes: number }) {
   const search = useMemo(() => new RecordSearch(topic.name, route.peek().query), []);
-  useEffect(() => {
-    void search.start(topic.partitions.length);
-    return () => search.stop();
-  }, []);
+  useEffect(() => () => search.stop(), []);
+  useEffect(() => void (search.isFollowing || search.start(topic.partitions.length)), [changes]);
   const columns = useAddress("columns");
-  const dialog = useSignal<"export" | "send" | null>(null);
-  const close = () => dialog.value = null;
   const { found: { value: found }, progress: { value: progress }, firstDrawn: { value: first } } = search;
   return (
     <div class="stack">
@@ -193,11 +233,14 @@ export function Records({ topic }: { topic: TopicView }) {
       {columnsIn(columns.value).problems.map((text) => <Note key={text} tone="bad">{text}</Note>)}
       {search.unreadable.value && <Note tone="warn">{unreadableText(search.unreadable.value)}</Note>}
       {progress?.hasMissed && <Note tone="warn">{MISSED}</Note>}
+      <Offline partitions={search.offline.value} />
       <Resets texts={[...search.resets.value.values()]} />
-      {dialog.value === "export" && (
-        <ExportDialog search={search} columns={columnsIn(columns.value)} onClose={close} />
+      <MissingRecord search={search} />
+      {search.mayLackNewer.value && !search.isBusy.value && (
+        <Note tone="warn">
+          Some partitions are not read far enough, and may have newer matches. Continue the search.
+        </Note>
       )}
-      {dialog.value === "send" && <SendAllDialog search={search} onClose={close} />}
       <Panel
         title="Records"
         flush
@@ -224,14 +267,19 @@ export function Records({ topic }: { topic: TopicView }) {
                 Continue the search
               </button>
             )}
-            {found.length > 0 && (
+            {found.length > 0 && search.offline.value.length === 0 && (
               <>
-                <button type="button" class="button" onClick={() => dialog.value = "export"}>
-                  Export all matches
-                </button>
-                <button type="button" class="button changes" onClick={() => dialog.value = "send"}>
-                  Send all matches again
-                </button>
+                {!progress.isDone && (
+                  <DialogButton label="Count all matches" hasPreview>
+                    <CountDialog search={search} />
+                  </DialogButton>
+                )}
+                <DialogButton label="Export all matches" hasPreview>
+                  <ExportDialog search={search} columns={columnsIn(columns.value)} />
+                </DialogButton>
+                <DialogButton label="Send all matches again">
+                  <SendAllDialog search={search} />
+                </DialogButton>
               </>
             )}
           </div>

@@ -7,7 +7,6 @@
 import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listTopics } from "../../../../admin/topics/describe.ts";
-import { toBase64 } from "../../../../../common/core/bytes/base64.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { path, request, write } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
@@ -33,7 +32,9 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   const cluster = useSignal("");
   const topic = useSignal(first);
   const partitionChoice = useSignal("");
-  const { response, problem } = useResponse<OutputOf<typeof listTopics>>(`/${cluster.value}topics`);
+  const { response, problem } = useResponse<OutputOf<typeof listTopics>>(`/${cluster.value}topics`, {
+    everyMs: Infinity,
+  });
   const names = response?.topics.map(({ name }) => name);
   if (names !== undefined && topic.value !== "" && !names.includes(topic.value)) topic.value = "";
   const { cluster: own, clusters = [] } = session.value.remote ?? {};
@@ -173,7 +174,7 @@ function usePart(record: StoredRecord, part: "key" | "value") {
     ),
     changes() {
       if (!isEdited) return {};
-      if (type !== null) return { [part]: undefined, [`${part}Base64`]: toBase64(plainBytes(type, edited)) };
+      if (type !== null) return { [part]: undefined, [`${part}Base64`]: plainBytes(type, edited).toBase64() };
       if (!schema) return { [base64 === undefined ? part : `${part}Base64`]: edited };
       // The original bytes stay in the request, so that the server can tell whether the JSON has changed.
       return {
@@ -184,7 +185,7 @@ function usePart(record: StoredRecord, part: "key" | "value") {
   };
 }
 
-export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onClose: () => void }) {
+export function SendAgainDialog({ record }: { record: StoredRecord }) {
   const key = usePart(record, "key");
   const value = usePart(record, "value");
   const target = useTarget(record.topic, { first: record.topic, isKeyEdited: key.isEdited });
@@ -218,7 +219,6 @@ export function SendAgainDialog({ record, onClose }: { record: StoredRecord; onC
       ready={target.topic !== "" && (record.transaction === undefined || commits.value)}
       closing={sentTo.value === null ? "Cancel" : "Close"}
       onSubmit={send}
-      onClose={onClose}
     >
       {record.transaction !== undefined && (
         <>

@@ -22,6 +22,8 @@ export type StoredRecord = Omit<RecordJson, "key" | "value" | "headers" | "decod
   /** The plain types that the search has read the key and value as. */
   readonly keyAs?: string | undefined;
   readonly valueAs?: string | undefined;
+  /** While a topic is followed: the number of records that arrived just before this one, and are not shown. */
+  readonly skippedBefore?: number;
 };
 
 export function storedRecord(

@@ -1,5 +1,5 @@
 /**
- * Follows a topic in the browser through server-sent events, and keeps the latest matching records, newest first. After
+ * Follows a topic in the browser through server-sent events, and reports the matching records in batches. After
  * a network error the browser reconnects by itself.
  */
 
@@ -11,19 +11,38 @@ import { ownStreams } from "../state/tabs.ts";
 import { recordAs, type StoredRecord } from "./stored_record.ts";
 import { type UnreadableRecords } from "../../../../admin/records/unreadable.ts";
 
-/** The maximum number of newest records kept while following a topic. */
-const MAX_KEPT = 200;
+/** The maximum number of records in a batch. Older ones are only counted. */
+const MAX_BATCH = 200;
 /**
  * How often the page shows new records, in milliseconds. A busy topic produces records faster than anybody can read
  * them.
  */
 const UPDATE_INTERVAL_MS = 250;
 
+/** The newest of the records that have arrived in some period, newest first, and the number of all of them. */
+export interface Batch {
+  readonly newest: readonly StoredRecord[];
+  readonly count: number;
+}
+
+export function joinBatches(later: Batch, earlier: Batch): Batch {
+  return {
+    newest: [...later.newest, ...earlier.newest].slice(0, MAX_BATCH),
+    count: later.count + earlier.count,
+  };
+}
+
+/** The records of a batch. The oldest one says how many records before it are left out. */
+export function rowsOf({ newest, count }: Batch): readonly StoredRecord[] {
+  if (count === newest.length) return newest;
+  return newest.with(-1, { ...newest.at(-1)!, skippedBefore: count - newest.length });
+}
+
 export interface TailOptions {
   readonly topic: string;
   /** The search terms, as query parameters of the REST API. */
   readonly terms: Readonly<Record<string, string>>;
-  onRecords(newest: readonly StoredRecord[], count: number): void;
+  onRecords(batch: Batch): void;
   onUnreadable(records: UnreadableRecords): void;
   /** Called with a sentence for the user when a partition continues at another offset. */
   onReset(partition: number, text: string): void;
@@ -54,10 +73,11 @@ export function followTopic(
   source.addEventListener("record", (event) => {
     count++;
     newest.unshift(recordAs(parseGiven((event as MessageEvent<string>).data) as RecordJson, terms));
-    if (newest.length > MAX_KEPT) newest.pop();
+    if (newest.length > MAX_BATCH) newest.pop();
     timer ??= setTimeout(() => {
       timer = undefined;
-      onRecords([...newest], count);
+      onRecords({ newest: newest.splice(0), count });
+      count = 0;
     }, UPDATE_INTERVAL_MS);
   });
   source.addEventListener(

@@ -2,27 +2,29 @@
 /** The topology: brokers in their racks, and what each broker holds. */
 
 import type { ClusterStatus, Reassignment } from "../../../../admin/cluster/status.ts";
-import { bytes, count } from "../format.ts";
+import type { listLeftoverThrottles } from "../../../../admin/cluster/throttles.ts";
+import type { OutputOf } from "../../../../admin/operation.ts";
+import { byteRate, bytes, count, plural } from "../format.ts";
 import { Bar, Chip, Empty, Note, PageHead, Panel } from "../parts/basics.tsx";
-import { BalanceButton } from "../manage/broker.tsx";
-import { ConfirmButton } from "../parts/dialog.tsx";
-import { ColumnTable } from "../parts/table.tsx";
+import { REASSIGNS } from "../manage/broker.tsx";
+import { OperationButton } from "../parts/operation.tsx";
+import { List } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 import { layout, pulse, storage } from "../state/live.ts";
-import { type BrokerView, brokerViews, isClusterHidden } from "../state/view.ts";
+import { type BrokerView, brokerViews, isClusterHidden, isUnknown } from "../state/view.ts";
 import { PartitionMap } from "./partition_map.tsx";
 
 const NO_RACK = "No rack";
 
-type BrokerStatus = ClusterStatus["brokers"][number];
+function useClusterStatus() {
+  const isAvailable = pulse.value !== null && !isClusterHidden.value;
+  return useResponse<ClusterStatus>(isAvailable ? "/cluster/status" : null);
+}
 
-export function BrokerState(
-  { broker: { isFenced, isStopping }, state }: {
-    broker: BrokerView;
-    state?: BrokerStatus["state"] | undefined;
-  },
-) {
+export function BrokerState({ broker: { id, isFenced, isStopping } }: { broker: BrokerView }) {
+  const state = useClusterStatus().response?.brokers.find((one) => one.id === id)?.state;
+  if (isUnknown.value) return <Chip>Unknown</Chip>;
   if (isFenced) return <Chip tone="bad">Fenced</Chip>;
   if (isStopping) return <Chip tone="warn">Leaving</Chip>;
   if (state === "draining" || state === "drained") {
@@ -67,7 +69,7 @@ function Partitions({ label, own, internal }: { label: string; own: number; inte
   );
 }
 
-function BrokerCard({ broker, status }: { broker: BrokerView; status: ClusterStatus | null }) {
+function BrokerCard({ broker }: { broker: BrokerView }) {
   const { id, host, port, outOfSync, isVoter, isActiveController, isServingPage } = broker;
   return (
     <article class={`broker ${broker.isFenced ? "fenced" : ""}`} aria-label={`Broker ${id}`}>
@@ -75,7 +77,7 @@ function BrokerCard({ broker, status }: { broker: BrokerView; status: ClusterSta
         <h3 class="broker-name">
           {isClusterHidden.value ? `Broker ${id}` : <a href={hrefOf(["brokers", id])}>Broker {id}</a>}
         </h3>
-        <BrokerState broker={broker} state={status?.brokers.find((one) => one.id === id)?.state} />
+        <BrokerState broker={broker} />
       </div>
       <p class="row small">
         <code>{host}:{port}</code>
@@ -96,25 +98,33 @@ function BrokerCard({ broker, status }: { broker: BrokerView; status: ClusterSta
   );
 }
 
-function Reassignments({ moves, onDone }: { moves: readonly Reassignment[]; onDone: () => void }) {
+function Reassignments({ moves }: { moves: readonly Reassignment[] }) {
   const nameOf = ({ topic, partition }: Reassignment) => `${topic}-${partition}`;
   const cancelButton = (move: Reassignment) => (
-    <ConfirmButton
+    <OperationButton
       label="Cancel reassignment"
-      name={`Cancel the reassignment of ${nameOf(move)}`}
-      change={{
-        method: "POST",
-        address: "/admin/rebalance",
-        body: { moves: [{ topic: move.topic, partition: move.partition, to: null }] },
-      }}
-      onDone={onDone}
-    >
-      The partition keeps its former replicas, and the copied data is deleted.
-    </ConfirmButton>
+      title={`Cancel the reassignment of ${nameOf(move)}`}
+      operation="cancelReassignments"
+      given={{ partitions: [{ topic: move.topic, partition: move.partition }] }}
+      look="danger"
+      isInRow
+      danger
+    />
+  );
+  const cancelAllButton = (
+    <OperationButton
+      label="Cancel all"
+      title="Cancel all reassignments"
+      action="Cancel reassignments"
+      operation="cancelReassignments"
+      given={{ partitions: undefined }}
+      look="danger compact"
+      danger
+    />
   );
   return (
-    <Panel title="Reassignments" flush>
-      <ColumnTable
+    <Panel title="Reassignments" aside={cancelAllButton} flush>
+      <List
         label="Reassignments"
         rows={moves}
         keyOf={nameOf}
@@ -125,6 +135,7 @@ function Reassignments({ moves, onDone }: { moves: readonly Reassignment[]; onDo
           {
             head: "Progress",
             class: "number",
+            value: ({ progress }) => progress,
             cell: ({ progress }) => progress === null ? "unknown" : `${Math.floor(progress * 100)}%`,
           },
           { head: "Actions", isHeadHidden: true, cell: cancelButton },
@@ -134,10 +145,38 @@ function Reassignments({ moves, onDone }: { moves: readonly Reassignment[]; onDo
   );
 }
 
-export function Brokers() {
-  const status = useResponse<ClusterStatus>(
-    pulse.value === null || isClusterHidden.value ? null : "/cluster/status",
+/** Finding throttles reads the configs of all topics, so it is repeated rarely. */
+const THROTTLES_MS = 30_000;
+
+function LeftoverThrottle() {
+  const { response, problem } = useResponse<OutputOf<typeof listLeftoverThrottles>>(
+    "/admin/leftover-throttles",
+    {
+      everyMs: THROTTLES_MS,
+    },
   );
+  if (response === null) {
+    return problem === null ? null : <Note>Throttles could not be checked: {problem}</Note>;
+  }
+  const { brokers, topics } = response;
+  const places = brokers.map(({ id, bytesPerSecond }) => `broker ${id} (${byteRate(bytesPerSecond)})`);
+  if (topics.length > 0) places.push(plural(topics.length, "topic"));
+  return places.length === 0 ? null : (
+    <Note tone="warn">
+      The throttle of earlier reassignments is still set on{" "}
+      {places.join(", ")}. It can slow replicas that are catching up.{" "}
+      <OperationButton
+        label="Remove the throttle"
+        action="Remove"
+        operation="removeLeftoverThrottles"
+        look="compact"
+      />
+    </Note>
+  );
+}
+
+export function Brokers() {
+  const status = useClusterStatus();
   const moves = status.response?.reassignments ?? [];
   const brokers = brokerViews.value;
   const machines = new Set(brokers.map(({ host }) => host)).size;
@@ -156,7 +195,16 @@ export function Brokers() {
             Connections
           </a>
         )}
-        {brokers.length > 1 && <BalanceButton />}
+        {brokers.length > 1 && !isClusterHidden.value && (
+          <OperationButton
+            {...REASSIGNS}
+            label="Rebalance"
+            title="Rebalance partitions"
+            operation="rebalance"
+            initial={{ maxMoves: "5000" }}
+            main={["maxMoves"]}
+          />
+        )}
       </PageHead>
       <div class="stack">
         {brokers.length === 0 && (
@@ -169,17 +217,19 @@ export function Brokers() {
             <section key={rack} class="rack" aria-label={rack === NO_RACK ? rack : `Rack ${rack}`}>
               <h2 class={racks.size > 1 || rack !== NO_RACK ? "" : "hidden"}>{rack}</h2>
               <div class="rack-brokers">
-                {members.map((broker) => (
-                  <BrokerCard key={broker.id} broker={broker} status={status.response} />
-                ))}
+                {members.map((broker) => <BrokerCard key={broker.id} broker={broker} />)}
               </div>
             </section>
           ))}
         </div>
+        {status.response?.reassignments === null && (
+          <Note tone="warn">The reassignments are unknown: no controller responds.</Note>
+        )}
         {status.problem !== null && (
           <Note tone="warn">The reassignments could not be loaded: {status.problem}</Note>
         )}
-        {moves.length > 0 && <Reassignments moves={moves} onDone={status.askAgain} />}
+        {status.response?.reassignments?.length === 0 && <LeftoverThrottle />}
+        {moves.length > 0 && <Reassignments moves={moves} />}
         {brokers.length > 0 && <PartitionMap />}
       </div>
     </>

@@ -3,7 +3,7 @@
 
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { Chip, Panel } from "../parts/basics.tsx";
-import { ColumnTable } from "../parts/table.tsx";
+import { List } from "../parts/table.tsx";
 import { findings } from "../state/findings.ts";
 
 export function Findings() {
@@ -11,7 +11,7 @@ export function Findings() {
   if (rows.length === 0) return null;
   return (
     <Panel title="Findings" flush aside="as in sluice doctor">
-      <ColumnTable
+      <List
         label="Findings"
         rows={rows}
         keyOf={({ check, detail }) => check + detail}

@@ -2,21 +2,35 @@
 /** Getting-started instructions for an empty cluster. */
 
 import { Empty, Panel } from "../parts/basics.tsx";
-import { brokerViews } from "../state/view.ts";
+import { brokerViews, isClusterHidden } from "../state/view.ts";
+
+const DEFAULT_ADDRESS = "127.0.0.1:9092";
+
+/** The address of a broker, and the flag with which a command reaches it. */
+export function bootstrap() {
+  const broker = brokerViews.value.find(({ isServingPage }) => isServingPage) ?? brokerViews.value[0];
+  const address = broker === undefined ? DEFAULT_ADDRESS : `${broker.host}:${broker.port}`;
+  return { address, option: address === DEFAULT_ADDRESS ? "" : ` --bootstrap ${address}` };
+}
+
+/** The topic in example commands. A user with limited permissions gets a placeholder, because ACLs decide their names. */
+export const exampleTopic = () => isClusterHidden.value ? "TOPIC" : "greetings";
 
 export function FirstRecord() {
-  const broker = brokerViews.value.find(({ isServingPage }) => isServingPage) ?? brokerViews.value[0];
-  const address = broker === undefined ? "127.0.0.1:9092" : `${broker.host}:${broker.port}`;
-  const option = address === "127.0.0.1:9092" ? "" : ` --bootstrap ${address}`;
+  const { address, option } = bootstrap();
+  const topic = exampleTopic();
   return (
     <Panel>
       <Empty title="Send the first record">
         <p>
-          Nothing has been written yet. A topic is created when a client first produces to it. These two
-          commands create a topic and read it:
+          {isClusterHidden.value
+            ? "There is no topic that you may see. Replace TOPIC with a name that you may use, and add your credentials."
+            : "Nothing has been written yet."}{" "}
+          A topic is created when a client first produces to it. These two commands create a topic and read
+          it:
         </p>
         <pre>
-          {`echo '{"hello":"world"}' | sluice produce greetings${option}\nsluice consume greetings --from start${option}`}
+          {`echo '{"hello":"world"}' | sluice produce ${topic}${option}\nsluice consume ${topic} --from start${option}`}
         </pre>
         <p class="quiet">
           You can use any Kafka client with the bootstrap server <code>{address}</code>.{" "}

@@ -6,8 +6,8 @@ import { useSignal } from "@preact/signals";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { type FlowBand, type FlowBox, flowLayout, type FlowTopicBox } from "../flow/flow_layout.ts";
 import { compact, lagText, plural, rate } from "../format.ts";
-import { GroupLink, PageHead, Panel } from "../parts/basics.tsx";
-import { beat, latestRate, layout } from "../state/live.ts";
+import { groupLink, PageHead, Panel } from "../parts/basics.tsx";
+import { latestRate, layout } from "../state/live.ts";
 import { goTo, hrefOf } from "../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../state/view.ts";
 import { FirstRecord } from "./first_record.tsx";
@@ -21,7 +21,7 @@ const NARROW = 560;
 function busiest(topics: readonly TopicView[]): readonly TopicView[] {
   return topics
     .filter(({ isInternal }) => !isInternal)
-    .sort((a, b) => latestRate(`in:${b.name}`) - latestRate(`in:${a.name}`))
+    .sort((a, b) => (latestRate(`in:${b.name}`) ?? 0) - (latestRate(`in:${a.name}`) ?? 0))
     .slice(0, MAX_TOPICS)
     .sort((a, b) => a.name < b.name ? -1 : 1);
 }
@@ -38,12 +38,21 @@ function Band({ band: { rate: now, thickness, from, to } }: { band: FlowBand }) 
   );
 }
 
-/** A label above a box; `end` aligns it to the right. */
+/** A label above a box, aligned with its start, its middle or its end. */
 function Label(
-  { box, text, note, end }: { box: FlowBox; text: string; note: string | null; end?: boolean },
+  { box, text, note, anchor = "start" }: {
+    box: FlowBox;
+    text: string;
+    note: string | null;
+    anchor?: "start" | "middle" | "end";
+  },
 ) {
   return (
-    <text x={end ? box.x + box.width : box.x} y={box.y - 6} text-anchor={end ? "end" : "start"}>
+    <text
+      x={box.x + box.width * { start: 0, middle: 0.5, end: 1 }[anchor]}
+      y={box.y - 6}
+      text-anchor={anchor}
+    >
       <tspan class="flow-name">{text}</tspan>
       {note !== null && <tspan class="flow-rate" dx="7">{note}</tspan>}
     </text>
@@ -59,7 +68,12 @@ function TopicBox({ box, isNarrow }: { box: FlowTopicBox; isNarrow: boolean }) {
           <title>{`${box.id}-${index}: ${rate(now)}`}</title>
         </rect>
       ))}
-      <Label box={box} text={shortened(box.id, isNarrow)} note={isNarrow ? null : rate(box.rate)} />
+      <Label
+        box={box}
+        text={shortened(box.id, isNarrow)}
+        note={isNarrow ? null : rate(latestRate(`in:${box.id}`))}
+        anchor={isNarrow ? "middle" : "start"}
+      />
     </g>
   );
 }
@@ -77,7 +91,7 @@ function placeOf(read: readonly string[], topics: readonly TopicView[]): number 
 
 /** Shortens a name to the available space. The table below the diagram shows the full name. */
 function shortened(name: string, isNarrow: boolean): string {
-  const room = isNarrow ? 14 : 28;
+  const room = isNarrow ? 11 : 28;
   return visible(name.length > room ? `${name.slice(0, room - 1)}…` : name);
 }
 
@@ -91,11 +105,11 @@ function Diagram({ width }: { width: number }) {
   const diagram = flowLayout(
     topics.map(({ name, partitions }) => ({
       name,
-      partitions: partitions.map(({ index }) => latestRate(`in:${name}/${index}`)),
+      partitions: partitions.map(({ index }) => latestRate(`in:${name}/${index}`) ?? 0),
     })),
     groups.map(({ groupId, topics: read }) => ({
       groupId,
-      reads: read.map((topic) => ({ topic, rate: latestRate(`out:${topic}>${groupId}`) })),
+      reads: read.map((topic) => ({ topic, rate: latestRate(`out:${topic}>${groupId}`) ?? 0 })),
     })),
     width,
   );
@@ -119,7 +133,7 @@ function Diagram({ width }: { width: number }) {
         height={producers.height}
         rx="4"
       />
-      <Label box={producers} text="Producers" note={isNarrow ? null : rate(producers.rate)} />
+      <Label box={producers} text="Producers" note={isNarrow ? null : rate(latestRate("in"))} />
       {diagram.topics.map((box) => <TopicBox key={box.id} box={box} isNarrow={isNarrow} />)}
       {diagram.groups.map((box, index) => (
         <g
@@ -132,7 +146,7 @@ function Diagram({ width }: { width: number }) {
             box={box}
             text={shortened(box.id, isNarrow)}
             note={isNarrow ? null : `lag ${lagText(groups[index]!, compact)}`}
-            end
+            anchor="end"
           />
         </g>
       ))}
@@ -154,7 +168,7 @@ function FlowList() {
               : readers.map(({ groupId, members }, index) => (
                 <span key={groupId}>
                   {index > 0 && "; "}
-                  <GroupLink id={groupId} /> takes {rate(latestRate(`out:${name}>${groupId}`))} with{" "}
+                  {groupLink(groupId)} takes {rate(latestRate(`out:${name}>${groupId}`))} with{" "}
                   {plural(members.length, "member")}
                 </span>
               ))}
@@ -166,7 +180,6 @@ function FlowList() {
 }
 
 export function Flow() {
-  beat.value;
   const place = useRef<HTMLDivElement>(null);
   const width = useSignal(0);
   useEffect(() => {

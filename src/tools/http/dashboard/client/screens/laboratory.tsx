@@ -1,12 +1,11 @@
 /** @jsxImportSource preact */
 /** The failure injection screen, which stops, freezes or isolates nodes. It exists only in `sluice demo`. */
 
-import { useSignal } from "@preact/signals";
 import type { DemoAction, DemoNode } from "../../../demo.ts";
 import { path, write } from "../api.ts";
 import { plural } from "../format.ts";
-import { Chip, Empty, Note, PageHead, Panel } from "../parts/basics.tsx";
-import { FormDialog } from "../parts/dialog.tsx";
+import { Chip, Loaded, Note, PageHead } from "../parts/basics.tsx";
+import { announce, DialogButton, FormDialog } from "../parts/dialog.tsx";
 import { useResponse } from "../state/response.ts";
 import { brokerViews, isStale } from "../state/view.ts";
 import { BrokerState } from "./brokers.tsx";
@@ -62,26 +61,29 @@ const actionDescriptions: Readonly<Record<DemoAction, ActionDescription>> = {
   },
 };
 
-function Confirm({ node, action, onDone, onClose }: {
-  node: DemoNode;
-  action: DemoAction;
-  onDone: () => void;
-  onClose: () => void;
-}) {
+function Confirm({ node, action }: { node: DemoNode; action: DemoAction }) {
   const { label, effect, isDangerous } = actionDescriptions[action];
   const run = async () => {
     await write("POST", path("demo", "nodes", node.id, action));
-    onDone();
+    announce(`${label} node ${node.id}: done.`);
   };
+  const mayWait = action === "start" || action === "restart";
   return (
     <FormDialog
       title={`${label} node ${node.id}?`}
       action={`${label} node ${node.id}`}
       danger={isDangerous}
+      isStoppable={mayWait}
+      closing={mayWait ? "Close" : "Cancel"}
       onSubmit={run}
-      onClose={onClose}
     >
       <p>{effect}</p>
+      {mayWait && isStale.value && (
+        <Note tone="warn">
+          No controller is active. The node is ready only when most controllers run, so close this dialog
+          while it waits, and start the other nodes too.
+        </Note>
+      )}
     </FormDialog>
   );
 }
@@ -93,7 +95,7 @@ function NodeState({ node }: { node: DemoNode }) {
   return <Chip tone="good">Running</Chip>;
 }
 
-function NodeCard({ node, choose }: { node: DemoNode; choose: (action: DemoAction) => void }) {
+function NodeCard({ node }: { node: DemoNode }) {
   const broker = brokerViews.value.find(({ id }) => id === node.id);
   return (
     <article class="broker" aria-label={`Node ${node.id}`}>
@@ -113,15 +115,14 @@ function NodeCard({ node, choose }: { node: DemoNode; choose: (action: DemoActio
       </dl>
       <div class="row">
         {node.actions.map((action) => (
-          <button
+          <DialogButton
             key={action}
-            type="button"
-            class={`button compact ${actionDescriptions[action].isDangerous ? "danger" : ""}`}
-            onClick={() => choose(action)}
+            label={actionDescriptions[action].label}
+            name={`${actionDescriptions[action].label} node ${node.id}`}
+            look={`compact ${actionDescriptions[action].isDangerous ? "danger" : ""}`}
           >
-            {actionDescriptions[action].label}
-            <span class="hidden">node {node.id}</span>
-          </button>
+            <Confirm node={node} action={action} />
+          </DialogButton>
         ))}
       </div>
     </article>
@@ -131,45 +132,19 @@ function NodeCard({ node, choose }: { node: DemoNode; choose: (action: DemoActio
 const REFRESH_MS = 1_000;
 
 export function Laboratory() {
-  const { response, problem, askAgain } = useResponse<{ readonly nodes: readonly DemoNode[] }>(
-    "/demo/nodes",
-    {
-      everyMs: REFRESH_MS,
-    },
-  );
-  const chosen = useSignal<{ readonly node: DemoNode; readonly action: DemoAction } | null>(null);
+  const demo = useResponse<{ readonly nodes: readonly DemoNode[] }>("/demo/nodes", { everyMs: REFRESH_MS });
   return (
     <>
       <PageHead
         title="Failure laboratory"
         lead="This cluster is a demo on your machine: cause a failure and watch the result. Producers and consumers keep running."
       />
-      {chosen.value !== null && (
-        <Confirm
-          {...chosen.value}
-          onDone={askAgain}
-          onClose={() => chosen.value = null}
-        />
-      )}
       <div class="stack">
-        {problem && <Note tone="bad">{problem}</Note>}
-        {response === null
-          ? (
-            <Panel>
-              <Empty title="Loading" />
-            </Panel>
-          )
-          : (
-            <div class="rack-brokers">
-              {response.nodes.map((node) => (
-                <NodeCard
-                  key={node.id}
-                  node={node}
-                  choose={(action) => chosen.value = { node, action }}
-                />
-              ))}
-            </div>
+        <Loaded of={demo}>
+          {({ nodes }) => (
+            <div class="rack-brokers">{nodes.map((node) => <NodeCard key={node.id} node={node} />)}</div>
           )}
+        </Loaded>
         <PartitionMap />
       </div>
     </>

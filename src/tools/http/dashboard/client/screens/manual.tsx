@@ -1,15 +1,14 @@
 /** @jsxImportSource preact */
 /** The Manual screen. It shows the same pages as `sluice help`, loaded from the node that serves the dashboard. */
 
-import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { anchorOf, type Block, plainText, type Span, type Text } from "../../../../../manual/markdown.ts";
 import { path } from "../api.ts";
-import { Note, PageHead, Panel } from "../parts/basics.tsx";
+import { Note, PageHead, Panel, WithCode } from "../parts/basics.tsx";
 import { TextField } from "../parts/fields.tsx";
 import { Table } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
-import { hrefOf, route } from "../state/route.ts";
+import { hrefOf, route, useAddress } from "../state/route.ts";
 import { SearchResults } from "./manual_search.tsx";
 
 interface PageEntry {
@@ -24,12 +23,13 @@ function SpanView({ span }: { span: Span }) {
   if (span.kind === "text") return <>{span.text}</>;
   if (span.kind === "code") return <code>{span.text}</code>;
   if (span.kind === "bold") return <strong>{span.text}</strong>;
+  const text = <WithCode text={span.text} />;
   const link = /^(?:([\w-]+)\.md)?(?:#(.+))?$/.exec(span.target);
   if (link !== null) {
     const [, page = route.value.path[1]!, section] = link;
-    return <a href={hrefOf(["manual", page, ...section === undefined ? [] : [section]])}>{span.text}</a>;
+    return <a href={hrefOf(["manual", page, ...section === undefined ? [] : [section]])}>{text}</a>;
   }
-  return span.target.startsWith("http") ? <a href={span.target}>{span.text}</a> : <>{span.text}</>;
+  return span.target.startsWith("http") ? <a href={span.target}>{text}</a> : text;
 }
 
 function spansOf(text: Text) {
@@ -72,7 +72,7 @@ function Contents() {
   const { response: pages, problem } = useResponse<readonly PageEntry[]>("/dashboard/manual", {
     everyMs: Infinity,
   });
-  const query = useSignal("");
+  const query = useAddress("find");
   const isSearching = query.value.trim() !== "";
   return (
     <>

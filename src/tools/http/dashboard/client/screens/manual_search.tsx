@@ -5,9 +5,9 @@ import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { messageOf } from "../../../../../common/core/errors.ts";
 import type { Block } from "../../../../../manual/markdown.ts";
-import { indexManual, type ManualSearch } from "../../../../../manual/search.ts";
+import type { ManualSearch } from "../../../../../manual/search.ts";
 import { path, request } from "../api.ts";
-import { Note, Panel } from "../parts/basics.tsx";
+import { Note, Panel, textTools } from "../parts/basics.tsx";
 import { Table } from "../parts/table.tsx";
 import { hrefOf } from "../state/route.ts";
 
@@ -16,7 +16,10 @@ const MAX_RESULTS = 20;
 /** The manual does not change while the dashboard is open, so it is indexed once. */
 let cached: ManualSearch | null = null;
 
-async function loadIndex(names: readonly string[]): Promise<ManualSearch> {
+async function loadIndex(
+  names: readonly string[],
+  { indexManual }: NonNullable<ReturnType<typeof textTools>>,
+): Promise<ManualSearch> {
   const load = async (name: string) =>
     [name, await request<Block[]>("GET", `/dashboard/manual${path(name)}`)] as const;
   return cached ??= indexManual(new Map(await Promise.all(names.map(load))));
@@ -25,12 +28,14 @@ async function loadIndex(names: readonly string[]): Promise<ManualSearch> {
 export function SearchResults({ query, pageNames }: { query: string; pageNames: readonly string[] }) {
   const search = useSignal(cached);
   const problem = useSignal<string | null>(null);
+  const tools = textTools();
   useEffect(() => {
-    void loadIndex(pageNames).then(
+    if (tools === null) return;
+    void loadIndex(pageNames, tools).then(
       (index) => search.value = index,
       (error) => problem.value = messageOf(error),
     );
-  }, []);
+  }, [tools]);
   if (problem.value !== null) return <Note tone="bad">{problem.value}</Note>;
   if (search.value === null) return <p>Searching…</p>;
   const results = search.value(query).slice(0, MAX_RESULTS);

@@ -1,44 +1,38 @@
 /** @jsxImportSource preact */
 /** The panel with the request rates and resource use of the node that serves the dashboard. */
 
-import { bytes, count, duration, rate } from "../format.ts";
+import { bytes, duration, rate } from "../format.ts";
 import { Empty, Panel } from "../parts/basics.tsx";
-import { ColumnTable } from "../parts/table.tsx";
-import { beat, pulse } from "../state/live.ts";
-
-const SHOWN = 8;
+import { List } from "../parts/table.tsx";
+import { layout, pulse } from "../state/live.ts";
 
 export function NodePanel() {
-  beat.value;
-  const local = pulse.value?.local ?? null;
-  if (local === null || local.windowMs === 0) {
+  const load = pulse.value?.load ?? null;
+  if (load === null) {
     return (
       <Panel title="Requests">
         <Empty title="Loading" />
       </Panel>
     );
   }
-  const { nodeId, apis, process, uptimeMs } = local;
-  const busiest = apis.toSorted((a, b) => b.requestsPerSecond - a.requestsPerSecond).slice(0, SHOWN);
-  const cost = `up ${duration(uptimeMs)}, ${Math.round(process.cpuPercent)} % of a core, ` +
-    `${bytes(process.residentBytes)} of memory, maximum event loop delay ${duration(process.maxLoopDelayMs)}`;
+  const nodeId = layout.value?.nodeId;
+  const cost = `up ${duration(load.uptimeMs)}, ${Math.round(load.cpuPercent)} % of a core, ` +
+    `${bytes(load.residentBytes)} of memory, maximum event loop delay ${duration(load.maxLoopDelayMs)}`;
   return (
     <Panel title={`Requests to broker ${nodeId}`} flush aside={cost}>
-      <ColumnTable
+      <List
         label={`Requests to broker ${nodeId}`}
-        rows={busiest}
+        rows={load.apis}
+        order="-Requests"
+        empty="No recent requests"
         keyOf={({ name }) => name}
         columns={[
           { head: "API", cell: ({ name }) => name },
-          { head: "Requests", class: "number", cell: (api) => rate(api.requestsPerSecond) },
-          {
-            head: "Errors",
-            class: "number",
-            cell: ({ errorsPerSecond }) => errorsPerSecond > 0 ? rate(errorsPerSecond) : count(0),
-          },
-          { head: "p50", class: "number", cell: ({ p50Ms }) => duration(p50Ms) },
-          { head: "p95", class: "number", cell: ({ p95Ms }) => duration(p95Ms) },
-          { head: "p99", class: "number", cell: ({ p99Ms }) => duration(p99Ms) },
+          { head: "Requests", number: (api) => api.requestsPerSecond, format: rate },
+          { head: "Errors", number: (api) => api.errorsPerSecond, format: rate },
+          { head: "p50", number: ({ p50Ms }) => p50Ms, format: duration },
+          { head: "p95", number: ({ p95Ms }) => p95Ms, format: duration },
+          { head: "p99", number: ({ p99Ms }) => p99Ms, format: duration },
         ]}
       />
     </Panel>

@@ -8,7 +8,7 @@ import type { TransactionSnapshot } from "../../snapshot.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { count, duration, plural } from "../format.ts";
 import { Chip, Panel } from "../parts/basics.tsx";
-import { ColumnTable } from "../parts/table.tsx";
+import { List } from "../parts/table.tsx";
 import { pulse, transactions } from "../state/live.ts";
 import { hrefOf } from "../state/route.ts";
 
@@ -52,24 +52,21 @@ export function OpenTransactions({ topic }: { topic?: string }) {
   if (open.length === 0) return null;
   return (
     <Panel title="Open transactions" flush aside={plural(open.length, "transaction")}>
-      <ColumnTable
+      <List
         label="Open transactions"
         rows={open}
         keyOf={({ producerId }) => producerId}
         columns={[
-          { head: "Transaction", cell: (one) => <Name transaction={one} /> },
-          {
-            head: "Open for",
-            class: "number",
-            cell: ({ startMs }) => duration(Math.max(0, nowMs - startMs)),
-          },
+          { head: "Transaction", cell: (transaction) => Name({ transaction }) },
+          { head: "Open for", number: ({ startMs }) => Math.max(0, nowMs - startMs), format: duration },
           {
             head: "Aborted after",
             class: "number",
+            value: ({ timeoutMs }) => timeoutMs,
             cell: ({ timeoutMs, isUnknown }) =>
               isUnknown ? "unknown" : timeoutMs < 0 ? "never" : duration(timeoutMs),
           },
-          { head: "Partitions where read_committed waits", cell: ({ holds }) => <Holds holds={holds} /> },
+          { head: "Partitions where read_committed waits", cell: Holds },
         ]}
       />
     </Panel>

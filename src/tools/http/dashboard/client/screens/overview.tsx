@@ -2,15 +2,17 @@
 /** The state of the cluster at a glance. */
 
 import { Chart, type ChartProps, SpanChoice } from "../parts/chart.tsx";
-import { Chip, Empty, Figures, GroupLink, PageHead, Panel } from "../parts/basics.tsx";
-import { ColumnTable } from "../parts/table.tsx";
-import { byteRate, compact, count, duration, lagText, rate, totalBytes, UNKNOWN } from "../format.ts";
-import { beat, groups, latestRate, layout, mayHideGroups, pulse } from "../state/live.ts";
+import { Chip, Empty, Figures, groupLink, PageHead, Panel } from "../parts/basics.tsx";
+import { List } from "../parts/table.tsx";
+import { byteRate, compact, count, duration, lagText, plural, rate, totalBytes, UNKNOWN } from "../format.ts";
+import { groups, latestRate, layout, mayHideGroups, pulse } from "../state/live.ts";
 import {
   brokerViews,
   groupViews,
   isClusterHidden,
+  isUnknown,
   mayMissGroups,
+  partitionShapes,
   topicShapes,
   topicViews,
   troubles,
@@ -19,19 +21,25 @@ import {
 import { Findings } from "./findings.tsx";
 import { FirstRecord } from "./first_record.tsx";
 import { BusyTopics } from "./topics/busy_topics.tsx";
+import { LAG_COLUMN } from "./groups/groups.tsx";
 import { NodePanel } from "./node_panel.tsx";
 import { OpenTransactions } from "./open_transactions.tsx";
 
 function Headline() {
   const list = troubles.value;
   const brokers = brokerViews.value;
+  if (isUnknown.value) return <>The state of the cluster is unknown.</>;
+  const moving = partitionShapes.value.filter(({ adding }) => adding !== undefined).length;
+  const moves = moving > 0 && (
+    <a href="#/brokers">{plural(moving, "partition is", "partitions are")} being reassigned.</a>
+  );
   if (list.length === 0) {
     const word = brokers.length === 1 ? "The broker is online" : `All ${brokers.length} brokers are online`;
     const partitions = topicShapes.value.flatMap(({ isInternal, partitions }) =>
       partitions.map(() => ({ isInternal }))
     );
     const inSync = `; ${withInternal("partition", partitions)}, every replica in sync`;
-    return <>{word}{partitions.length > 0 && inSync}.</>;
+    return <>{word}{partitions.length > 0 && inSync}. {moves}</>;
   }
   return (
     <span class="row">
@@ -40,40 +48,40 @@ function Headline() {
           <Chip tone={tone}>{text}</Chip>
         </a>
       ))}
+      {moves}
     </span>
   );
 }
 
 function Totals() {
-  // Reading the signal renders this component again after each live update.
-  beat.value;
   const { value: now } = pulse;
   const topics = topicViews.value;
   const serving = brokerViews.value.filter(({ isFenced }) => !isFenced).length;
   const brokers = brokerViews.value.length;
-  const lag = groupViews.value.reduce((sum, group) => sum + group.lag, 0);
+  const lag = groupViews.value.reduce((sum, group) => sum + (group.lacksOffsets ? 0 : group.lag), 0);
   const isLagComplete = groups.value !== null && !mayMissGroups.value && !mayHideGroups.value &&
     groupViews.value.every((group) => group.isLagComplete);
+  const hasJobs = groupViews.value.some((group) => group.type === "share" && group.lag > 0);
   return (
     <Figures
       items={[
         {
           label: "Brokers online",
-          value: serving,
+          value: isUnknown.value ? UNKNOWN : serving,
           unit: `of ${brokers}`,
           tone: serving < brokers ? "warn" : undefined,
         },
         { label: "Records in", value: rate(latestRate("in")) },
-        { label: "Records consumed", value: rate(latestRate("out")) },
+        { label: "Records consumed", value: rate(groups.value?.length === 0 ? 0 : latestRate("out")) },
         {
           label: mayHideGroups.value ? "Lag of the groups you may see" : "Lag of all groups",
-          value: lagText({ lag, isLagComplete }, compact),
+          value: lagText({ lag, isLagComplete, type: hasJobs ? "share" : "consumer" }, compact),
         },
         {
           label: "Size per replica",
           value: totalBytes(topics.flatMap(({ partitions }) => partitions.map(({ sizeBytes }) => sizeBytes))),
         },
-        ...now?.local ? [{ label: "Node connections", value: count(now.local.totals.connections) }] : [],
+        ...now?.load ? [{ label: "Node connections", value: count(now.load.connections) }] : [],
       ]}
     />
   );
@@ -96,19 +104,15 @@ function Lagging() {
     );
   }
   return (
-    <ColumnTable
+    <List
       label="Groups by lag"
       rows={lagging}
       keyOf={({ groupId }) => groupId}
       columns={[
-        {
-          head: "Group",
-          class: "wrap",
-          cell: ({ groupId }) => <GroupLink id={groupId} />,
-        },
-        { head: "Lag", class: "number", cell: (group) => lagText(group) },
+        { head: "Group", class: "wrap", cell: ({ groupId }) => groupLink(groupId) },
+        LAG_COLUMN,
         { head: "State", cell: ({ state }) => state },
-        { head: "Members", class: "number", cell: ({ members }) => members.length },
+        { head: "Members", number: ({ members }) => members.length },
       ]}
     />
   );
@@ -126,7 +130,7 @@ const charts: readonly Shown[] = [
     format: rate,
     lines: [
       { series: "in", label: "Produced", colour: "--water" },
-      { series: "out", label: "Consumed by groups", colour: "--water-2" },
+      { series: "out", label: "Consumed by group members", colour: "--water-2" },
     ],
   },
   {
@@ -169,7 +173,7 @@ export function Overview() {
   const node = layout.value?.nodeId ?? UNKNOWN;
   return (
     <>
-      <PageHead title="Overview" lead={layout.value === null ? "Loading." : <Headline />}>
+      <PageHead title="Overview" lead={<Headline />}>
         <SpanChoice />
       </PageHead>
       <div class="stack">

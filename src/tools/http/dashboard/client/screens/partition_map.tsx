@@ -2,12 +2,12 @@
 /** A map of partitions and brokers: a row for each topic, a column for each broker, and an icon for each replica. */
 
 import { plural } from "../format.ts";
-import { Empty, Panel } from "../parts/basics.tsx";
+import { Empty, Panel, topicLink } from "../parts/basics.tsx";
 import { Check } from "../parts/fields.tsx";
 import { Gate, roleOf, roles } from "../parts/gate.tsx";
-import { ColumnTable } from "../parts/table.tsx";
-import { hrefOf, useAddressFlag } from "../state/route.ts";
-import { brokerViews, topicShapes, type TopicView } from "../state/view.ts";
+import { List } from "../parts/table.tsx";
+import { useAddressFlag } from "../state/route.ts";
+import { brokerViews, isUnknown, topicShapes, type TopicView } from "../state/view.ts";
 
 function ReplicaIcons({ topic, broker }: { topic: TopicView; broker: number }) {
   const partitions = topic.partitions.filter(({ replicas }) => replicas.includes(broker));
@@ -56,23 +56,31 @@ export function PartitionMap() {
       </div>
       {topics.length === 0
         ? (
-          <Empty title={troubled.value ? "All partitions are healthy" : "No topics yet"}>
+          <Empty
+            title={isUnknown.value
+              ? "The partitions are unknown"
+              : troubled.value
+              ? "All partitions are healthy"
+              : "No topics yet"}
+          >
             {!internal.value && <p class="quiet">Internal topics are shown when "Internal" is ticked.</p>}
           </Empty>
         )
         : (
-          <ColumnTable
+          <List
             label="Partitions on brokers"
             class="map"
             rows={topics}
             keyOf={({ name }) => name}
             columns={[
-              { head: "Topic", cell: ({ name }) => <a href={hrefOf(["topics", name])}>{name}</a> },
+              { head: "Topic", cell: ({ name }) => topicLink(name) },
               ...brokers.map(({ id, isFenced }) => ({
                 head: `Broker ${id}${isFenced ? " (fenced)" : ""}`,
+                value: ({ partitions }: TopicView) =>
+                  partitions.filter(({ replicas }) => replicas.includes(id)).length,
                 cell: (topic: TopicView) => <ReplicaIcons topic={topic} broker={id} />,
               })),
-              { head: "No leader", cell: (topic) => <LeaderlessPartitions topic={topic} /> },
+              { head: "No leader", cell: (topic) => LeaderlessPartitions({ topic }) },
             ]}
           />
         )}

@@ -6,8 +6,8 @@ import { sum } from "../../../../../common/core/collections/lists.ts";
 import { bytes, count, duration } from "../format.ts";
 import { Chip, Empty, Figures, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { Chart, SpanChoice } from "../parts/chart.tsx";
-import { ColumnTable } from "../parts/table.tsx";
-import { beat, layout, pulse, storage } from "../state/live.ts";
+import { List } from "../parts/table.tsx";
+import { layout, pulse, storage } from "../state/live.ts";
 import { hrefOf } from "../state/route.ts";
 import { brokerViews, isStale, partitionShapes, type PartitionView } from "../state/view.ts";
 import { Replicas } from "./topics/partition_table.tsx";
@@ -34,7 +34,7 @@ function QuorumTable() {
     return ms < 0 ? "never" : `${duration(Math.max(0, now.atMs - ms))} ago`;
   };
   return (
-    <ColumnTable
+    <List
       label="Voters and observers"
       rows={quorum.replicas}
       keyOf={({ id }) => id}
@@ -47,10 +47,14 @@ function QuorumTable() {
               ? <Chip tone="accent">Leader</Chip>
               : <Chip>{isVoter ? "Voter" : "Observer"}</Chip>,
         },
-        { head: "Log end offset", class: "number", cell: ({ logEndOffset }) => count(logEndOffset) },
-        { head: "Behind", class: "number", cell: ({ lag }) => count(lag) },
-        { head: "Last fetch", cell: (one) => ago(one, one.lastFetchMs) },
-        { head: "Last caught up", cell: (one) => ago(one, one.lastCaughtUpMs) },
+        { head: "Log end offset", number: ({ logEndOffset }) => logEndOffset },
+        { head: "Behind", number: ({ lag }) => lag },
+        { head: "Last fetch", value: (one) => one.lastFetchMs, cell: (one) => ago(one, one.lastFetchMs) },
+        {
+          head: "Last caught up",
+          value: (one) => one.lastCaughtUpMs,
+          cell: (one) => ago(one, one.lastCaughtUpMs),
+        },
       ]}
     />
   );
@@ -88,20 +92,21 @@ function Followers() {
     };
   });
   return (
-    <ColumnTable
+    <List
       label="Followers by broker"
       rows={rows}
       keyOf={({ id }) => id}
       columns={[
         { head: "Broker", cell: ({ id }) => `Broker ${id}` },
-        { head: "Follows", class: "number", cell: ({ follows }) => count(follows) },
-        { head: "Not in sync", class: "number", cell: ({ behind }) => count(behind) },
+        { head: "Follows", number: ({ follows }) => follows },
+        { head: "Not in sync", number: ({ behind }) => behind },
         {
           head: "Left to copy",
           class: "number",
+          value: ({ missing }) => missing,
           cell: ({ missing }) => missing < 0 ? "unknown" : bytes(missing),
         },
-        { head: "Logs", class: "number", cell: ({ dataBytes }) => bytes(dataBytes) },
+        { head: "Logs", number: ({ dataBytes }) => dataBytes, format: bytes },
       ]}
     />
   );
@@ -114,12 +119,12 @@ function Troubled() {
       <Empty
         title={isStale.value || layout.value === null
           ? "The state of the replicas is unknown"
-          : "Every replica is in sync"}
+          : "No partition lacks an in-sync replica"}
       />
     );
   }
   return (
-    <ColumnTable
+    <List
       label="Partitions that are not in sync"
       rows={troubled}
       keyOf={({ topic, index }) => `${topic}/${index}`}
@@ -134,15 +139,14 @@ function Troubled() {
             <Chip tone={health === "under-replicated" ? "warn" : "bad"}>{health.replaceAll("-", " ")}</Chip>
           ),
         },
-        { head: "Replicas", cell: (partition) => <Replicas partition={partition} /> },
-        { head: "Leader epoch", class: "number", cell: ({ leaderEpoch }) => leaderEpoch },
+        { head: "Replicas", cell: (partition) => Replicas({ partition }) },
+        { head: "Leader epoch", number: ({ leaderEpoch }) => leaderEpoch },
       ]}
     />
   );
 }
 
 export function Quorum() {
-  beat.value;
   const quorum = pulse.value?.quorum ?? null;
   const isHidden = pulse.value?.isQuorumHidden === true;
   const others = (quorum?.replicas ?? []).filter(({ id }) => id !== quorum?.leaderId);

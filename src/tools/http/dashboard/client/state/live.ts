@@ -45,9 +45,11 @@ export const history = new History({ gapMs: GAP_MS, maxSeries: MAX_SERIES });
 /** A counter that increases whenever {@link history} changes. */
 export const beat = signal(0);
 
-/** The newest rate of a series of {@link history}; 0 when it is not known. */
-export function latestRate(series: string): number {
-  return history.latest(series) ?? 0;
+/** The newest rate of a series of {@link history}; null if it is unknown. */
+export function latestRate(series: string): number | null {
+  // Reading the signal renders the caller again after each live update.
+  beat.value;
+  return connection.value === "lost" ? null : history.latest(series);
 }
 
 /** The event stream is closed once the page has been hidden for this many milliseconds. */
@@ -137,13 +139,11 @@ function applyPulse(next: Pulse): void {
     connection.value = "live";
     problem.value = null;
     isLoggedOut.value = false;
-    // During an upgrade the response may come from an older node, which sends no lags.
     if (next.groups !== null) {
-      groups.value = next.groups.map((one) => ({ ...one, ends: one.ends ?? [], lags: one.lags ?? [] }));
+      groups.value = next.groups;
       mayHideGroups.value = next.mayHideGroups ?? false;
     }
     if (next.storage !== null) storage.value = next.storage;
-    // During an upgrade the response may come from an older node, which sends no transactions.
     transactions.value = next.transactions ?? transactions.value;
     pulse.value = next;
     if (layout.value !== null) history.add(layout.value, next);

@@ -1,75 +1,93 @@
-/** A hook that loads data from the server while a component is shown. */
+/**
+ * The query layer, through which pages load data. It refreshes the data while the page is visible, reloads it after
+ * every change, and reports data that it could not refresh.
+ */
 
-import { useSignal } from "@preact/signals";
-import { useEffect } from "preact/hooks";
-import { messageOf } from "../../../../../common/core/errors.ts";
-import { ApiError, request } from "../api.ts";
-
-/** The time in milliseconds that brokers need to learn of a change after the controller has acknowledged it. */
-const SETTLE_MS = 700;
+import { signal, useSignal } from "@preact/signals";
+import { QueryClient, QueryObserver } from "@tanstack/query-core";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import { ApiError, request, writes } from "../api.ts";
 
 const REFRESH_MS = 5_000;
+/**
+ * The delays of the reloads after a change. The first lets a page of a deleted object close. The second lets the brokers
+ * learn of a change that the controller has acknowledged.
+ */
+const RELOAD_DELAYS_MS = [100, 800];
 
-interface AskOptions {
-  /** The pause before the request is repeated; Infinity for data that never changes. */
+const client = new QueryClient({
+  // Nothing is kept for a page that has closed, because it would be shown as current when the page opens again.
+  defaultOptions: { queries: { gcTime: 0, retry: false, networkMode: "always", structuralSharing: false } },
+});
+
+/** The time of the oldest shown data that could not be refreshed, in Unix milliseconds; null if there is none. */
+export const outdatedSince = signal<number | null>(null);
+
+const hasStatus = (error: Error | null, status: number) =>
+  error instanceof ApiError && error.status === status;
+/** The data of an object that is gone or forbidden is not shown any longer. */
+const voidsData = (error: Error | null) => hasStatus(error, 403) || hasStatus(error, 404);
+
+export function startQueries(): void {
+  client.mount();
+  const cache = client.getQueryCache();
+  cache.subscribe(() => {
+    const times = cache.findAll({ type: "active" }).flatMap(({ state: { data, dataUpdatedAt, error } }) =>
+      data === undefined || error === null || voidsData(error) ? [] : dataUpdatedAt
+    );
+    outdatedSince.value = times.length === 0 ? null : Math.min(...times);
+  });
+  writes.subscribe((count) => {
+    const reload = () => count === writes.peek() && void client.invalidateQueries();
+    if (count > 0) RELOAD_DELAYS_MS.forEach((ms) => setTimeout(reload, ms));
+  });
+}
+
+interface QueryOptions {
+  /** The pause before the request is repeated; Infinity to load the data only once, as a dialog does. */
   readonly everyMs?: number;
+  /** Whether the data is kept after its page has closed, because it is large and never changes. */
+  readonly isKept?: boolean;
   /** Repeats the request whenever this value changes. */
   readonly after?: unknown;
 }
 
 export interface ResponseState<T> {
-  /** The last successful response for this address, which a failed reload keeps; null before the first one. */
+  /** The last successful response for this address, which a failed refresh keeps; null before the first one. */
   readonly response: T | null;
   /** The error message for the user; null when the request succeeded. */
   readonly problem: string | null;
-  /** Reloads the data after a change: once now, and again when the brokers have had time to apply the change. */
-  askAgain(): void;
 }
-
-/** New data could change the action of an open dialog, or remove the row that the dialog belongs to. */
-const isPaused = () =>
-  document.visibilityState === "hidden" || document.querySelector("dialog[open]") !== null;
 
 /** Loads JSON from the URL `address`, and keeps it up to date. A null address loads nothing. */
 export function useResponse<T>(
   address: string | null,
-  { everyMs = REFRESH_MS, after }: AskOptions = {},
+  { everyMs = REFRESH_MS, isKept, after }: QueryOptions = {},
 ): ResponseState<T> {
-  // Each result is stored with its address, so that a screen never shows the previous address's data.
-  const last = useSignal<
-    { readonly address: string; readonly response: T | null; readonly problem: string | null } | null
-  >(null);
-  const asked = useSignal(0);
-  useEffect(() => {
-    if (address === null) return;
-    const stop = new AbortController();
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const ask = async (isRefresh: boolean) => {
-      const mayShow = () => !stop.signal.aborted && !(isRefresh && isPaused());
-      try {
-        const response = mayShow()
-          ? { value: await request<T>("GET", address, undefined, stop.signal) }
-          : null;
-        if (response !== null && mayShow()) last.value = { address, response: response.value, problem: null };
-      } catch (error) {
-        const response = last.value?.address === address ? last.value.response : null;
-        const problem = `${response === null ? "" : "This data could not be refreshed: "}${messageOf(error)}`;
-        if (mayShow()) last.value = { address, response, problem };
+  const latest = useRef({ everyMs, after });
+  latest.current.everyMs = everyMs;
+  const observer = useMemo(() =>
+    new QueryObserver<T>(client, {
+      queryKey: [address],
+      queryFn: ({ signal }) => request<T>("GET", address!, undefined, signal),
+      enabled: address !== null,
+      ...isKept && { gcTime: Infinity },
+      ...everyMs === Infinity ? { staleTime: "static" } : {
         // Brokers log each denial.
-        if (error instanceof ApiError && error.status === 403) return;
-      }
-      if (everyMs < Infinity && !stop.signal.aborted) timer = setTimeout(() => void ask(true), everyMs);
-    };
-    void ask(false);
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
-  }, [address, everyMs, after, asked.value]);
-  const { response = null, problem = null } = last.value?.address === address ? last.value : {};
-  const askAgain = () => {
-    asked.value++;
-    setTimeout(() => asked.value++, SETTLE_MS);
-  };
-  return { response, problem, askAgain };
+        refetchInterval: ({ state }) => !hasStatus(state.error, 403) && latest.current.everyMs,
+      },
+    }), [address]);
+  const updates = useSignal(0);
+  useLayoutEffect(() => observer.subscribe(() => updates.value = updates.peek() + 1), [observer]);
+  useLayoutEffect(() => {
+    if (address !== null && after !== latest.current.after) void observer.refetch();
+    latest.current.after = after;
+  }, [after]);
+  // Reading the signal renders the component again after each update.
+  updates.value;
+  const { data, error, isPending, errorUpdateCount } = observer.getCurrentResult();
+  // The library clears the error of a query without data whenever it tries again.
+  const lastError = useRef<Error | null>(null);
+  if (!isPending || errorUpdateCount === 0) lastError.current = error;
+  return { response: voidsData(error) ? null : data ?? null, problem: lastError.current?.message ?? null };
 }

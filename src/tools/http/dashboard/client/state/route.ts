@@ -68,9 +68,9 @@ export function noteInAddress(values: Readonly<Record<string, string | null>>): 
 
 /**
  * Returns a text signal that is stored in the URL parameter `name`. The parameter is omitted while the signal has its
- * default value, `usual`.
+ * default value, `usual`. Without a name, the signal is not stored.
  */
-export function useAddress(name: string, usual = ""): Signal<string> {
+export function useAddress(name: string | null, usual = ""): Signal<string> {
   return useNoted(name, usual, { read: (text) => text ?? usual, write: (value) => value });
 }
 
@@ -80,14 +80,15 @@ export function useAddressFlag(name: string): Signal<boolean> {
 }
 
 function useNoted<T>(
-  name: string,
+  name: string | null,
   usual: T,
   { read, write }: { read(text: string | null): T; write(value: T): string },
 ): Signal<T> {
-  const value = useSignal(read(route.peek().query.get(name)));
+  const value = useSignal(read(name && route.peek().query.get(name)));
   // Subscriptions act at once. An effect would wait for the next frame, and another change of the URL before that frame
   // would undo what the user has typed.
   useLayoutEffect(() => {
+    if (name === null) return;
     const stops = [
       route.subscribe(({ query }) => value.value = read(query.get(name))),
       value.subscribe((now) => noteInAddress({ [name]: now === usual ? null : write(now) })),

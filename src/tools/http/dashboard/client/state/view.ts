@@ -1,7 +1,12 @@
 /** The data for the screens, combined from the cluster metadata (`layout`) and the newest live update (`pulse`). */
 
 import { computed } from "@preact/signals";
-import { lacksReplicas } from "../../../../../common/core/partition_health.ts";
+import {
+  type CountedPartition,
+  countPartitions,
+  lacksReplicas,
+} from "../../../../../common/core/partition_health.ts";
+import { finish } from "../../../../../common/core/work/steps.ts";
 import type {
   BrokerLayout,
   GroupSnapshot,
@@ -33,7 +38,7 @@ export interface BrokerView extends BrokerLayout {
   readonly isServingPage: boolean;
 }
 
-export interface PartitionView extends PartitionLayout {
+export interface PartitionView extends PartitionLayout, CountedPartition {
   readonly topic: string;
   readonly index: number;
   /** The partition's log start offset; -1 if unknown. */
@@ -76,6 +81,7 @@ export const brokerViews = computed(() => brokersOf(layout.value, pulse.value, s
 export const groupViews = computed(() => groups.value?.map(groupViewOf) ?? []);
 /** The reason why no broker lists some groups; null if all coordinators are available. */
 export const whyGroupsAreMissing = computed(() => {
+  if (connection.value === "lost" || hasNoController.value) return "the cluster does not respond";
   const offsets = layout.value?.topics.find(({ name }) => name === OFFSETS_TOPIC);
   if (offsets?.partitions.some(({ leader }) => leader < 0)) {
     return `a partition of ${OFFSETS_TOPIC} has no leader`;
@@ -90,6 +96,21 @@ export const mayMissGroups = computed(() => whyGroupsAreMissing.value !== null);
 export const topicShapes = computed(() => topicsOf(layout.value, null, null));
 /** All partitions of the topics in {@link topicShapes}, as one flat list. */
 export const partitionShapes = computed(() => topicShapes.value.flatMap(({ partitions }) => partitions));
+
+/** Counts partitions as `sluice cluster status` does. */
+export const countsOf = (partitions: readonly PartitionView[]) => finish(countPartitions(partitions));
+/** The leaders and replicas of each broker: those of users' topics, and those of internal topics. */
+const hosted = computed(() =>
+  [false, true].map((wanted) =>
+    countsOf(
+      topicShapes.value.flatMap(({ isInternal, partitions }) => isInternal === wanted ? partitions : []),
+    )
+      .byBroker
+  )
+);
+
+/** Whether nothing is known of the cluster's present state. */
+export const isUnknown = computed(() => layout.value === null || connection.value === "lost");
 
 /**
  * Whether the user can see the topic that stores deployed stream applications. False if the cluster has no such topic.
@@ -120,6 +141,7 @@ function topicsOf(
       const leading = replicas.get(`${topic.name}/${number}/${partition.leader}`);
       return {
         ...partition,
+        minInsyncReplicas: topic.minInsyncReplicas,
         topic: topic.name,
         index: number,
         start: starts[number] ?? -1,
@@ -142,7 +164,10 @@ export function topicViewOf(
   return {
     name,
     isInternal,
-    replication: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
+    replication: Math.max(
+      0,
+      ...partitions.map(({ replicas, removing = [] }) => replicas.length - removing.length),
+    ),
     records: sum(({ start, end }) => end < 0 || start < 0 ? -1 : Math.max(0, end - start)),
     sizeBytes: sum(({ sizeBytes }) => sizeBytes),
     partitions,
@@ -156,22 +181,19 @@ function brokersOf(
 ): readonly BrokerView[] {
   if (known === null) return [];
   const voters = new Set((now?.quorum?.replicas ?? []).filter(({ isVoter }) => isVoter).map(({ id }) => id));
-  const partitions = known.topics.flatMap(({ isInternal, partitions }) =>
-    partitions.map((partition) => ({ ...partition, isInternal }))
-  );
+  const [own, internal] = hosted.value;
   return known.brokers.map((broker) => {
     const { id } = broker;
-    const here = partitions.filter(({ replicas }) => replicas.includes(id));
-    const led = here.filter(({ leader }) => leader === id);
-    const own = (disks?.replicas ?? []).filter((replica) => replica.broker === id);
+    const here = partitionShapes.value.filter(({ replicas }) => replicas.includes(id));
+    const stored = (disks?.replicas ?? []).filter((replica) => replica.broker === id);
     return {
       ...broker,
-      leaders: led.filter(({ isInternal }) => !isInternal).length,
-      replicas: here.filter(({ isInternal }) => !isInternal).length,
-      internalLeaders: led.filter(({ isInternal }) => isInternal).length,
-      internalReplicas: here.filter(({ isInternal }) => isInternal).length,
+      leaders: own!.get(id)?.leaders ?? 0,
+      replicas: own!.get(id)?.replicas ?? 0,
+      internalLeaders: internal!.get(id)?.leaders ?? 0,
+      internalReplicas: internal!.get(id)?.replicas ?? 0,
       outOfSync: here.filter(({ isr, adding }) => !isr.includes(id) && !adding?.includes(id)).length,
-      dataBytes: own.length === 0 ? -1 : own.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+      dataBytes: stored.length === 0 ? -1 : stored.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
       isVoter: voters.has(id),
       isActiveController: now?.quorum?.leaderId === id,
       isServingPage: known.nodeId === id,
@@ -179,7 +201,7 @@ function brokersOf(
   });
 }
 
-export function groupViewOf(group: GroupSnapshot): GroupView {
+function groupViewOf(group: GroupSnapshot): GroupView {
   const { lag, isLagComplete } = totalLag(group);
   const topics = [...new Set(group.committed.map(({ topic }) => topic))].sort();
   return { ...group, lag: lag ?? 0, isLagComplete, topics };
@@ -218,19 +240,17 @@ export interface Trouble {
 /** The counts of unavailable brokers and partitions in the live updates, worst first. The findings explain them. */
 export const troubles = computed<readonly Trouble[]>(() => {
   const found: Trouble[] = [];
-  const partitions = partitionShapes.value;
-  const number = (health: PartitionHealth) => partitions.filter((one) => one.health === health).length;
+  const { offline, underMinIsr, underReplicated } = countsOf(partitionShapes.value).totals;
   const say = (tone: Trouble["tone"], amount: number, one: string, many: string) => {
     if (amount > 0) found.push({ tone, text: plural(amount, one, many), href: "#/brokers" });
   };
-  say("bad", number("offline"), "partition has no leader", "partitions have no leader");
-  say("bad", number("under-min-isr"), "partition refuses acks=all", "partitions refuse acks=all");
+  say("bad", offline, "partition has no leader", "partitions have no leader");
+  say("bad", underMinIsr, "partition refuses acks=all", "partitions refuse acks=all");
   if (hasNoController.value) {
     found.push({ tone: "bad", text: "no controller responds", href: "#/quorum" });
   }
   const fenced = brokerViews.value.filter(({ isFenced }) => isFenced).length;
   say("warn", fenced, "broker is fenced", "brokers are fenced");
-  const behind = number("under-replicated");
-  say("warn", behind, "partition lacks in-sync replicas", "partitions lack in-sync replicas");
+  say("warn", underReplicated, "partition lacks in-sync replicas", "partitions lack in-sync replicas");
   return found;
 });

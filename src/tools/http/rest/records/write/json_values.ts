@@ -1,11 +1,11 @@
 /** Converts the bytes of keys, values and headers to JSON fields, for REST responses that return records. */
 
 import { isUtf8 } from "node:buffer";
-import { CHUNK_BYTES, LongString } from "../../../json.ts";
+import { CHUNK_BYTES } from "../../../json.ts";
+import { LongString } from "../../../../../common/core/text/long_string.ts";
 import type { Json } from "../../../../admin/schema.ts";
 import { jsonBytes } from "../../../../admin/records/record_fields.ts";
 import { parseGiven } from "../../../../../common/core/text/exact_json.ts";
-import { toBase64 } from "../../../../../common/core/bytes/base64.ts";
 
 /** The size limit for parsing a key or value as JSON. Parsing a larger one would block the broker for too long. */
 const MAX_PARSED_BYTES = 4_194_304;
@@ -35,7 +35,7 @@ export function shownBytes(
       ...problem,
     };
   }
-  if (format === "base64") return { [`${name}Base64`]: toBase64(bytes) };
+  if (format === "base64") return { [`${name}Base64`]: bytes.toBase64() };
   const shown = jsonBytes(name, bytes);
   const text = shown[name];
   return format === "json" && typeof text === "string" ? parsedFields(name, text) : shown;

@@ -6,9 +6,13 @@
  * records. An exported record is one that was read from a topic and names its origin or its key hash.
  */
 
-import { mayBeExpired } from "../../../../admin/records/expiry.ts";
-import { NewestCopies } from "../../../../admin/records/input/newest_copies.ts";
-import { isPlainJson, mustBeEncoded, Target } from "../../../../admin/records/input/target.ts";
+import {
+  isPlainJson,
+  mayBeExpired,
+  mustBeEncoded,
+  NewestCopies,
+  Target,
+} from "../../../../admin/records/input/target.ts";
 import { type KeyHasher, keyHasherOf } from "../../../../admin/records/key_hash.ts";
 import type { InputRecord } from "../../../../admin/records/input_record.ts";
 import type { Cluster } from "../../../../../client/cluster.ts";

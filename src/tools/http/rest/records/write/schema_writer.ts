@@ -5,7 +5,7 @@
  */
 
 import { refusals, RegistryError } from "../../../../registry/errors.ts";
-import { checkWriter, type Writer } from "../../../../registry/sandbox/record_encoder.ts";
+import { checkWriter, type Writer } from "../../../../registry/sandbox/record_jobs.ts";
 import type { Column, FoundSchema } from "../../../../registry/reading/found_schemas.ts";
 import { foundSchema } from "../../../../registry/schema_finder.ts";
 import type { StoredSchema } from "../../../../registry/records.ts";
@@ -20,7 +20,7 @@ import { changeOptionsOf, demandChange, maySee, maySeeSchema } from "../../../re
 import type { Sender } from "../../../sender.ts";
 import type { RestContext } from "../../context.ts";
 import { Problem } from "../../../../admin/problem.ts";
-import type { Encoding } from "../../../../admin/records/input/encode.ts";
+import { type Encoding, SchemaResolver } from "../../../../admin/records/input/encode.ts";
 import { remoteSchema, type SchemaChoice } from "../../../../admin/records/schema_choice.ts";
 import { OPTION_NAMES } from "../record_json.ts";
 
@@ -35,42 +35,30 @@ export interface Destination {
 }
 
 export function encodingFor(to: Destination): Encoding {
-  const chosenWriterOf = writerCache(to);
-  const originalWriterOf = writerCache(to);
-  return {
-    topic: to.topic,
-    names: OPTION_NAMES,
-    reader: { readable: to.rest.readable, maySee: (schema) => maySeeSchema(to.sender, schema) },
-    // One error rejects the whole request.
-    stopsAtError: true,
+  let choices = 0;
+  let originals = 0;
+  const schemas = new SchemaResolver({
     async writerOf(choice, part) {
-      const writer = await chosenWriterOf(choice, part);
-      if (writer !== null) return writer;
+      if (++choices <= MAX_SCHEMAS) return await findWriter(choice, part, to);
       throw new Problem(413, `the request uses too many different schemas; the limit is ${MAX_SCHEMAS}`);
     },
     async subjectWriter(part) {
-      const writer = await chosenWriterOf({ subject: `${to.topic}-${part}` }, part);
+      const writer = await findWriter({ subject: `${to.topic}-${part}` }, part, to);
       return writer instanceof Problem && writer.status !== 503 ? null : writer;
     },
     async schemaOf(name, part) {
-      const writer = typeof name === "number" ? await originalWriterOf({ id: name }, part) : null;
-      return writer === null || writer instanceof Problem ? null : writer.schema;
+      if (typeof name !== "number" || ++originals > MAX_SCHEMAS) return null;
+      const writer = await findWriter({ id: name }, part, to);
+      return writer instanceof Problem ? null : writer.schema;
     },
-  };
-}
-
-/** Returns a function that looks up each schema once. It returns null for those beyond {@link MAX_SCHEMAS}. */
-function writerCache(to: Destination) {
-  const byText = new Map<string, Writer | Problem>();
-  // Many records may share one choice with a long schema text.
-  const texts = { key: new WeakMap<SchemaChoice, string>(), value: new WeakMap<SchemaChoice, string>() };
-  return async (choice: SchemaChoice, part: RecordPart): Promise<Writer | Problem | null> => {
-    const text = texts[part].get(choice) ?? `${part} ${JSON.stringify(choice)}`;
-    texts[part].set(choice, text);
-    if (!byText.has(text) && byText.size < MAX_SCHEMAS) {
-      byText.set(text, await findWriter(choice, part, to));
-    }
-    return byText.get(text) ?? null;
+  });
+  return {
+    topic: to.topic,
+    names: OPTION_NAMES,
+    schemas,
+    reader: { readable: to.rest.readable, maySee: (schema) => maySeeSchema(to.sender, schema) },
+    // One error rejects the whole request.
+    stopsAtError: true,
   };
 }
 

@@ -4,124 +4,133 @@
  * reset or delete it.
  */
 
-import { useSignal } from "@preact/signals";
+import type { describeGroup } from "../../../../../admin/groups/describe.ts";
+import type { OutputOf } from "../../../../../admin/operation.ts";
 import { totalLag } from "../../../../../../common/core/lag.ts";
-import { visible } from "../../../../../../common/core/text/visible.ts";
-import { compact, count, duration, lagText, plural, rate, UNKNOWN } from "../../format.ts";
-import { Chip, Empty, Figures, Note, PageHead, Panel } from "../../parts/basics.tsx";
-import { Chart, SpanChoice } from "../../parts/chart.tsx";
-import { DialogButton } from "../../parts/dialog.tsx";
-import { ColumnTable } from "../../parts/table.tsx";
-import { beat, groups as known, history, latestRate } from "../../state/live.ts";
-import { useGroup } from "../../state/own_object.ts";
-import { hrefOf, route } from "../../state/route.ts";
-import { type GroupView, whyGroupsAreMissing } from "../../state/view.ts";
-import { DeleteGroup, DeleteOffsets, RedriveGroup, ResetGroup } from "./group_reset.tsx";
-import { GroupEvents } from "./group_events.tsx";
-import { GroupJobs } from "./group_jobs.tsx";
-import { GroupStores } from "./group_stores.tsx";
-import { GroupTopology } from "./group_topology.tsx";
-import { GroupState } from "./groups.tsx";
-import { Applications } from "../../manage/applications.tsx";
-import { path } from "../../api.ts";
-import { useResponse } from "../../state/response.ts";
-import { type OutputOf } from "../../../../../admin/operation.ts";
-import { type describeGroup } from "../../../../../admin/groups/describe.ts";
-import { groupRateSeries } from "../../../history/series_names.ts";
 import { inWords } from "../../../../../../common/core/text/durations.ts";
+import { plainNumber } from "../../../../../../common/core/text/exact_json.ts";
+import { visible } from "../../../../../../common/core/text/visible.ts";
+import { groupRateSeries } from "../../../history/series_names.ts";
+import { path } from "../../api.ts";
+import { compact, duration, lagText, plural, rate, UNKNOWN } from "../../format.ts";
+import { Applications } from "../../manage/applications.tsx";
+import { Chip, Empty, Figures, Loaded, Note, PageHead, Panel, topicLink } from "../../parts/basics.tsx";
+import { Chart, SpanChoice } from "../../parts/chart.tsx";
+import { DeleteButton, OperationButton } from "../../parts/operation.tsx";
+import { type Column, List } from "../../parts/table.tsx";
+import { groups as known, latestRate } from "../../state/live.ts";
+import { useResponse } from "../../state/response.ts";
+import { route } from "../../state/route.ts";
+import { type GroupView, groupViews, whyGroupsAreMissing } from "../../state/view.ts";
+import { GroupEvents } from "./group_events.tsx";
+import { GroupJobs, RedriveButton } from "./group_jobs.tsx";
+import { GroupStores } from "./group_stores.tsx";
+import { GroupState, LAG_COLUMN } from "./groups.tsx";
 
-function ownerOf(group: GroupView, topic: string, partition: number): string {
-  const owners = group.members.filter(({ assigned }) =>
-    assigned.some((one) => one.topic === topic && one.partitions.includes(partition))
-  );
-  return owners.length > 1 ? plural(owners.length, "member") : owners[0]?.clientId ?? UNKNOWN;
-}
-
-/** How often the findings, the events and the ages of the next records are read in a small group, in milliseconds. */
-const AGES_MS = 10_000;
+/** How often a small group is described, in milliseconds. Each partition with a lag costs a fetch. */
+const REFRESH = { everyMs: 3_000, perPartitionMs: 20 };
 
 type Described = OutputOf<typeof describeGroup>;
+type Member = Described["members"][number];
 
-function TopicSums({ group, response }: { group: GroupView; response: Described | null }) {
-  const lagsByTopic = Map.groupBy(group.lags, (_, index) => group.committed[index]!.topic);
-  const described = Map.groupBy(response?.partitions ?? [], ({ topic }) => topic);
-  const rows = group.topics.map((topic) => {
-    const lags = lagsByTopic.get(topic) ?? [];
-    const ages = described.get(topic)?.flatMap(({ lagMs }) => lagMs ?? []) ?? [];
-    const ageMs = ages.length === 0 ? null : ages.reduce((most, one) => Math.max(most, one));
-    return { topic, partitions: lags.length, ...totalLag({ ...group, lags }), ageMs };
+const BEHIND_COLUMN: Column<{ readonly lag: number | null; readonly lagMs?: number | null | undefined }> = {
+  head: "Behind by",
+  class: "number",
+  value: ({ lagMs }) => lagMs,
+  cell: ({ lag, lagMs = null }) => lag === 0 ? "" : lagMs === null ? "unknown" : duration(lagMs),
+};
+
+/** Many clients keep their library's default id, so the end of the member id tells them apart. */
+function nameOf({ clientId, groupInstanceId, memberId }: Member, members: readonly Member[]): string {
+  const isShared = members.some((one) => one.clientId === clientId && one.memberId !== memberId);
+  return isShared ? `${clientId} (${groupInstanceId ?? memberId.slice(-6)})` : clientId;
+}
+
+const lacksOffsets = ({ findings }: Described) => findings.some(({ kind }) => kind === "no-offsets");
+
+function TopicSums({ group }: { group: Described }) {
+  const rows = [...Map.groupBy(group.partitions, ({ topic }) => topic)].map(([topic, partitions]) => {
+    const ages = partitions.flatMap(({ lagMs }) => lagMs ?? []);
+    return {
+      topic,
+      type: group.protocolType,
+      partitions: partitions.length,
+      lacksOffsets: lacksOffsets(group),
+      ...totalLag({ lags: partitions.map(({ lag }) => lag), lacksOffsets: lacksOffsets(group) }),
+      lagMs: ages.length === 0 || lacksOffsets(group)
+        ? null
+        : ages.reduce((most, one) => Math.max(most, one)),
+    };
   });
+  if (rows.length === 0) return null;
   return (
-    <ColumnTable
-      label="Lag by topic"
-      rows={rows}
-      keyOf={({ topic }) => topic}
-      columns={[
-        { head: "Topic", cell: ({ topic }) => <a href={hrefOf(["topics", topic])}>{topic}</a> },
-        { head: "Partitions", class: "number", cell: ({ partitions }) => count(partitions) },
-        { head: "Lag", class: "number", cell: (row) => lagText(row) },
-        { head: "Behind by", class: "number", cell: ({ lag, ageMs }) => lag === 0 ? "" : duration(ageMs) },
-        {
-          head: "Consumes",
-          class: "number",
-          cell: ({ topic }) => rate(latestRate(`out:${topic}>${group.groupId}`)),
-        },
-      ]}
-    />
-  );
-}
-
-function Offsets(
-  { group, response, problem }: { group: GroupView; response: Described | null; problem: string | null },
-) {
-  const ages = new Map(response?.partitions.map((one) => [`${one.topic}/${one.partition}`, one.lagMs]));
-  const rows = group.committed
-    .map((place, index) => ({ ...place, end: group.ends[index] ?? null, lag: group.lags[index] ?? null }))
-    .sort((a, b) => a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1);
-  if (rows.length === 0) {
-    return (
-      <Empty title="No committed offsets yet">
-        <p class="quiet">The group has not committed anything.</p>
-      </Empty>
-    );
-  }
-  return (
-    <ColumnTable
-      label="Offsets"
-      rows={rows}
-      keyOf={({ topic, partition }) => `${topic}/${partition}`}
-      columns={[
-        { head: "Topic", cell: ({ topic }) => <a href={hrefOf(["topics", topic])}>{topic}</a> },
-        { head: "Partition", class: "number", cell: ({ partition }) => partition },
-        { head: "Lag", class: "number", cell: ({ lag }) => count(lag) },
-        {
-          head: "Behind by",
-          class: "number",
-          cell: ({ topic, partition, offset, lag }) => {
-            if (lag === 0) return "";
-            const ageMs = ages.get(`${topic}/${partition}`) || history.ageOf(topic, partition, offset);
-            return ageMs !== null ? duration(ageMs) : (response ?? problem) === null ? UNKNOWN : "unknown";
+    <Panel title="Topics" flush>
+      <List
+        label="Lag by topic"
+        rows={rows}
+        keyOf={({ topic }) => topic}
+        columns={[
+          { head: "Topic", cell: ({ topic }) => topicLink(topic) },
+          { head: "Partitions", number: ({ partitions }) => partitions },
+          LAG_COLUMN,
+          BEHIND_COLUMN,
+          {
+            head: "Consumes",
+            number: ({ topic }) => latestRate(`out:${topic}>${group.groupId}`),
+            format: rate,
           },
-        },
+        ]}
+      />
+    </Panel>
+  );
+}
+
+function Offsets({ group: { partitions, members, protocolType } }: { group: Described }) {
+  const ownerOf = ({ topic, partition }: Described["partitions"][number]) => {
+    const owners = members.filter(({ assigned }) =>
+      assigned?.some((one) => one.topic === topic && one.partitions.includes(partition))
+    );
+    return owners.length > 1
+      ? plural(owners.length, "member")
+      : owners[0]
+      ? nameOf(owners[0], members)
+      : UNKNOWN;
+  };
+  return (
+    <List
+      label="Offsets"
+      rows={partitions.map((one) => {
+        const lacksOffsets = protocolType !== "share" && one.committedOffset === null && Boolean(one.lag);
+        return { ...one, lacksOffsets, lagMs: lacksOffsets ? null : one.lagMs };
+      })}
+      keyOf={({ topic, partition }) => `${topic}/${partition}`}
+      empty="No committed offsets yet"
+      columns={[
+        { head: "Topic", cell: ({ topic }) => topicLink(topic) },
+        { head: "Partition", number: ({ partition }) => partition, format: String },
         {
-          head: group.type === "share" ? "Start offset" : "Committed offset",
+          head: "Lag",
           class: "number",
-          cell: ({ offset }) => count(offset),
+          value: ({ lag }) => lag,
+          cell: (row) => lagText({ ...row, isLagComplete: true, type: protocolType }),
         },
-        { head: "End", class: "number", cell: ({ end }) => count(end) },
-        { head: "Member", cell: ({ topic, partition }) => ownerOf(group, topic, partition) },
+        BEHIND_COLUMN,
+        {
+          head: protocolType === "share" ? "Start offset" : "Committed offset",
+          number: ({ committedOffset }) => Number(plainNumber(committedOffset ?? -1)),
+        },
+        { head: "End", number: ({ endOffset }) => endOffset },
+        { head: "Member", cell: ownerOf },
       ]}
     />
   );
 }
 
-function taskColumn(head: string, role: "active" | "standby") {
-  const cell = ({ tasks }: GroupView["members"][number]) => visible(tasks?.[role].join(", ") || "none");
-  return { head, class: "wrap", cell };
+function taskColumn(head: string, role: "active" | "standby"): Column<Member> {
+  return { head, class: "wrap", cell: ({ tasks }) => tasks?.[role].join(", ") || "none" };
 }
 
-function Members({ group: { members, type }, response }: { group: GroupView; response: Described | null }) {
-  const heartbeats = new Map(response?.members.map((one) => [one.memberId, one.heartbeatAgeMs]));
+function Members({ group: { members } }: { group: Described }) {
   if (members.length === 0) {
     return (
       <Empty title="No members">
@@ -132,31 +141,30 @@ function Members({ group: { members, type }, response }: { group: GroupView; res
     );
   }
   return (
-    <ColumnTable
+    <List
       label="Members"
       rows={members}
       keyOf={({ memberId }) => memberId}
       columns={[
-        { head: "Client", cell: ({ clientId }) => clientId },
+        { head: "Client", cell: (member) => nameOf(member, members) },
         { head: "Host", cell: ({ host }) => host },
         {
           head: "Last heartbeat",
-          cell: ({ memberId }) => {
-            const ageMs = heartbeats.get(memberId);
-            return ageMs === undefined ? UNKNOWN : `${inWords(ageMs)} ago`;
-          },
+          value: ({ heartbeatAgeMs }) => heartbeatAgeMs,
+          cell: ({ heartbeatAgeMs }) =>
+            heartbeatAgeMs === undefined ? UNKNOWN : `${inWords(heartbeatAgeMs)} ago`,
         },
-        ...type === "streams"
+        ...members.some(({ tasks }) => tasks)
           ? [taskColumn("Active tasks", "active"), taskColumn("Standby tasks", "standby")]
           : [],
         {
           head: "Partitions",
           cell: ({ assigned }) =>
-            assigned.length === 0
-              ? "none"
-              : assigned.map(({ topic, partitions }) => (
+            assigned?.length
+              ? assigned.map(({ topic, partitions }) => (
                 <div key={topic}>{topic}: {partitions.join(", ")}</div>
-              )),
+              ))
+              : "none",
         },
         {
           head: "Member id",
@@ -168,69 +176,68 @@ function Members({ group: { members, type }, response }: { group: GroupView; res
   );
 }
 
-function GroupBody({ group }: { group: GroupView }) {
-  const { groupId, members, assignor, coordinator } = group;
-  const address = `${path("consumer-groups", groupId)}?times=true`;
-  const { response, problem } = useResponse<Described>(address, {
-    // Each partition with a lag costs a fetch.
-    everyMs: AGES_MS + 20 * group.lags.length,
-    after: `${group.state} ${members.length} ${group.lag > 0}`,
-  });
-  const isLagUnknown = response?.findings.some(({ kind }) => kind === "no-offsets") ?? false;
-  const throttled = response?.throttledMembers.length ?? 0;
+function GroupBody({ group, listed }: { group: Described; listed: GroupView }) {
+  const { groupId, members, protocol, coordinator, throttledMembers } = group;
   return (
-    <div class="stack">
-      {response?.problems?.map((text) => <Note key={text} tone="bad">{text}</Note>)}
-      {response?.findings.map(({ text }) => (
-        <Note key={text}>{visible(text[0]!.toUpperCase() + text.slice(1))}.</Note>
-      ))}
-      {throttled > 0 && (
+    <>
+      {group.problems?.map((text) => <Note key={text} tone="bad">{text}</Note>)}
+      {group.findings.map(({ text }) => <Note key={text}>{`${text[0]!.toUpperCase()}${text.slice(1)}.`}
+      </Note>)}
+      {throttledMembers.length > 0 && (
         <Note>
-          A quota throttles {plural(throttled, "member")} of this group.{" "}
+          A quota throttles {plural(throttledMembers.length, "member")} of this group.{" "}
           <a href="#/access/quotas">See the quotas</a>
         </Note>
       )}
       <Figures
         items={[
-          isLagUnknown
-            ? { label: "Lag", value: "unknown", tone: "words" }
-            : { label: "Lag", value: lagText(group, compact), unit: "records" },
+          lacksOffsets(group) ? { label: "Lag", value: "unknown", tone: "words" } : {
+            label: "Lag",
+            value: lagText({ ...group, type: listed.type }),
+            unit: group.lag === 1 ? "record" : "records",
+          },
           { label: "Consumes", value: rate(latestRate(groupRateSeries(groupId))) },
           { label: "Members", value: members.length },
-          { label: "Assignor", value: assignor === "" ? UNKNOWN : visible(assignor), tone: "words" },
+          { label: "Assignor", value: protocol === "" ? UNKNOWN : visible(protocol), tone: "words" },
           { label: "Coordinator", value: `Broker ${coordinator}` },
         ]}
       />
-      <Panel
-        title={group.mayHideTopics
-          ? "Lag over the topics that you are authorized to see"
-          : "Lag over all partitions"}
-        aside={<SpanChoice />}
-      >
-        <Chart
-          title={`Lag of ${groupId}`}
-          format={(value) => compact(value)}
-          steps="whole"
-          lines={[{ series: `lag:${groupId}`, label: "Lag", colour: "--water-2" }]}
-        />
-      </Panel>
-      <Applications only={groupId} />
-      <GroupStores groupId={groupId} />
-      <GroupTopology group={group} />
-      {group.type === "share" && <GroupJobs groupId={groupId} />}
-      {group.topics.length > 0 && (
-        <Panel title="Topics" flush>
-          <TopicSums group={group} response={response} />
+      {!lacksOffsets(group) && (
+        <Panel
+          title={listed.mayHideTopics
+            ? "Lag over the topics that you are authorized to see"
+            : "Lag over all partitions"}
+          aside={<SpanChoice />}
+        >
+          <Chart
+            title={`Lag of ${groupId}`}
+            format={(value) => compact(value)}
+            steps="whole"
+            lines={[{
+              series: `lag:${groupId}`,
+              label: listed.type === "share" ? "Lag, at most" : "Lag",
+              colour: "--water-2",
+            }]}
+          />
         </Panel>
       )}
+      <Applications only={groupId} />
+      <GroupStores groupId={groupId} />
+      {group.topology && (
+        <Panel title="Topology">
+          <pre>{group.topology}</pre>
+        </Panel>
+      )}
+      {listed.type === "share" && <GroupJobs groupId={groupId} />}
+      <TopicSums group={group} />
       <Panel title="Offsets" flush>
-        <Offsets group={group} response={response} problem={problem} />
+        <Offsets group={group} />
       </Panel>
       <Panel title="Members" flush>
-        <Members group={group} response={response} />
+        <Members group={group} />
       </Panel>
-      <GroupEvents events={response?.events} />
-    </div>
+      <GroupEvents events={group.events} />
+    </>
   );
 }
 
@@ -253,10 +260,12 @@ function UnlistedGroup() {
 }
 
 export function Group() {
-  beat.value;
   const [, groupId = ""] = route.value.path;
-  const dialog = useSignal<"reset" | "delete" | null>(null);
-  const group = useGroup(groupId);
+  const group = groupViews.value.find((one) => one.groupId === groupId);
+  const described = useResponse<Described>(group ? `${path("consumer-groups", groupId)}?times=true` : null, {
+    everyMs: REFRESH.everyMs + REFRESH.perPartitionMs * (group?.lags.length ?? 0),
+    after: `${group?.state} ${group?.members.length}`,
+  });
   const crumb = { label: "Groups", href: "#/groups" };
   if (group === undefined) {
     return (
@@ -271,7 +280,7 @@ export function Group() {
       </>
     );
   }
-  const close = () => dialog.value = null;
+  const given = { group: groupId };
   const hasMembers = group.members.length > 0;
   const lead = (
     <span class="row">
@@ -284,36 +293,45 @@ export function Group() {
   return (
     <>
       <PageHead title={groupId} crumb={crumb} lead={lead}>
-        {group.type === "share" && (
-          <DialogButton label="Redrive dead letters">
-            {(close) => <RedriveGroup group={group} onClose={close} />}
-          </DialogButton>
-        )}
-        <button
-          type="button"
-          class="button changes"
+        {group.type === "share" && <RedriveButton label="Redrive dead-letter records" groupId={groupId} />}
+        <OperationButton
+          label="Reset offsets"
+          title={`Reset the offsets of ${groupId}`}
+          action="Reset"
+          operation="resetGroup"
+          given={{ ...given, share: group.type === "share" }}
+          // Without offsets, the group has no topics that a reset could cover by default.
+          initial={group.topics.length === 0 ? { topics: [{}] } : {}}
+          main={["to", "shift", "topics"]}
+          anyOf={["to", "shift", "offsets"]}
+          confirms={groupId}
           disabled={hasMembers}
-          onClick={() => dialog.value = "reset"}
-        >
-          Reset offsets
-        </button>
+          danger
+        />
         {group.topics.length > 0 && (
-          <DialogButton label="Remove offsets of a topic">
-            {(close) => <DeleteOffsets group={group} onClose={close} />}
-          </DialogButton>
+          <OperationButton
+            label="Remove offsets of a topic"
+            title={`Remove offsets of ${groupId}`}
+            action="Remove offsets"
+            operation="deleteGroupOffsets"
+            given={given}
+            initial={{ topic: group.topics[0]! }}
+            main={["partitions"]}
+            confirms={groupId}
+            danger
+          />
         )}
-        <button
-          type="button"
-          class="button changes danger"
+        <DeleteButton
+          name={groupId}
+          operation="deleteGroup"
+          given={given}
+          list="groups"
           disabled={hasMembers}
-          onClick={() => dialog.value = "delete"}
-        >
-          Delete
-        </button>
+        />
       </PageHead>
-      {dialog.value === "reset" && <ResetGroup group={group} onClose={close} />}
-      {dialog.value === "delete" && <DeleteGroup group={group} onClose={close} />}
-      <GroupBody group={group} />
+      <div class="stack">
+        <Loaded of={described}>{(response) => <GroupBody group={response} listed={group} />}</Loaded>
+      </div>
     </>
   );
 }

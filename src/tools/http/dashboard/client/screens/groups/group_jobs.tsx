@@ -1,116 +1,180 @@
 /** @jsxImportSource preact */
 /**
  * The panel with the unfinished jobs of a share group. A job is a record that the group processes as a queue item.
- * Depending on its state, the user can cancel it or skip its delay.
+ * Depending on its state, the user can cancel it, skip its delay or redrive it.
  */
 
 import { useSignal } from "@preact/signals";
 import type { listJobs } from "../../../../../admin/groups/jobs.ts";
 import type { OutputOf } from "../../../../../admin/operation.ts";
-import { visible } from "../../../../../../common/core/text/visible.ts";
+import type { SearchResult } from "../../../../rest/records/browse.ts";
 import { path } from "../../api.ts";
 import { count, timestamp } from "../../format.ts";
-import { Empty, Note, Panel } from "../../parts/basics.tsx";
-import { ChangeDialog, DialogButton } from "../../parts/dialog.tsx";
+import { Loaded, Note, Panel } from "../../parts/basics.tsx";
 import { Choice } from "../../parts/fields.tsx";
-import { ColumnTable } from "../../parts/table.tsx";
+import { OperationButton } from "../../parts/operation.tsx";
+import { List, useLimit } from "../../parts/table.tsx";
+import { preview, recordHref } from "../../records/record_table.tsx";
+import { storedRecord, textOf } from "../../records/stored_record.ts";
 import { useResponse } from "../../state/response.ts";
 
 type JobList = OutputOf<typeof listJobs>;
 type Job = JobList["jobs"][number];
 
-const EVERY_MS = 10_000;
+const FIRST_JOBS = 1_000;
+const MAX_JOBS = 100_000;
 const STATES = ["all", "running", "retrying", "failed", "dead", "ready", "delayed", "blocked"];
-const ACTIONS = {
-  run: {
-    label: "Run now",
-    states: ["delayed", "retrying"],
-    text: "The job is ready for the next free worker.",
-  },
-  cancel: {
+const ACTIONS = [
+  { label: "Run now", operation: "runJobNow", states: ["delayed", "retrying"] },
+  {
     label: "Cancel job",
+    operation: "cancelJob",
     states: ["ready", "delayed", "blocked", "retrying", "failed"],
-    text: "The group never runs the job, and it gets no dead letter.",
   },
-};
+];
 
 const nameOf = ({ topic, partition, offset }: Job) => `${topic}-${partition}@${offset}`;
+const timeOf = ({ due, deadLetter }: Job) => deadLetter?.timestamp ?? (due === null ? null : Date.parse(due));
 
-function JobActions({ groupId, job, onDone }: { groupId: string; job: Job; onDone: () => void }) {
-  const { topic, partition, offset, state } = job;
-  const body = { topic, partition, offset };
-  const possible = Object.entries(ACTIONS).filter(([, { states }]) => states.includes(state));
+/** Without `jobs`, the dialog begins with all dead jobs. */
+export function RedriveButton(
+  { label, groupId, jobs }: { label: string; groupId: string; jobs?: readonly string[] },
+) {
   return (
-    <span class="row">
-      {possible.map(([action, { label, text }]) => (
-        <DialogButton key={action} label={label} name={`${label}: ${nameOf(job)}`}>
-          {(close) => (
-            <ChangeDialog
-              title={`${label}: ${nameOf(job)}`}
-              action={label}
-              danger={action === "cancel"}
-              change={{ method: "POST", address: path("consumer-groups", groupId, "jobs", action), body }}
-              onDone={onDone}
-              onClose={close}
-            >
-              <p>{text}</p>
-            </ChangeDialog>
-          )}
-        </DialogButton>
-      ))}
-    </span>
+    <OperationButton
+      label={label}
+      title={`Redrive dead-letter records of ${groupId}`}
+      action="Redrive"
+      operation="redriveGroup"
+      // The plan fills in `ends`.
+      given={{ group: groupId, ends: undefined }}
+      initial={{ job: jobs?.join("\n") ?? "" }}
+      main={["job", "skipUnsendable"]}
+      disabled={jobs?.length === 0}
+    />
+  );
+}
+
+/** The value of a job, which costs a fetch and is therefore loaded on request, and again with each new `list`. */
+function JobValue({ job, list }: { job: Job; list: readonly Job[] }) {
+  const isWanted = useSignal(false);
+  const { topic, partition, offset } = job.deadLetter ?? job;
+  const address = `${path("topics", topic, "records")}?partition=${partition}&from=${offset}&limit=1`;
+  const found = useResponse<SearchResult>(isWanted.value ? address : null, { everyMs: 60_000, after: list });
+  if (!isWanted.value) {
+    return (
+      <button
+        type="button"
+        class="button compact"
+        aria-label={`Show the value of ${nameOf(job)}`}
+        onClick={() => isWanted.value = true}
+      >
+        Show
+      </button>
+    );
+  }
+  return (
+    <Loaded of={found}>
+      {({ records: [record] }) =>
+        record?.offset === offset ? preview(textOf(storedRecord(record), "value")) : "The record is deleted."}
+    </Loaded>
   );
 }
 
 export function GroupJobs({ groupId }: { groupId: string }) {
   const state = useSignal("all");
-  const address = path("consumer-groups", groupId, "jobs") +
-    (state.value === "all" ? "" : `?state=${state.value}`);
-  const { response, problem, askAgain } = useResponse<JobList>(address, { everyMs: EVERY_MS });
-  const choice = (
-    <Choice
-      label="State"
-      value={state}
-      class="narrow"
-      options={STATES.map((one) => [one, one] as const)}
-    />
+  const ticked = useSignal<readonly string[]>([]);
+  const { limit, button } = useLimit(FIRST_JOBS, MAX_JOBS);
+  const query = new URLSearchParams({
+    limit: String(limit),
+    ...state.value !== "all" && { state: state.value },
+  });
+  const listing = useResponse<JobList>(`${path("consumer-groups", groupId, "jobs")}?${query}`);
+  const dead = new Set(listing.response?.jobs.flatMap(({ deadLetter }) => deadLetter?.jobName ?? []));
+  const selected = ticked.value.filter((name) => dead.has(name));
+  const actionsOf = (job: Job) => {
+    const { topic, partition, offset } = job;
+    const name = nameOf(job);
+    if (job.deadLetter) {
+      const { jobName } = job.deadLetter;
+      const tick = (isOn: boolean) =>
+        ticked.value = isOn ? [...selected, jobName] : selected.filter((one) => one !== jobName);
+      return (
+        <label class="check changes">
+          <input
+            type="checkbox"
+            aria-label={`Select ${name}`}
+            checked={selected.includes(jobName)}
+            onChange={(event) => tick(event.currentTarget.checked)}
+          />
+          Select
+        </label>
+      );
+    }
+    return (
+      <span class="row">
+        {ACTIONS.filter(({ states }) => states.includes(job.state)).map(({ label, operation }) => (
+          <OperationButton
+            key={operation}
+            label={label}
+            title={`${label}: ${name}`}
+            operation={operation}
+            given={{ group: groupId, topic, partition, offset }}
+            danger={operation === "cancelJob"}
+            isInRow
+          />
+        ))}
+      </span>
+    );
+  };
+  const controls = (
+    <div class="row end">
+      <Choice label="State" value={state} class="narrow" options={STATES.map((one) => [one, one] as const)} />
+      {dead.size > 0 && <RedriveButton label="Redrive selected" groupId={groupId} jobs={selected} />}
+    </div>
   );
   return (
-    <Panel title={response?.hasMore ? `First ${response.jobs.length} jobs` : "Jobs"} aside={choice} flush>
-      {(problem === null ? response?.warnings : [problem])?.map((text) => <Note key={text}>{text}</Note>)}
-      {response?.jobs.length === 0 && (
-        <Empty title={`No ${state.value === "all" ? "unfinished" : state.value} jobs`} />
-      )}
-      {response !== null && response.jobs.length > 0 && (
-        <ColumnTable
-          label="Jobs"
-          rows={response.jobs}
-          keyOf={(job) => `${nameOf(job)} ${job.state} ${job.state === "dead" && response.jobs.indexOf(job)}`}
-          columns={[
-            { head: "Job", cell: nameOf },
-            {
-              head: "State",
-              cell: ({ state }) =>
-                state,
-            },
-            {
-              head: "Key",
-              class: "wrap",
-              cell: ({ key }) =>
-                visible(key ?? ""),
-            },
-            {
-              head: "Deliveries",
-              class: "number",
-              cell: ({ deliveries }) =>
-                count(deliveries),
-            },
-            { head: "Due", cell: ({ due }) => due === null ? "" : timestamp(Date.parse(due)) },
-            { head: "Reason", class: "wrap", cell: ({ reason }) => visible(reason ?? "") },
-            { head: "Actions", cell: (job) => <JobActions groupId={groupId} job={job} onDone={askAgain} /> },
-          ]}
-        />
-      )}
+    <Panel title={listing.response?.hasMore ? `First ${count(limit)} jobs` : "Jobs"} aside={controls} flush>
+      <Loaded of={listing}>
+        {({ jobs, warnings, hasMore }) => (
+          <>
+            {warnings.map((text) => <Note key={text}>{text}</Note>)}
+            <List
+              label="Jobs"
+              rows={jobs}
+              keyOf={(job) => `${nameOf(job)} ${job.deadLetter?.partition} ${job.deadLetter?.offset}`}
+              empty={`No ${state.value === "all" ? "unfinished" : state.value} jobs`}
+              columns={[
+                { head: "Job", cell: (job) => <a href={recordHref(job.deadLetter ?? job)}>{nameOf(job)}</a> },
+                {
+                  head: "State",
+                  cell: ({ state }) =>
+                    state,
+                },
+                {
+                  head: "Key",
+                  cell: ({ key }) =>
+                    key ?? "",
+                },
+                { head: "Value", class: "wrap", cell: (job) => <JobValue job={job} list={jobs} /> },
+                {
+                  head: "Deliveries",
+                  number: ({ deliveries }) =>
+                    deliveries,
+                },
+                {
+                  head: "Due or failed",
+                  value: timeOf,
+                  cell: (job) => timeOf(job) === null ? "" : timestamp(timeOf(job)).replace(/\..*/, ""),
+                },
+                { head: "Reason", cell: ({ reason }) => reason ?? "" },
+                { head: "Actions", isHeadHidden: true, cell: actionsOf },
+              ]}
+            />
+            {hasMore && button}
+          </>
+        )}
+      </Loaded>
     </Panel>
   );
 }

@@ -5,7 +5,7 @@
 
 import { bytes, rate } from "../../format.ts";
 import { Panel } from "../../parts/basics.tsx";
-import { ColumnTable } from "../../parts/table.tsx";
+import { List } from "../../parts/table.tsx";
 import { latestRate } from "../../state/live.ts";
 import { hrefOf } from "../../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../../state/view.ts";
@@ -44,7 +44,7 @@ export function GroupStores({ groupId }: { groupId: string }) {
   if (stores.length === 0) return null;
   return (
     <Panel title="Stores" flush>
-      <ColumnTable
+      <List
         label="Stores"
         rows={stores}
         keyOf={({ name }) => name}
@@ -53,13 +53,9 @@ export function GroupStores({ groupId }: { groupId: string }) {
             head: "Store",
             cell: ({ name, changelog }) => <a href={hrefOf(["topics", changelog.name])}>{name}</a>,
           },
-          {
-            head: "Changes",
-            class: "number",
-            cell: ({ changelog }) => rate(latestRate(`in:${changelog.name}`)),
-          },
-          { head: "Changelog", class: "number", cell: ({ changelog }) => bytes(changelog.sizeBytes) },
-          { head: "Partitions", class: "number", cell: ({ changelog }) => changelog.partitions.length },
+          { head: "Changes", number: ({ changelog }) => latestRate(`in:${changelog.name}`), format: rate },
+          { head: "Changelog", number: ({ changelog }) => changelog.sizeBytes, format: bytes },
+          { head: "Partitions", number: ({ changelog }) => changelog.partitions.length },
         ]}
       />
     </Panel>

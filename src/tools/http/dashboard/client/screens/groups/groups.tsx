@@ -1,13 +1,12 @@
 /** @jsxImportSource preact */
 /** All consumer groups. */
 
-import { count, lagText, plural, rate } from "../../format.ts";
-import { Chip, Empty, GroupLink, Note, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
-import { TextField } from "../../parts/fields.tsx";
-import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
+import { lagText, plural, rate } from "../../format.ts";
+import { Chip, Empty, groupLink, Note, PageHead, Panel, type Tone } from "../../parts/basics.tsx";
+import { type Column, List } from "../../parts/table.tsx";
 import { Applications } from "../../manage/applications.tsx";
-import { beat, groups as known, latestRate, mayHideGroups } from "../../state/live.ts";
-import { useAddress } from "../../state/route.ts";
+import { groups as known, latestRate, mayHideGroups } from "../../state/live.ts";
+import { bootstrap, exampleTopic } from "../first_record.tsx";
 import { type GroupView, groupViews, mayMissGroups, whyGroupsAreMissing } from "../../state/view.ts";
 import { groupRateSeries } from "../../../history/series_names.ts";
 
@@ -17,54 +16,43 @@ export function GroupState({ state }: { state: string }) {
   return <Chip tone={tones[state] ?? "warn"}>{state.replace(/(?<=[a-z])(?=[A-Z])/g, " ")}</Chip>;
 }
 
-const columns: readonly SortableColumn<GroupView>[] = [
+export const LAG_COLUMN: Column<Parameters<typeof lagText>[0]> = {
+  head: "Lag",
+  class: "number",
+  value: ({ lag }) => lag,
+  cell: (row) => lagText(row),
+};
+
+const columns: readonly Column<GroupView>[] = [
+  { head: "Group", cell: ({ groupId }) => groupLink(groupId) },
+  LAG_COLUMN,
+  { head: "State", cell: GroupState },
+  { head: "Type", cell: ({ type }) => type },
+  { head: "Members", number: ({ members }) => members.length },
+  // The offsets of the group may not have been read yet.
   {
-    id: "name",
-    head: "Group",
-    value: ({ groupId }) => groupId,
-    cell: ({ groupId }) => <GroupLink id={groupId} />,
-  },
-  { id: "lag", head: "Lag", class: "number", value: ({ lag }) => lag, cell: (group) => lagText(group) },
-  { id: "state", head: "State", value: ({ state }) => state, cell: GroupState },
-  { id: "type", head: "Type", value: ({ type }) => type },
-  { id: "members", head: "Members", class: "number", value: ({ members }) => members.length },
-  {
-    id: "topics",
     head: "Topics",
-    class: "number",
-    value: ({ topics }) => topics.length,
-    // The offsets of the group may not have been read yet.
-    cell: ({ topics, isLagComplete }) => count(topics.length > 0 || isLagComplete ? topics.length : null),
+    number: ({ topics, isLagComplete }) => topics.length > 0 || isLagComplete ? topics.length : null,
   },
-  {
-    id: "out",
-    head: "Consumes",
-    class: "number",
-    value: ({ groupId }) => latestRate(groupRateSeries(groupId)),
-    cell: ({ groupId }) => rate(latestRate(groupRateSeries(groupId))),
-  },
-  { id: "coordinator", head: "Coordinator", class: "number", value: ({ coordinator }) => coordinator },
+  { head: "Consumes", number: ({ groupId }) => latestRate(groupRateSeries(groupId)), format: rate },
+  { head: "Coordinator", number: ({ coordinator }) => coordinator, format: String },
 ];
 
 export function Groups() {
-  beat.value;
-  const filter = useAddress("find");
   const all = groupViews.value;
-  const shown = all.filter(({ groupId }) => groupId.toLowerCase().includes(filter.value.toLowerCase()));
+  const isUnknown = all.length === 0 && (known.value === null || mayMissGroups.value);
+  const amount = isUnknown ? "" : `${mayMissGroups.value ? "At least " : ""}${plural(all.length, "group")}. `;
   return (
     <>
       <PageHead
         title="Groups"
-        lead={`${plural(all.length, "group")}. Lag is how many records a group still has to read.`}
+        lead={`${amount}Lag is how many records a group still has to read.`}
       />
       <div class="stack">
         {mayMissGroups.value && <Note>Groups may be missing: {whyGroupsAreMissing.value}.</Note>}
         {mayHideGroups.value && <Note>The list has only the groups that you are authorized to see.</Note>}
         {all.some(({ mayHideTopics }) => mayHideTopics) && (
           <Note>The lag covers only the topics that you are authorized to see.</Note>
-        )}
-        {all.length > 0 && (
-          <TextField label="Find" type="search" value={filter} placeholder="part of a name" />
         )}
         <Panel flush>
           {all.length === 0
@@ -82,18 +70,17 @@ export function Groups() {
                   Consumers of one group share the partitions of a topic. This command starts a group at the
                   first record:
                 </p>
-                <pre>sluice consume greetings --group my-group --from start</pre>
+                <pre>{`sluice consume ${exampleTopic()} --group GROUP --from start${bootstrap().option}`}</pre>
               </Empty>
             )
-            : shown.length === 0
-            ? <Empty title="No group matches" />
             : (
-              <SortedTable
+              <List
                 label="Groups"
-                rows={shown}
+                rows={all}
                 keyOf={({ groupId }) => groupId}
                 columns={columns}
-                order="-lag"
+                order="-Lag"
+                isMain
               />
             )}
         </Panel>

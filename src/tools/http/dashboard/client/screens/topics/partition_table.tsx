@@ -1,10 +1,10 @@
 /** @jsxImportSource preact */
 /** The partitions of one topic with their replicas and offsets. */
 
-import { bytes, count, rate } from "../../format.ts";
+import { bytes, rate } from "../../format.ts";
 import { Note } from "../../parts/basics.tsx";
 import { Gate, roleOf, roles } from "../../parts/gate.tsx";
-import { type Column, ColumnTable } from "../../parts/table.tsx";
+import { type Column, List } from "../../parts/table.tsx";
 import { latestRate } from "../../state/live.ts";
 import { hrefOf } from "../../state/route.ts";
 import type { PartitionView, TopicView } from "../../state/view.ts";
@@ -44,24 +44,24 @@ const columns: readonly Column<PartitionView>[] = [
     ),
   },
   { head: "Leader", cell: ({ leader }) => leader < 0 ? "none" : `Broker ${leader}` },
-  { head: "Replicas", cell: (partition) => <Replicas partition={partition} /> },
-  { head: "Epoch", class: "number", cell: ({ leaderEpoch }) => leaderEpoch },
-  { head: "First offset", class: "number", cell: ({ start }) => count(start) },
-  { head: "High watermark", class: "number", cell: ({ end }) => count(end) },
-  { head: "In", class: "number", cell: ({ topic, index }) => rate(latestRate(`in:${topic}/${index}`)) },
+  { head: "Replicas", cell: (partition) => Replicas({ partition }) },
+  { head: "Epoch", number: ({ leaderEpoch }) => leaderEpoch },
+  { head: "First offset", number: ({ start }) => start },
+  { head: "High watermark", number: ({ end }) => end },
+  { head: "In", number: ({ topic, index }) => latestRate(`in:${topic}/${index}`), format: rate },
 ];
-const sizeOf = ({ sizeBytes }: PartitionView) => bytes(sizeBytes);
+const sizeOf = ({ sizeBytes }: PartitionView) => sizeBytes;
 const tieredColumns: readonly Column<PartitionView>[] = [
-  { head: "On disk", class: "number", cell: sizeOf },
-  { head: "In tiered storage", class: "number", cell: ({ remote }) => bytes(remote?.sizeBytes) },
-  { head: "Upload pending", class: "number", cell: ({ remote }) => bytes(remote?.copyLagBytes) },
+  { head: "On disk", number: sizeOf, format: bytes },
+  { head: "In tiered storage", number: ({ remote }) => remote?.sizeBytes, format: bytes },
+  { head: "Upload pending", number: ({ remote }) => remote?.copyLagBytes, format: bytes },
 ];
 
 export function PartitionTable({ topic: { name, partitions } }: { topic: TopicView }) {
   const isTiered = partitions.some(({ remote }) => remote !== null);
-  const sizes = isTiered ? tieredColumns : [{ head: "Size", class: "number", cell: sizeOf }];
+  const sizes = isTiered ? tieredColumns : [{ head: "Size", number: sizeOf, format: bytes }];
   return (
-    <ColumnTable
+    <List
       label={`Partitions of ${name}`}
       rows={partitions}
       keyOf={({ index }) => index}

@@ -102,12 +102,13 @@ export function jsonOf(text: string): unknown {
 }
 
 export function ProduceDialog(
-  { topic, onSent, onClose }: { topic: TopicView; onSent: () => void; onClose: () => void },
+  { topic, onSent }: { topic: TopicView; onSent: () => void },
 ) {
   const subject = `${topic.name}-value`;
   // Looks up whether the topic has a value schema. If the lookup fails, values are sent exactly as the user typed them.
   const { response: subjects } = useResponse<readonly string[]>(
     hasRegistry.value ? `/subjects?${new URLSearchParams({ subjectPrefix: subject })}` : null,
+    { everyMs: Infinity },
   );
   const hasSchema = subjects?.includes(subject) === true;
   const usesSchema = useSignal(true);
@@ -145,7 +146,6 @@ export function ProduceDialog(
       sendsRecords
       ready={!isEmpty || allowsEmpty.value}
       onSubmit={send}
-      onClose={onClose}
     >
       <TextField label="Key" value={key} hint="Decides the partition; optional" />
       {!isTombstone.value && (

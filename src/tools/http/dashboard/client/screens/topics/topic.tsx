@@ -5,24 +5,25 @@
  */
 
 import { useSignal } from "@preact/signals";
+import { useRef } from "preact/hooks";
 import type { OutputOf } from "../../../../../admin/operation.ts";
 import type { describeTopic } from "../../../../../admin/topics/describe.ts";
 import { KEY_PLACEMENTS } from "../../../../../../common/core/text/key_placements.ts";
 import { path } from "../../api.ts";
-import { bytes, compact, count, rate } from "../../format.ts";
-import { Empty, Figures, PageHead, Panel, Tabs } from "../../parts/basics.tsx";
-import { CloneDialog, TopicClients, TrimDialog } from "../../manage/topic_clients.tsx";
+import { bytes, compact, rate } from "../../format.ts";
+import { Chip, Empty, Figures, PageHead, Panel, Tabs } from "../../parts/basics.tsx";
+import { TopicClients } from "../../manage/topic_clients.tsx";
 import { Chart, SpanChoice } from "../../parts/chart.tsx";
-import { DeleteDialog, DialogButton } from "../../parts/dialog.tsx";
-import { beat, latestRate, layout } from "../../state/live.ts";
-import { useTopic } from "../../state/own_object.ts";
-import { hrefOf, route, visits } from "../../state/route.ts";
-import { groupViews, type TopicView } from "../../state/view.ts";
+import { DialogButton } from "../../parts/dialog.tsx";
+import { DeleteButton, OperationButton } from "../../parts/operation.tsx";
+import { latestRate, layout } from "../../state/live.ts";
+import { goTo, hrefOf, route, visits } from "../../state/route.ts";
+import { groupViews, partitionShapes, type TopicView, topicViewOf, topicViews } from "../../state/view.ts";
 import { OpenTransactions } from "../open_transactions.tsx";
 import { PartitionTable, RemoteFailures } from "./partition_table.tsx";
 import { ProduceDialog } from "./produce.tsx";
 import { Records } from "../../records/records.tsx";
-import { TopicConfigs } from "../../manage/configs.tsx";
+import { ConfigTable } from "../../manage/configs.tsx";
 import { useResponse } from "../../state/response.ts";
 import { retentionText } from "../../words.ts";
 import { TopicHealth, useRetentions } from "./topics.tsx";
@@ -60,11 +61,11 @@ function Partitions({ topic }: { topic: TopicView }) {
 }
 
 /** Shows a topic's health, retention, partitioner and mirror. A user who may not describe its configs sees only the health. */
-function TopicFacts({ topic, after }: { topic: TopicView; after: number }) {
+function TopicFacts({ topic }: { topic: TopicView }) {
   const retention = useRetentions(topic.name).get(topic.name);
   const { response } = useResponse<OutputOf<typeof describeTopic>>(
     retention ? path("topics", topic.name) : null,
-    { after },
+    { everyMs: 30_000 },
   );
   const placement = response?.partitioner && KEY_PLACEMENTS[response.partitioner];
   return (
@@ -82,31 +83,79 @@ function TopicFacts({ topic, after }: { topic: TopicView; after: number }) {
   );
 }
 
-function DeleteTopic(
-  { topic: { name, records, sizeBytes }, onClose }: { topic: TopicView; onClose: () => void },
-) {
+/** Above this many partitions in the cluster, the live updates refresh offsets less often than a page's own requests. */
+const MANY_PARTITIONS = 1_000;
+
+function useTopic(name: string): TopicView | undefined {
+  const listed = topicViews.value.find((one) => one.name === name);
+  const isLarge = partitionShapes.value.length > MANY_PARTITIONS;
+  const { response, problem } = useResponse<OutputOf<typeof describeTopic>>(
+    listed && isLarge ? path("topics", name) : null,
+    { everyMs: 3_000 + 2 * (listed?.partitions.length ?? 0) },
+  );
+  if (listed === undefined || response === null || problem !== null) return listed;
+  return topicViewOf(
+    listed,
+    listed.partitions.map((one) => {
+      const { startOffset, endOffset, sizeBytes } = response.partitions[one.index] ?? {};
+      return { ...one, start: startOffset ?? -1, end: endOffset ?? -1, sizeBytes: sizeBytes ?? -1 };
+    }),
+  );
+}
+
+/** `onChanged` is called when the topic has gained or lost records. */
+function Actions({ topic, onChanged }: { topic: TopicView; onChanged: () => void }) {
+  const { name } = topic;
+  const given = { topic: name };
   return (
-    <DeleteDialog
-      title="Delete this topic"
-      name={name}
-      address={path("topics", name)}
-      list="topics"
-      onClose={onClose}
-    >
-      All records ({records < 0 ? "" : `up to ${count(records)}, `}
-      {sizeBytes < 0 ? "size unknown" : bytes(sizeBytes)}) are permanently deleted from every broker. A
-      running producer may create the topic again.
-    </DeleteDialog>
+    <>
+      <DialogButton label="Send a record">
+        <ProduceDialog topic={topic} onSent={onChanged} />
+      </DialogButton>
+      <OperationButton
+        label="Partitions and replicas"
+        action="Change"
+        operation="alterTopic"
+        given={given}
+        main={["partitions", "replicationFactor"]}
+        anyOf={["partitions", "replicationFactor", "configs"]}
+      >
+        <p>With more partitions, a key may map to another partition. Partitions cannot be removed later.</p>
+      </OperationButton>
+      <OperationButton
+        label="Clone"
+        title={`Clone ${name}`}
+        action="Create"
+        operation="cloneTopic"
+        given={given}
+        initial={{ to: `${name}-copy` }}
+        onDone={({ to }) => goTo(["topics", to as string])}
+      />
+      <OperationButton
+        label="Trim"
+        title={`Trim ${name}`}
+        action="Delete records"
+        operation="trimTopic"
+        given={given}
+        main={["before", "partitions"]}
+        anyOf={["before", "offsets"]}
+        confirms={name}
+        onDone={onChanged}
+        danger
+      />
+      <DeleteButton name={name} operation="deleteTopic" given={given} list="topics" />
+    </>
   );
 }
 
 export function Topic() {
-  beat.value;
-  const [, name = "", tab = "records"] = route.value.path;
-  const dialog = useSignal<"produce" | "delete" | null>(null);
-  /** The number of records that were sent from this page. Each increase restarts the record search. */
-  const sent = useSignal(0);
-  const topic = useTopic(name);
+  const { path: [, name = "", tab = "records"], query } = route.value;
+  /** The number of times that this page has changed the topic's records. */
+  const changes = useSignal(0);
+  const current = useTopic(name);
+  // The records of a deleted topic stay on the screen, and following continues if the topic is created again.
+  const last = useRef(current);
+  const topic = last.current = current ?? (tab === "records" ? last.current : undefined);
   const crumb = { label: "Topics", href: "#/topics" };
   if (topic === undefined) {
     return (
@@ -115,53 +164,27 @@ export function Topic() {
         <Panel>
           <Empty title={layout.value === null ? "Loading" : "There is no such topic"}>
             {layout.value !== null && (
-              <p class="quiet">It may have been deleted, or its creation is still under way.</p>
+              <p class="quiet">
+                It may have been deleted, its creation may be under way, or you may not be authorized to see
+                it.
+              </p>
             )}
           </Empty>
         </Panel>
       </>
     );
   }
-  const close = () => dialog.value = null;
+  const lead = current ? <TopicFacts topic={topic} /> : <Chip tone="bad">This topic was deleted</Chip>;
   return (
     <>
-      <PageHead title={name} crumb={crumb} lead={<TopicFacts topic={topic} after={sent.value} />}>
-        <button type="button" class="button changes" onClick={() => dialog.value = "produce"}>
-          Send a record
-        </button>
-        {!topic.isInternal && (
-          <>
-            <DialogButton label="Clone">
-              {(close) => <CloneDialog topic={name} onClose={close} />}
-            </DialogButton>
-            <DialogButton label="Trim">
-              {(close) => <TrimDialog topic={name} partitions={topic.partitions.length} onClose={close} />}
-            </DialogButton>
-          </>
-        )}
-        {!topic.isInternal && (
-          <button
-            type="button"
-            class="button changes danger"
-            onClick={() => dialog.value = "delete"}
-          >
-            Delete
-          </button>
-        )}
+      <PageHead title={name} crumb={crumb} lead={lead}>
+        {current && !topic.isInternal && <Actions topic={topic} onChanged={() => changes.value++} />}
       </PageHead>
-      {dialog.value === "produce" && (
-        <ProduceDialog
-          topic={topic}
-          onSent={() => sent.value++}
-          onClose={close}
-        />
-      )}
-      {dialog.value === "delete" && <DeleteTopic topic={topic} onClose={close} />}
       <Tabs
         label="Views of the topic"
         items={tabs.map(([id, label]) => ({
           label,
-          href: hrefOf(["topics", name, id]),
+          href: hrefOf(["topics", name, id], Object.fromEntries(query)),
           on: tab === id,
         }))}
       />
@@ -180,9 +203,13 @@ export function Topic() {
           <Partitions topic={topic} />
         </div>
       )}
-      {tab === "records" && <Records key={`${name}/${visits.value}/${sent.value}`} topic={topic} />}
+      {tab === "records" && <Records key={visits.value} topic={topic} changes={changes.value} />}
       {tab === "clients" && <TopicClients topic={name} />}
-      {tab === "configs" && <TopicConfigs key={name} topic={topic} />}
+      {tab === "configs" && (
+        <ConfigTable
+          owner={{ address: path("topics", name, "configs"), source: "topic", given: { topic: name } }}
+        />
+      )}
     </>
   );
 }

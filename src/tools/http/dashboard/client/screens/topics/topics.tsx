@@ -3,18 +3,26 @@
 
 import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../../admin/operation.ts";
+import type { listDeletedTopics } from "../../../../../admin/topics/delete.ts";
 import type { listTopics } from "../../../../../admin/topics/describe.ts";
 import { applicationOf, applicationsAmong } from "../../../../../../common/core/topic_names.ts";
 import { useResponse } from "../../state/response.ts";
 import { type Retention, retentionText } from "../../words.ts";
-import { Chip, Empty, PageHead, Panel } from "../../parts/basics.tsx";
+import { Chip, Empty, PageHead, Panel, topicLink } from "../../parts/basics.tsx";
 import { Check, TextField } from "../../parts/fields.tsx";
-import { type SortableColumn, SortedTable } from "../../parts/table.tsx";
-import { bytes, compact, plural, rate, UNKNOWN } from "../../format.ts";
-import { beat, latestRate, layout } from "../../state/live.ts";
-import { hrefOf, useAddress, useAddressFlag, visits } from "../../state/route.ts";
-import { type TopicView, topicViews, withInternal } from "../../state/view.ts";
-import { CreateTopic } from "./topic_create.tsx";
+import { type Column, List } from "../../parts/table.tsx";
+import { bytes, compact, plural, rate, timestamp, UNKNOWN } from "../../format.ts";
+import { latestRate, layout } from "../../state/live.ts";
+import { goTo, hrefOf, useAddress, useAddressFlag } from "../../state/route.ts";
+import {
+  countsOf,
+  isClusterHidden,
+  isUnknown,
+  type TopicView,
+  topicViews,
+  withInternal,
+} from "../../state/view.ts";
+import { OperationButton } from "../../parts/operation.tsx";
 import { FirstRecord } from "../first_record.tsx";
 
 const RETENTIONS_MS = 10_000;
@@ -28,7 +36,7 @@ export function useRetentions(only?: string): ReadonlyMap<string, Retention> {
   const query = new URLSearchParams({ internal: "true", retention: "true", ...only && { name: only } });
   const { response } = useResponse<OutputOf<typeof listTopics>>(`/topics?${query}`, {
     everyMs: RETENTIONS_MS + (only === undefined ? RETENTIONS_MS_PER_TOPIC * topicViews.value.length : 0),
-    after: only === undefined ? topicViews.value.length : visits.value,
+    after: only === undefined ? topicViews.value.length : layout.value?.version,
   });
   return new Map(response?.topics.flatMap(({ name, retention }) => retention ? [[name, retention]] : []));
 }
@@ -42,48 +50,23 @@ function keptMs({ retention }: Row): number {
     : Infinity;
 }
 
-const columns: readonly SortableColumn<Row>[] = [
+const columns: readonly Column<Row>[] = [
+  { head: "Topic", cell: ({ name }) => topicLink(name) },
+  { head: "Partitions", number: ({ partitions }) => partitions.length },
+  { head: "Replicas", number: ({ replication }) => replication },
+  { head: "Records, at most", number: ({ records }) => records, format: compact },
+  { head: "Size", number: ({ sizeBytes }) => sizeBytes, format: bytes },
+  { head: "In", number: ({ name }) => latestRate(`in:${name}`), format: rate },
   {
-    id: "name",
-    head: "Topic",
-    value: ({ name }) => name,
-    cell: ({ name }) => <a href={hrefOf(["topics", name])}>{name}</a>,
-  },
-  { id: "partitions", head: "Partitions", class: "number", value: ({ partitions }) => partitions.length },
-  { id: "replication", head: "Replicas", class: "number", value: ({ replication }) => replication },
-  {
-    id: "records",
-    head: "Records, at most",
-    class: "number",
-    value: ({ records }) => records,
-    cell: ({ records }) => compact(records),
-  },
-  {
-    id: "size",
-    head: "Size",
-    class: "number",
-    value: ({ sizeBytes }) => sizeBytes,
-    cell: ({ sizeBytes }) => bytes(sizeBytes),
-  },
-  {
-    id: "in",
-    head: "In",
-    class: "number",
-    value: ({ name }) => latestRate(`in:${name}`),
-    cell: ({ name }) => rate(latestRate(`in:${name}`)),
-  },
-  {
-    id: "retention",
     head: "Retention",
     class: "number",
     value: keptMs,
     cell: ({ retention }) => retention ? retentionText(retention) : UNKNOWN,
   },
-  { id: "cleanup", head: "Cleanup", value: ({ retention }) => retention?.cleanupPolicy ?? UNKNOWN },
+  { head: "Cleanup", cell: ({ retention }) => retention?.cleanupPolicy ?? UNKNOWN },
   {
-    id: "health",
     head: "Health",
-    value: ({ partitions }) => partitions.filter(({ health }) => health === "well").length,
+    value: ({ partitions }) => -partitions.filter(({ health }) => health !== "well").length,
     cell: (topic) => <TopicHealth topic={topic} />,
   },
 ];
@@ -92,13 +75,11 @@ const columns: readonly SortableColumn<Row>[] = [
 export function TopicHealth(
   { topic: { partitions, isInternal } }: { topic: Pick<TopicView, "partitions" | "isInternal"> },
 ) {
-  const number = (health: string) => partitions.filter((one) => one.health === health).length;
-  const offline = number("offline");
+  if (isUnknown.value) return <Chip>Unknown</Chip>;
+  const { offline, underMinIsr, underReplicated } = countsOf(partitions).totals;
   if (offline > 0) return <Chip tone="bad">{plural(offline, "partition")} offline</Chip>;
-  const few = number("under-min-isr");
-  if (few > 0) return <Chip tone="bad">{few} below min.insync</Chip>;
-  const under = number("under-replicated");
-  if (under > 0) return <Chip tone="warn">{under} under-replicated</Chip>;
+  if (underMinIsr > 0) return <Chip tone="bad">{underMinIsr} below min.insync</Chip>;
+  if (underReplicated > 0) return <Chip tone="warn">{underReplicated} under-replicated</Chip>;
   const brokers = layout.value?.brokers ?? [];
   const isSingle = !isInternal && brokers.length > 1 &&
     partitions.some(({ replicas }) => replicas.length === 1);
@@ -109,12 +90,14 @@ export function TopicHealth(
 
 function TopicTable({ label, rows }: { label: string; rows: readonly Row[] }) {
   return (
-    <SortedTable
+    <List
       label={label}
       rows={rows}
       keyOf={({ name }) => name}
       columns={columns}
-      order="name"
+      order="Topic"
+      isMain
+      isFiltered
     />
   );
 }
@@ -146,11 +129,32 @@ function ApplicationTopics({ id, rows, isOpen }: { id: string; rows: readonly Ro
   );
 }
 
+function DeletedTopics({ filter }: { filter: string }) {
+  const { response } = useResponse<OutputOf<typeof listDeletedTopics>>("/deleted-topics");
+  const rows = response?.topics.filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase())) ?? [];
+  return rows.length === 0 ? null : (
+    <Panel title="Deleted topics" flush>
+      <List
+        label="Deleted topics"
+        rows={rows}
+        keyOf={({ topicId }) => topicId}
+        isFiltered
+        columns={[
+          { head: "Topic", cell: ({ name }) => name },
+          { head: "Deleted", number: ({ deletedMs }) => deletedMs, format: timestamp },
+          { head: "Kept until", number: ({ expiresMs }) => expiresMs, format: timestamp },
+          { head: "Partitions kept", cell: (one) => `${one.keptPartitions} of ${one.partitions}` },
+          { head: "Size", number: ({ sizeBytes }) => sizeBytes, format: bytes },
+          { head: "To bring it back", cell: ({ name }) => <code>sluice topic undelete {name}</code> },
+        ]}
+      />
+    </Panel>
+  );
+}
+
 export function Topics() {
-  beat.value;
   const filter = useAddress("find");
   const internal = useAddressFlag("internal");
-  const creating = useSignal(false);
   const all = topicViews.value;
   const shown = all.filter(({ name, isInternal }) =>
     (internal.value || !isInternal) && name.toLowerCase().includes(filter.value.toLowerCase())
@@ -165,13 +169,19 @@ export function Topics() {
   const isEmpty = layout.value !== null && all.every(({ isInternal }) => isInternal) && !internal.value;
   return (
     <>
-      <PageHead title="Topics" lead={`${withInternal("topic", all)}.`}>
-        <button type="button" class="button changes main-action" onClick={() => creating.value = true}>
-          Create a topic
-        </button>
-        <a class="button" href={hrefOf(["mirrors"])}>Mirrors</a>
+      <PageHead title="Topics" lead={layout.value && `${withInternal("topic", all)}.`}>
+        <OperationButton
+          label="Create a topic"
+          action="Create"
+          look="main-action"
+          operation="createTopic"
+          // Its only value is the default.
+          given={{ rackAwareness: undefined }}
+          main={["partitions", "replicationFactor", "configs"]}
+          onDone={({ topic }) => goTo(["topics", topic as string])}
+        />
+        {!isClusterHidden.value && <a class="button" href={hrefOf(["mirrors"])}>Mirrors</a>}
       </PageHead>
-      {creating.value && <CreateTopic onClose={() => creating.value = false} />}
       <div class="stack">
         <div class="row end">
           <TextField label="Find" type="search" value={filter} placeholder="part of a name" class="grow" />
@@ -181,7 +191,7 @@ export function Topics() {
           <Panel flush>
             {shown.length === 0
               ? (
-                <Empty title="No topic matches">
+                <Empty title={layout.value === null ? "The topics are unknown" : "No topic matches"}>
                   {!internal.value && (
                     <p class="quiet">Internal topics are searched when "Internal topics" is ticked.</p>
                   )}
@@ -193,6 +203,7 @@ export function Topics() {
         {applications.toSorted().filter((id) => byApplication.has(id)).map((id) => (
           <ApplicationTopics key={id} id={id} rows={byApplication.get(id)!} isOpen={filter.value !== ""} />
         ))}
+        <DeletedTopics filter={filter.value} />
       </div>
     </>
   );

@@ -1,0 +1,31 @@
+/** The configs in which backups and restores leave their state in a cluster. */
+
+import type { LeaderEpoch } from "./ids.ts";
+
+/** Cluster-wide configs, in Unix milliseconds. */
+export const BackupConfig = {
+  lastMs: "backup.last.time.ms",
+  /** Backups count as stopped once this time has passed. */
+  dueMs: "backup.due.time.ms",
+} as const;
+
+export const isOverdue = (dueMs: number, nowMs: number): boolean => dueMs > 0 && nowMs >= dueMs;
+
+/** Topic configs. */
+export const RestoreConfig = { isRunning: "restore.running", timeMs: "restore.time.ms" } as const;
+
+/** Whether a config is such state, which exports, clones and mirrors leave out. */
+export function isBackupState(config: string): boolean {
+  return [...Object.values(BackupConfig), ...Object.values(RestoreConfig)].some((name) => name === config);
+}
+
+const MS_PER_LEADER_EPOCH = 2_000;
+
+/**
+ * The leader epoch for the first new records of a restored partition. It follows the clock, so it is above all epochs of
+ * the original and of earlier restores. A consumer that has read beyond the restored records then finds out where the
+ * log diverges (KIP-320).
+ */
+export function epochAfterRestore(lastEpoch: number, wallMs: number): LeaderEpoch {
+  return Math.max(lastEpoch + 1, Math.floor(wallMs / MS_PER_LEADER_EPOCH)) as LeaderEpoch;
+}

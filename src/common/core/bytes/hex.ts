@@ -1,4 +1,0 @@
-/** Formats bytes as hexadecimal text, two digits per byte. */
-export function toHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}

@@ -1,0 +1,117 @@
+/** Sluice's APIs for backups and for deleted topics. Everything else that a backup needs is part of Kafka's protocol. */
+
+import { ZERO_UUID } from "../../core/bytes/uuid.ts";
+import {
+  api,
+  array,
+  arrayOf,
+  bool,
+  bytes,
+  int16,
+  int32,
+  int64,
+  int8,
+  message,
+  string,
+  uuid,
+} from "../schema.ts";
+
+const restoreRecordsRequest = message("RestoreRecordsRequest", {
+  versions: "0",
+  flexible: "0+",
+  fields: {
+    topicId: uuid("0+"),
+    partition: int32("0+"),
+    /** The offset at which the log begins. */
+    startOffset: int64("0+"),
+    /** The log must reach this offset already. */
+    offset: int64("0+"),
+    /** Batches with their offsets. Those that the log already has are skipped, so the request can be repeated. */
+    records: bytes("0+"),
+    /** Whether the response waits until the leader has synced its log. */
+    isLast: bool("0+"),
+  },
+});
+
+const restoreRecordsResponse = message("RestoreRecordsResponse", {
+  versions: "0",
+  flexible: "0+",
+  fields: { errorCode: int16("0+") },
+});
+
+/** RestoreRecords (1040) appends to a topic that has `restore.running=true`. */
+export const restoreRecords = api(1040, "RestoreRecords", restoreRecordsRequest, restoreRecordsResponse);
+
+const exportCredentialsRequest = message("ExportCredentialsRequest", {
+  versions: "0",
+  flexible: "0+",
+  fields: {},
+});
+
+const exportCredentialsResponse = message("ExportCredentialsResponse", {
+  versions: "0",
+  flexible: "0+",
+  fields: {
+    errorCode: int16("0+"),
+    credentials: array("0+", {
+      name: string("0+"),
+      mechanism: int8("0+"),
+      iterations: int32("0+"),
+      salt: bytes("0+"),
+      storedKey: bytes("0+"),
+      serverKey: bytes("0+"),
+    }),
+  },
+});
+
+/** ExportCredentials (1041) returns the salted password hashes of all SCRAM users. */
+export const exportCredentials = api(
+  1041,
+  "ExportCredentials",
+  exportCredentialsRequest,
+  exportCredentialsResponse,
+);
+
+const deletedTopicsRequest = message("DeletedTopicsRequest", {
+  versions: "0",
+  flexible: "0+",
+  fields: {
+    /**
+     * "list" returns the topics that the client may describe. The other actions are for `topicId`: "describe" returns
+     * its `note`, "read" the next batches of a partition, and "purge" frees its space.
+     */
+    action: string("0+"),
+    topicId: uuid("0+", { default: ZERO_UUID }),
+    partition: int32("0+", { default: 0 }),
+    /** Where "read" continues: the number of a segment, and a position in it. */
+    segment: int32("0+", { default: 0 }),
+    position: int64("0+", { default: 0 }),
+  },
+});
+
+const deletedTopicsResponse = message("DeletedTopicsResponse", {
+  versions: "0",
+  flexible: "0+",
+  fields: {
+    errorCode: int16("0+"),
+    errorMessage: string("0+", { nullable: "0+", default: null }),
+    topics: array("0+", {
+      name: string("0+"),
+      topicId: uuid("0+"),
+      deletedMs: int64("0+"),
+      expiresMs: int64("0+"),
+      partitionCount: int32("0+"),
+      /** The partitions of which this broker keeps a replica, and their size. */
+      partitions: arrayOf(int32, "0+"),
+      sizeBytes: int64("0+"),
+    }),
+    /** A `DeletedTopicNote` as JSON, or the batches that were read. */
+    content: bytes("0+"),
+    /** Where the next "read" continues. The segment is -1 at the end. */
+    segment: int32("0+", { default: -1 }),
+    position: int64("0+", { default: 0 }),
+  },
+});
+
+/** DeletedTopics (1042) gives access to the deleted topics that one broker keeps. */
+export const deletedTopics = api(1042, "DeletedTopics", deletedTopicsRequest, deletedTopicsResponse);

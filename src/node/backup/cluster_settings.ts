@@ -1,0 +1,137 @@
+/** Reads what a restore point has besides records: the configs of topics and groups, ACLs, quotas and users. */
+
+import { ANY_ACL } from "../../tools/admin/access/resource.ts";
+import { ownConfigs } from "../../tools/admin/cluster_file/configs.ts";
+import { listAcls } from "../../client/admin/access/acls.ts";
+import { listQuotas } from "../../client/admin/access/quotas.ts";
+import { listUsers } from "../../client/admin/access/users.ts";
+import { groupsWithConfigs, ResourceType } from "../../client/admin/configs.ts";
+import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
+import { BrokerError, mustSucceed, NotServedError } from "../../client/errors.ts";
+import { BrokerConfig } from "../../common/config/broker_config.ts";
+import { ConfigSource } from "../../common/config/changes/describe.ts";
+import { RestoreConfig } from "../../common/core/backups.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { mapConcurrently } from "../../common/core/work/concurrently.ts";
+import { configsToCopy, topicDefaultsOf } from "../mirror/metadata/source_topics.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { describeConfigs } from "../../common/protocol/messages/32_describe_configs.ts";
+import { exportCredentials } from "../../common/protocol/own/backups.ts";
+import type { Part, SavedCredential, SavedSettings, SavedTopic } from "./point.ts";
+
+const TOPICS_PER_REQUEST = 100;
+/** A mirror leaves these to each cluster, but a restored topic gets them back. */
+const RESTORED_LOCAL_CONFIGS = [
+  "min.insync.replicas",
+  "unclean.leader.election.enable",
+  "retention.disk.percent",
+];
+
+export interface TopicSettings
+  extends Pick<SavedTopic, "configs" | "hasAutomaticFactor" | "replicationFactor"> {
+  /** Whether a restore or an undelete has created the topic, and whether that is complete. */
+  readonly restore: "none" | "running" | "done";
+}
+
+/** Reads the settings of topics, by name. The configs include the broker defaults that decide which records stay. */
+export async function readTopicSettings(
+  cluster: Cluster,
+  topics: readonly TopicMetadata[],
+): Promise<Map<string, TopicSettings>> {
+  const settings = new Map<string, TopicSettings>();
+  const defaults = topicDefaultsOf(BrokerConfig.of({}));
+  for (let at = 0; at < topics.length; at += TOPICS_PER_REQUEST) {
+    const some = topics.slice(at, at + TOPICS_PER_REQUEST);
+    const { results } = await cluster.sendToAny(describeConfigs, {
+      resources: some.map(({ name }) => ({
+        resourceType: ResourceType.TOPIC,
+        resourceName: name,
+        configurationKeys: null,
+      })),
+    });
+    for (const { name, partitions } of some) {
+      const result = results.find(({ resourceName }) => resourceName === name)!;
+      mustSucceed(`cannot read the configs of topic "${name}"`, result);
+      const local = result.configs.filter((one) =>
+        one.configSource === ConfigSource.topic && RESTORED_LOCAL_CONFIGS.includes(one.name)
+      );
+      const isSet = (config: string) =>
+        result.configs.some(({ name, value }) => name === config && (value === "true" || Number(value) > 0));
+      settings.set(name, {
+        restore: isSet(RestoreConfig.isRunning) ? "running" : isSet(RestoreConfig.timeMs) ? "done" : "none",
+        configs: Object.fromEntries([
+          ...configsToCopy(result.configs, defaults),
+          ...local.map(({ name, value }) => [name, value!] as const),
+        ]),
+        hasAutomaticFactor: result.hasAutomaticFactor,
+        // A partition has more replicas while it is reassigned.
+        replicationFactor: partitions.reduce(
+          (least, { replicas }) => Math.min(least, replicas.length),
+          Infinity,
+        ),
+      });
+    }
+  }
+  return settings;
+}
+
+/** Reads all parts that are not excluded. Throws if one is denied, and names the flag that excludes it. */
+export async function readSettings(
+  cluster: Cluster,
+  excluded: readonly Part[],
+): Promise<SavedSettings & { readonly hasHiddenUsers: boolean }> {
+  const read = async <T>(part: Part, from: (cluster: Cluster) => Promise<T>): Promise<T | []> => {
+    if (excluded.includes(part)) return [];
+    return await from(cluster).catch((error) => {
+      throw error instanceof BrokerError || error instanceof NotServedError
+        ? unreadable(part, error.message)
+        : error;
+    });
+  };
+  const users = await read("users", readUsers);
+  return {
+    groups: await read("groups", readGroupConfigs),
+    acls: await read("acls", readAcls),
+    quotas: await read("quotas", (cluster) => listQuotas(cluster, [])),
+    users: users ?? [],
+    hasHiddenUsers: users === null,
+  };
+}
+
+export function unreadable(part: Part, reason: string): CommandError {
+  return new CommandError(`cannot back up the ${part}: ${reason}; to leave them out, pass --exclude ${part}`);
+}
+
+async function readGroupConfigs(cluster: Cluster): Promise<SavedSettings["groups"]> {
+  // Brokers that cannot list these groups are older than share groups, whose configs matter here.
+  return await mapConcurrently(await groupsWithConfigs(cluster) ?? [], async (name) => {
+    const entries = await ownConfigs(cluster, { type: ResourceType.GROUP, name });
+    return { name, configs: Object.fromEntries(entries.map(({ name, value }) => [name, value ?? ""])) };
+  });
+}
+
+function readAcls(cluster: Cluster): Promise<SavedSettings["acls"]> {
+  return listAcls(cluster, ANY_ACL).catch((error) => {
+    if (error instanceof BrokerError && error.code === ErrorCode.SECURITY_DISABLED) return [];
+    throw error;
+  });
+}
+
+/** Returns null if the cluster has users, but its brokers never reveal their credentials. */
+async function readUsers(cluster: Cluster): Promise<SavedCredential[] | null> {
+  if ((await listUsers(cluster)).length === 0) return [];
+  const response = await cluster.sendToAny(exportCredentials, {}).catch((error) => {
+    if (error instanceof NotServedError) return null;
+    throw error;
+  });
+  if (response === null) return null;
+  mustSucceed("cannot read their credentials", response);
+  return response.credentials.map(({ name, mechanism, iterations, salt, storedKey, serverKey }) => ({
+    name,
+    mechanism,
+    iterations,
+    salt: salt.toBase64(),
+    storedKey: storedKey.toBase64(),
+    serverKey: serverKey.toBase64(),
+  }));
+}

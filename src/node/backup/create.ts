@@ -1,0 +1,398 @@
+/**
+ * Adds a restore point to a backup, as a client of Sluice or Apache Kafka.
+ *
+ * Committed offsets and the state of queues are copied as the internal topics that hold them. So the offsets that a
+ * transaction has committed are restored if and only if its records are.
+ */
+
+import { alterConfigs, ResourceType } from "../../client/admin/configs.ts";
+import { listTopics } from "../../client/admin/topics.ts";
+import { listTransactions } from "../../client/admin/transactions.ts";
+import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
+import { BrokerError, mustSucceed } from "../../client/errors.ts";
+import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
+import { isOutage } from "../../client/outlast.ts";
+import { BackupConfig } from "../../common/core/backups.ts";
+import { uuidFromRandom, ZERO_UUID } from "../../common/core/bytes/uuid.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { matchesWildcard } from "../../common/core/text/wildcards.ts";
+import {
+  OFFSETS_TOPIC,
+  SCHEMAS_TOPIC,
+  SHARE_STATE_TOPIC,
+  topicNameProblem,
+  TRANSACTIONS_TOPIC,
+} from "../../common/core/topic_names.ts";
+import { mapConcurrently } from "../../common/core/work/concurrently.ts";
+import type { OffsetRange } from "../../engine/log/offset_range.ts";
+import { REPARTITION_TOPIC } from "../../common/metadata/mirrors.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { exportCredentials } from "../../common/protocol/own/backups.ts";
+import { APPLICATION_LOGS_TOPIC } from "../../common/protocol/records/stream_applications.ts";
+import { type Acl, representativeNames, UNNAMED_RESOURCE } from "../../common/security/acl/acl.ts";
+import { ResourceType as AclResource } from "../../common/security/acl/names.ts";
+import { readSettings, readTopicSettings, type TopicSettings, unreadable } from "./cluster_settings.ts";
+import { PartitionCopy, type Run } from "./partition_copy.ts";
+import { type Part, type Point, POINT_FORMAT, type SavedPartition, type SavedTopic } from "./point.ts";
+import { hasChain, type Pieces, type Repository } from "./repository.ts";
+import { cutOf, type Snapshot, type Span } from "./transaction_cut.ts";
+
+/** Each copy holds two objects in memory. */
+const COPIES = { atOnce: 3 };
+/** A round takes snapshots, and copies up to the last one. Most runs need one or two. */
+const MAX_ROUNDS = 30;
+const SNAPSHOTS_PER_ROUND = 16;
+/** After this many rounds, a point no longer waits for a snapshot that is clean for all producers at once. */
+const ROUNDS_FOR_COMMON_CUT = 4;
+const DEFAULT_DELETE_RETENTION_MS = 86_400_000;
+/** Without `--every`, backups count as stopped no sooner than this, so that two runs by hand raise no alarm at once. */
+const MIN_DUE_MS = 26 * 3_600_000;
+
+/** The topics that belong to a part, whichever topics the patterns select. */
+const TOPICS_OF_PARTS: ReadonlyMap<string, Part> = new Map([
+  [OFFSETS_TOPIC, "groups"],
+  [SHARE_STATE_TOPIC, "groups"],
+  [SCHEMAS_TOPIC, "schemas"],
+]);
+
+/** The records of these topics mean nothing in another cluster, or are needed only for minutes. */
+function isUseless(topic: string): boolean {
+  return [TRANSACTIONS_TOPIC, "__remote_log_metadata", APPLICATION_LOGS_TOPIC].includes(topic);
+}
+
+/** Whether the owner of a topic deletes each record as soon as it no longer needs it. */
+function isPurged(topic: string): boolean {
+  return topic === SHARE_STATE_TOPIC || topic.endsWith("-sluice-queries") || REPARTITION_TOPIC.test(topic);
+}
+
+export interface CreateOptions {
+  /** Empty for all topics. */
+  readonly patterns: readonly string[];
+  readonly excluded: readonly Part[];
+  readonly onStored?: (bytes: number) => void;
+}
+
+export interface Created {
+  readonly point: Point;
+  /** The time of the point before; null for the first. */
+  readonly formerMs: number | null;
+  /** The offsets that the cluster has deleted before they could be copied. */
+  readonly missed: readonly (OffsetRange & { readonly partition: string })[];
+  /** The topics that are left out, because their restore is not complete. */
+  readonly incomplete: readonly string[];
+  /** The partitions that were copied anew, because the backup has lost an object of theirs. */
+  readonly broken: readonly string[];
+}
+
+export async function createPoint(
+  cluster: Cluster,
+  repository: Repository,
+  options: CreateOptions,
+): Promise<Created> {
+  const { clock, random } = cluster.options;
+  const startedMs = clock.wallMs();
+  const { patterns, excluded, onStored = () => {} } = options;
+  const { hasHiddenUsers, ...settings } = await readSettings(cluster, excluded);
+  await cluster.refresh([]);
+  const clusterId = cluster.clusterId ?? "";
+  const run: Run = {
+    id: random.bytes(6).toHex(),
+    cluster,
+    repository,
+    committers: new Set(),
+    spans: null,
+    buffers: [],
+    onStored,
+  };
+  await repository.begin(run.id);
+  try {
+    const newest = (await repository.points()).at(-1);
+    const former = newest === undefined ? null : await repository.readPoint(newest);
+    if (former !== null && former.clusterId !== clusterId) {
+      throw new CommandError(
+        `${repository.name} holds the backup of cluster ${former.clusterId}, but this is cluster ${clusterId}; ` +
+          "choose another directory or prefix",
+      );
+    }
+    const copier = new Copier(run, former && { ...former, pieces: await repository.pieces() }, options);
+    await copier.checkSelection(settings.acls);
+    const undone = Map.groupBy(await copier.copyAll(), ({ partition }) => partition);
+    const point: Point = {
+      format: POINT_FORMAT,
+      run: run.id,
+      clusterId,
+      startedMs,
+      timeMs: Math.max(copier.snapshotMs, (former?.timeMs ?? 0) + 1),
+      patterns,
+      omitted: hasHiddenUsers ? [...excluded, "users"] : excluded,
+      ...settings,
+      topics: Array.from(
+        copier.topics.values(),
+        ({ name, id, settings: { restore: _, ...settings }, copies }) => ({
+          name,
+          id,
+          ...settings,
+          partitions: copies.map((copy) => copy.saved(undone.get(copy.key) ?? [])),
+        }),
+      ),
+    };
+    await repository.addPoint(point);
+    const missed = copier.copies.filter(({ topic }) => !isPurged(topic))
+      .flatMap(({ key, missed }) => missed.map((range) => ({ ...range, partition: key })));
+    const { incomplete, broken } = copier;
+    return {
+      point,
+      formerMs: former?.timeMs ?? null,
+      missed,
+      incomplete: [...incomplete],
+      broken: [...broken],
+    };
+  } finally {
+    await repository.end(run.id);
+  }
+}
+
+/**
+ * Tells a Sluice cluster the time of a complete backup, and when the next one is overdue. That is after twice the
+ * interval, which `everyMs` states or the point before shows. Throws `BrokerError` if it is refused.
+ */
+export async function reportPoint(
+  cluster: Cluster,
+  { point, formerMs }: Created,
+  everyMs?: number,
+): Promise<void> {
+  const [brokerId = -1] = cluster.brokers.keys();
+  if (!(await cluster.connectionTo(brokerId)).versionsOf(exportCredentials)) return;
+  const { startedMs, timeMs } = point;
+  const allowedMs = everyMs !== undefined
+    ? 2 * (everyMs + timeMs - startedMs) + 60_000
+    : formerMs === null
+    ? null
+    : Math.max(MIN_DUE_MS, 2 * (timeMs - formerMs));
+  const changes = [
+    { name: BackupConfig.lastMs, value: String(timeMs) },
+    ...allowedMs === null ? [] : [{ name: BackupConfig.dueMs, value: String(timeMs + allowedMs) }],
+  ];
+  const outcome = await alterConfigs(cluster, { type: ResourceType.BROKER, name: "" }, changes);
+  mustSucceed("cannot tell the cluster the time of this backup", outcome);
+}
+
+interface TopicCopy {
+  readonly name: string;
+  readonly id: string;
+  /** The id in the cluster, which may be the zero id. */
+  readonly topicId: string;
+  readonly settings: TopicSettings;
+  readonly copies: PartitionCopy[];
+}
+
+/** The partition of a topic that was created after the last point: whatever it lacks was never copied. */
+const EMPTY: SavedPartition = {
+  startOffset: 0,
+  endOffset: 0,
+  leaderEpoch: -1,
+  run: null,
+  lastBatch: null,
+  firstBytes: 0,
+  totalBytes: 0,
+  openProducers: [],
+  undone: [],
+};
+
+/** The last point, and the objects that the backup has now. */
+type Former = Point & { readonly pieces: Pieces };
+
+/** Copies the selected topics until their end offsets are consistent with each other. */
+class Copier {
+  readonly topics = new Map<string, TopicCopy>();
+  readonly incomplete = new Set<string>();
+  readonly broken = new Set<string>();
+  /** When the last snapshot was complete, in Unix milliseconds. */
+  snapshotMs = 0;
+  readonly #run: Run;
+  readonly #former: Former | null;
+  readonly #options: CreateOptions;
+
+  constructor(run: Run, former: Former | null, options: CreateOptions) {
+    this.#run = run;
+    this.#former = former;
+    this.#options = options;
+  }
+
+  get copies(): PartitionCopy[] {
+    return [...this.topics.values()].flatMap(({ copies }) => copies);
+  }
+
+  /** Resolves with the commits that the point must undo. */
+  async copyAll(): Promise<readonly Span[]> {
+    const run = this.#run;
+    await this.#findTopics();
+    /** The snapshots since the last round that has made the earlier ones useless. */
+    let snapshots: Snapshot[] = [];
+    let problem = "its topics kept changing, or were compacted while they were read";
+    for (let round = 1; round <= MAX_ROUNDS; round++) {
+      // The first snapshot is never the cut, so the transactions that end before it need not be remembered.
+      run.spans = snapshots.length === 0 ? null : run.spans ?? [];
+      const taken = await this.#copyRound(snapshots.length < 2 ? 1 : SNAPSHOTS_PER_ROUND);
+      if (taken !== null && run.committers.size === 0) return [];
+      // A transaction may have records in a partition that is newer than the snapshots.
+      if (taken === null || await this.#findTopics()) {
+        snapshots = [];
+        continue;
+      }
+      snapshots.push(...taken);
+      const spans = [...run.spans ?? [], ...this.copies.flatMap(({ openSpans }) => openSpans)];
+      const cut = cutOf(snapshots, { committers: run.committers, spans });
+      if ("undone" in cut) {
+        if (cut.isCommon || round >= ROUNDS_FOR_COMMON_CUT) return cut.undone;
+      } else {
+        problem =
+          `producer ${cut.uncleanProducer} was never seen between two commits; allow DESCRIBE on its ` +
+          'transactional id, and look for a hanging transaction with "sluice transaction list"';
+      }
+    }
+    throw new CommandError(`cannot find a consistent state of the cluster: ${problem}`);
+  }
+
+  /** Takes snapshots, and copies up to the last one. Returns null if the copy is not the state at these snapshots. */
+  async #copyRound(count: number): Promise<Snapshot[] | null> {
+    const { cluster } = this.#run;
+    const { copies } = this;
+    try {
+      const starts = await findOffsets(cluster, copies, { timestamp: EARLIEST });
+      const taken: Snapshot[] = [];
+      while (taken.length < count) taken.push(await this.#snapshot(copies));
+      const { ends } = taken.at(-1)!;
+      const failures: unknown[] = [];
+      // All copies end before a failure is handled, so that none stores an object afterwards.
+      const gaps = await mapConcurrently(copies.entries(), async ([index, copy]) => {
+        if (failures.length > 0) return false;
+        return await copy.copy({ from: starts[index]!, to: ends.get(copy.key)! }).catch((error) => {
+          failures.push(this.#explained(error, copy.topic));
+          return false;
+        });
+      }, COPIES);
+      if (failures.length > 0) throw failures[0];
+      return gaps.includes(true) ? null : taken;
+    } catch (error) {
+      const before = [...this.topics.values()];
+      if (!(error instanceof BrokerError) || !await this.#findTopics()) throw error;
+      // Only the deletion of a topic explains the error.
+      if (before.every(({ name, id }) => this.topics.get(name)?.id === id)) throw error;
+      return null;
+    }
+  }
+
+  #explained(error: unknown, topic: string): unknown {
+    const part = TOPICS_OF_PARTS.get(topic);
+    const isDenied = error instanceof BrokerError && error.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    return part !== undefined && isDenied ? unreadable(part, error.message) : error;
+  }
+
+  async #snapshot(copies: readonly PartitionCopy[]): Promise<Snapshot> {
+    const { cluster, committers, spans } = this.#run;
+    const listed = spans === null || committers.size === 0 ? [] : await listTransactions(cluster, {
+      producerIds: [...committers].map(Number).filter(Number.isSafeInteger),
+    }).catch((error) => {
+      // Without the coordinators, a snapshot can still be clean for producers that have no open transaction.
+      if (isOutage(error)) return [];
+      throw error;
+    });
+    const settled = listed.filter(({ state }) => state !== "PrepareCommit").map((one) =>
+      String(one.producerId)
+    );
+    const ends = await findOffsets(cluster, copies, { timestamp: LATEST });
+    this.snapshotMs = cluster.options.clock.wallMs();
+    return { ends: new Map(copies.map(({ key }, index) => [key, ends[index]!])), settled: new Set(settled) };
+  }
+
+  #isSelected(topic: string, { patterns, excluded }: Pick<CreateOptions, "patterns" | "excluded">): boolean {
+    const part = TOPICS_OF_PARTS.get(topic);
+    if (part !== undefined) return !excluded.includes(part);
+    return !isUseless(topic) &&
+      (patterns.length === 0 || patterns.some((one) => matchesWildcard(one, topic)));
+  }
+
+  /**
+   * Throws if a name or a new pattern matches no topic, or if the user may not see all that is selected. Brokers leave
+   * hidden topics out of their lists, so each name that an ACL could hide is asked for.
+   */
+  async checkSelection(acls: readonly Acl[]): Promise<void> {
+    const { cluster } = this.#run;
+    const { patterns } = this.#options;
+    const probes = [
+      ...TOPICS_OF_PARTS.keys(),
+      ...patterns.map((pattern) => pattern.replaceAll("*", UNNAMED_RESOURCE)),
+      ...representativeNames(acls.filter(({ resourceType }) => resourceType === AclResource.TOPIC)),
+    ].filter((name) => topicNameProblem(name) === null && this.#isSelected(name, this.#options));
+    const { topics } = await cluster.refresh([...new Set(probes)]);
+    const hidden = topics.find(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    if (hidden?.name?.includes(UNNAMED_RESOURCE)) {
+      throw new CommandError(
+        `this user may not see all topics that match "${hidden.name.replaceAll(UNNAMED_RESOURCE, "*")}"; ` +
+          "allow DESCRIBE on them, or select others with --topic",
+      );
+    }
+    if (hidden !== undefined) {
+      const { name, errorCode } = hidden;
+      throw this.#explained(new BrokerError(`cannot back up topic "${name}"`, errorCode), name!);
+    }
+    const unproven = patterns.filter((one) => !one.includes("*") || !this.#former?.patterns.includes(one));
+    const existing = unproven.length === 0 ? [] : await listTopics(cluster);
+    const unmatched = unproven.find((pattern) =>
+      !existing.some(({ name }) => matchesWildcard(pattern, name))
+    );
+    if (unmatched !== undefined) {
+      throw new CommandError(`cannot back up topic "${unmatched}": no topic matches this name`);
+    }
+  }
+
+  /** Brings {@link topics} up to date with the cluster, and returns whether they have changed. */
+  async #findTopics(): Promise<boolean> {
+    const { cluster } = this.#run;
+    const found = (await listTopics(cluster)).filter(({ name }) => this.#isSelected(name, this.#options));
+    const ids = new Map(found.map(({ name, topicId }) => [name, topicId]));
+    const gone = [...this.topics.values()].filter(({ name, topicId }) => ids.get(name) !== topicId);
+    for (const { name } of gone) this.topics.delete(name);
+    const changed = found.filter(({ name, partitions }) =>
+      partitions.length > (this.topics.get(name)?.copies.length ?? 0)
+    );
+    const settings = await readTopicSettings(cluster, changed);
+    const former = new Map(this.#former?.topics.map((topic) => [topic.name, topic]));
+    const added = changed.filter(({ name }) => settings.get(name)!.restore !== "running");
+    this.incomplete.clear();
+    for (const [name, { restore }] of settings) if (restore === "running") this.incomplete.add(name);
+    for (const topic of added) this.#add(topic, settings.get(topic.name)!, former.get(topic.name));
+    return gone.length + added.length > 0;
+  }
+
+  #add(
+    { name, topicId, partitions }: TopicMetadata,
+    settings: TopicSettings,
+    namesake: SavedTopic | undefined,
+  ): void {
+    const { random } = this.#run.cluster.options;
+    const known = this.topics.get(name);
+    const id = topicId !== ZERO_UUID
+      ? topicId
+      : known?.id ?? namesake?.id ?? uuidFromRandom((length) => random.bytes(length));
+    const { configs } = settings;
+    const deleteRetentionMs = configs["cleanup.policy"]?.includes("compact")
+      ? Number(configs["delete.retention.ms"] ?? DEFAULT_DELETE_RETENTION_MS)
+      : null;
+    const point = this.#former;
+    const same = namesake?.id === id ? namesake : undefined;
+    // A restored topic begins at the start offsets of its original, so no run has missed the offsets before them.
+    const isContinued = point !== null && this.#isSelected(name, { ...point, excluded: point.omitted }) &&
+      (same !== undefined || settings.restore === "none");
+    const copies = partitions.map(({ index }) => {
+      const saved = same?.partitions[index] ?? EMPTY;
+      const isBroken = saved !== EMPTY && !hasChain(point!.pieces, same!, index);
+      if (isBroken) this.broken.add(`${name}-${index}`);
+      const former = isContinued ? { saved, startedMs: point.startedMs, isBroken } : null;
+      return known?.copies[index] ??
+        new PartitionCopy(this.#run, { topic: { name, id, deleteRetentionMs }, partition: index, former });
+    });
+    this.topics.set(name, { name, id, topicId, settings, copies });
+  }
+}

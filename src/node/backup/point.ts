@@ -1,0 +1,75 @@
+/**
+ * A restore point: everything that a backup knows about a cluster at one time, except the batches. It is stored as
+ * JSON, so a change of these types changes the format that the manual's page on extensions describes.
+ */
+
+import type { ClientQuota } from "../../client/admin/access/quotas.ts";
+import type { Acl } from "../../common/security/acl/acl.ts";
+
+export const POINT_FORMAT = 1;
+
+/** What a user can leave out of a backup. */
+export const PARTS = ["groups", "schemas", "acls", "quotas", "users"] as const;
+export type Part = (typeof PARTS)[number];
+
+export type Configs = Readonly<Record<string, string>>;
+
+export interface SavedPartition {
+  /** The partition's log start offset and high watermark. */
+  readonly startOffset: number;
+  readonly endOffset: number;
+  readonly leaderEpoch: number;
+  /** The run that stored the object which ends at `endOffset`; null if the partition has no records. */
+  readonly run: string | null;
+  /** Identifies the last batch, so that the next run can tell whether the log still continues from it. */
+  readonly lastBatch: { readonly offset: number; readonly crc: number } | null;
+  /** The size of the first copy of the partition, and of all copies that have continued it. */
+  readonly firstBytes: number;
+  readonly totalBytes: number;
+  /** The ids of the producers whose transactions have no marker yet. */
+  readonly openProducers: readonly string[];
+  /** The commit markers that a restore turns into abort markers, because their transactions may be incomplete. */
+  readonly undone: readonly { readonly offset: number; readonly producer: string }[];
+}
+
+export interface SavedTopic {
+  readonly name: string;
+  /** The topic's id. A topic of a cluster without ids gets one from its first backup. */
+  readonly id: string;
+  readonly replicationFactor: number;
+  /** Whether the topic gains replicas as its cluster grows. */
+  readonly hasAutomaticFactor: boolean;
+  readonly configs: Configs;
+  readonly partitions: readonly SavedPartition[];
+}
+
+/** A SCRAM credential, with its bytes in Base64. */
+export interface SavedCredential {
+  readonly name: string;
+  readonly mechanism: number;
+  readonly iterations: number;
+  readonly salt: string;
+  readonly storedKey: string;
+  readonly serverKey: string;
+}
+
+export interface SavedSettings {
+  readonly groups: readonly { readonly name: string; readonly configs: Configs }[];
+  readonly acls: readonly Acl[];
+  readonly quotas: readonly ClientQuota[];
+  readonly users: readonly SavedCredential[];
+}
+
+export interface Point extends SavedSettings {
+  readonly format: typeof POINT_FORMAT;
+  readonly run: string;
+  readonly clusterId: string;
+  /** When the run began, and when it had its last end offsets, in Unix milliseconds. */
+  readonly startedMs: number;
+  readonly timeMs: number;
+  /** The patterns that have selected the topics; empty for all topics. */
+  readonly patterns: readonly string[];
+  /** The parts that the user has excluded, or that the brokers never reveal. */
+  readonly omitted: readonly Part[];
+  readonly topics: readonly SavedTopic[];
+}

@@ -1,0 +1,39 @@
+/** Chooses the point of a restore, and the configs of what it restores. */
+
+import { validateTopicSettings } from "../../common/config/changes/alter.ts";
+import { RestoreConfig } from "../../common/core/backups.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import type { Point, SavedTopic } from "./point.ts";
+import type { Repository } from "./repository.ts";
+
+/** Returns the newest point that is not later than `atMs`, and that has `topic` if one is named. */
+export async function choosePoint(
+  repository: Repository,
+  { atMs = Infinity, topic }: { readonly atMs?: number | undefined; readonly topic?: string | undefined },
+): Promise<Point> {
+  const all = await repository.existingPoints();
+  const early = all.filter(({ timeMs }) => timeMs <= atMs);
+  const at = atMs === Infinity ? "" : ` at or before ${new Date(atMs).toISOString()}`;
+  if (early.length === 0) {
+    const first = new Date(all[0]!.timeMs).toISOString();
+    throw new CommandError(`${repository.name} has no restore point${at}; its first one is from ${first}`);
+  }
+  for (const name of early.reverse()) {
+    const point = await repository.readPoint(name);
+    if (topic === undefined || point.topics.some(({ name }) => name === topic)) return point;
+  }
+  throw new CommandError(`no restore point${at} has the topic "${topic}"`);
+}
+
+/** Returns the configs of a topic that is restored at `nowMs`. `warn` is told of each one that Sluice does not accept. */
+export function restoredConfigs(
+  { name: topic, configs }: Pick<SavedTopic, "name" | "configs">,
+  { nowMs, warn }: { readonly nowMs: number; readonly warn: (text: string) => void },
+): Map<string, string> {
+  const accepted = Object.entries(configs).filter(([name, value]) => {
+    const problem = validateTopicSettings(new Map([[name, value]]));
+    if (problem !== null) warn(`the config ${name} of topic "${topic}" is not restored: ${problem}`);
+    return problem === null;
+  });
+  return new Map([...accepted, [RestoreConfig.timeMs, String(nowMs)]]);
+}

@@ -1,0 +1,216 @@
+/** `topic undelete`, the space of deleted topics, and `deletion.protection`. */
+
+import assert from "node:assert/strict";
+import { EARLIEST_LOCAL } from "../../../src/client/offsets.ts";
+import { Producer } from "../../../src/client/producer/producer.ts";
+import { Transaction } from "../../../src/client/transactions/transaction.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
+import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { clientOf } from "../../harness/client.ts";
+import { startCluster } from "../../harness/cluster.ts";
+import { commands } from "../../harness/command.ts";
+import { becomes, until } from "../../harness/eventually.ts";
+import { offsetOf } from "../../harness/requests.ts";
+import { requires } from "../../harness/requires.ts";
+import { createTiered, fill, startTieredNode, storedFiles } from "../../harness/tiered.ts";
+import { mountTinyDisk, TINY_DISKS, unmount } from "../../harness/tiny_disk.ts";
+import { WireClient } from "../../harness/wire.ts";
+
+type Target = Parameters<typeof commands>[0];
+
+const KEPT = { "delete.topic.keep.ms": 86_400_000 };
+const numbers = (count: number) => Array.from({ length: count }, (_, at) => `k${at}:v\n`).join("");
+const keptIn = (directory: string) =>
+  [...Deno.readDirSync(directory)].filter(({ name }) => /-delete$|_deleted-/.test(name));
+
+async function stateOf(target: Target, topic: string) {
+  const { output } = commands(target);
+  const records = await output([
+    "consume",
+    topic,
+    "--from",
+    "start",
+    "--exit",
+    "--format",
+    "%p %o %T %k %v\\n",
+  ]);
+  const offsets = (await output("group export billing")).trim().split("\n").map((line) => JSON.parse(line))
+    .filter((one) => one.topic === topic).map(({ partition, offset }) => [partition, offset]);
+  return {
+    records: records.split("\n").sort(),
+    offsets: offsets.sort(),
+    retention: await output(`config get retention.ms --topic ${topic}`),
+  };
+}
+
+async function fillOrders(target: Target): Promise<void> {
+  const { succeed } = commands(target);
+  await succeed("topic create orders -p 3 -c retention.ms=30d");
+  await succeed("produce orders -k : --transaction", numbers(300));
+  await succeed("topic trim orders --before 20");
+  await succeed("consume orders -g billing -n 100");
+}
+
+async function deleteAsKafkaClient(client: WireClient, name: string): Promise<number> {
+  return (await client.send(deleteTopics, 5, { topicNames: [name], timeoutMs: 30_000 })).responses[0]!
+    .errorCode;
+}
+
+Deno.test("a topic that any client has deleted comes back after a kill, also beside a new one with its name", async () => {
+  const dataDir = temporaryDirectory();
+  await using broker = await startBroker({ dataDir, configs: KEPT });
+  const { succeed, run, output } = commands(broker);
+  await fillOrders(broker);
+  const before = await stateOf(broker, "orders");
+  {
+    using client = await WireClient.connect(broker.address);
+    assert.equal(await deleteAsKafkaClient(client, "orders"), ErrorCode.NONE);
+  }
+  await broker.kill();
+  await broker.start();
+  await succeed("produce orders", "new\n");
+  await broker.restart();
+  assert.match(await output("topic list --deleted"), /^orders\t.*\t3\t\d+\n$/);
+  assert.match(
+    (await run("topic undelete orders")).stderr,
+    /is never overwritten; choose another name with --as/,
+  );
+  await succeed("topic undelete orders --as old");
+  assert.deepEqual(await stateOf(broker, "old"), before);
+  assert.equal(await output("consume orders --from start --exit"), "new\n");
+  await succeed("produce old", "more\n");
+  assert.match(
+    (await run("topic undelete orders --as again")).stderr,
+    /no broker keeps a deleted topic "orders"/,
+  );
+  await becomes(() => keptIn(dataDir).length, 0);
+});
+
+Deno.test("a cluster brings back a topic although a replica had missed its last records", async () => {
+  await using cluster = await startCluster({ configs: KEPT });
+  const { succeed } = commands(cluster);
+  await fillOrders(cluster);
+  await cluster.stop(1);
+  await succeed("produce orders -k :", numbers(30));
+  const before = await stateOf(cluster, "orders");
+  await succeed("topic delete orders");
+  await cluster.start(1);
+  await cluster.stop(2);
+  assert.match(
+    (await commands(cluster).run("topic undelete orders")).stderr,
+    /offsets of some groups are on a broker that is down/,
+  );
+  await cluster.start(2);
+  await succeed("topic undelete orders");
+  assert.deepEqual(await stateOf(cluster, "orders"), before);
+});
+
+Deno.test("a tiered topic comes back with the records that were only in the bucket, which a purge then removes", async () => {
+  const tiered = await startTieredNode(KEPT);
+  await using node = tiered.node;
+  const { folder } = tiered;
+  const { succeed, output } = commands(node);
+  using client = await WireClient.connect(node.address);
+  await createTiered(client, "t");
+  await fill(client, { topic: "t" }, 4);
+  await until(() => storedFiles(folder, ".log").length >= 3, "uploaded segments");
+  await until(
+    async () => await offsetOf(client, { topic: "t" }, EARLIEST_LOCAL) > 0,
+    "removed local segments",
+  );
+  const read = () => output("consume t --from start --exit --format %o,%v\\n");
+  const before = await read();
+  await succeed("topic delete t");
+  await succeed("topic undelete t");
+  assert.equal(await read(), before);
+  await until(() => storedFiles(folder, ".log").length >= 3, "uploaded segments");
+  await succeed("topic delete t --purge");
+  await becomes(() => storedFiles(folder, ".log").length, 0);
+});
+
+Deno.test("the space of a deleted topic is freed by a purge and by time, and at once on a test broker", async () => {
+  const dataDir = temporaryDirectory();
+  const deleted = async (target: Target, name: string) => {
+    await commands(target).succeed(`produce ${name}`, "a\n");
+    await commands(target).succeed(`topic delete ${name}`);
+  };
+  const directories = () => keptIn(dataDir).filter(({ isDirectory }) => isDirectory).length;
+  {
+    await using broker = await startBroker({ dataDir, configs: KEPT });
+    const { succeed, run, output } = commands(broker);
+    for (const name of ["purged", "expired"]) await deleted(broker, name);
+    assert.match(await output("topic delete purged --purge --dry-run"), /cannot be undeleted/);
+    assert.equal(directories(), 2);
+    await succeed("produce expired", "created again\n");
+    await succeed("topic delete purged expired --purge --yes");
+    assert.match(await output("topic list --deleted"), /^expired\t[^\n]*\n$/);
+    await becomes(directories, 1);
+    await succeed("config set --all-brokers delete.topic.keep.ms=1");
+    await becomes(() => keptIn(dataDir).length, 0);
+    assert.equal((await run("topic delete typo --purge")).code, 1);
+  }
+  await using broker = await startBroker({ configs: { ...KEPT, "test.controls.enable": true } });
+  await deleted(broker, "t");
+  assert.equal(await commands(broker).output("topic list --deleted"), "");
+});
+
+requires(TINY_DISKS).test("a low disk gives up a deleted topic, so that producers go on", async () => {
+  await using stack = new AsyncDisposableStack();
+  const dataDir = stack.adopt((await mountTinyDisk(64 * 1024 * 1024))!, unmount);
+  await using broker = await startBroker({ dataDir, configs: KEPT });
+  const { succeed, run } = commands(broker);
+  const records = `${"x".repeat(100_000)}\n`.repeat(350);
+  await succeed("produce first --compression none", records);
+  await succeed("topic delete first");
+  assert.equal(keptIn(dataDir).length, 2);
+  await succeed("produce second --compression none", records);
+  assert.match((await run("topic undelete first")).stderr, /has needed the space/);
+});
+
+Deno.test("no client can delete a topic with deletion.protection", async () => {
+  await using broker = await startBroker();
+  const { succeed, run } = commands(broker);
+  using client = await WireClient.connect(broker.address);
+  await succeed(["topic", "create", "t", "-c", "deletion.protection=true"]);
+  assert.equal(await deleteAsKafkaClient(client, "t"), ErrorCode.POLICY_VIOLATION);
+  for (const flags of ["--dry-run", "--force", "--purge"]) {
+    const { code, stdout, stderr } = await run(`topic delete t ${flags}`);
+    assert.equal(code, 1);
+    assert.match(stdout + stderr, /deletion.protection=true/);
+    assert.doesNotMatch(stdout + stderr, /done:/);
+  }
+  await succeed("topic alter t -c deletion.protection=false");
+  await succeed("topic delete t");
+});
+
+Deno.test("an undelete that could not restore the offsets of a group creates nothing", async () => {
+  const configs = {
+    ...KEPT,
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found": true,
+  };
+  await using broker = await startBroker({ configs });
+  const { succeed, run, output } = commands(broker);
+  await fillOrders(broker);
+  await succeed("topic delete orders");
+  await succeed("acl add alice read group:billing");
+  assert.match((await run("topic undelete orders")).stderr, /group "billing" needs READ on it/);
+  assert.equal(await output("topic list"), "");
+});
+
+Deno.test("an undelete aborts a transaction that was open at the deletion only with --force", async () => {
+  await using broker = await startBroker({ configs: KEPT });
+  const { succeed, run, output } = commands(broker);
+  await succeed("produce t", "before\n");
+  using cluster = clientOf([broker.address]);
+  const transaction = await Transaction.begin(cluster, { transactionalId: "open", timeoutMs: 600_000 });
+  const producer = new Producer(cluster, { transaction });
+  await producer.send("t", { key: null, value: Uint8Array.of(120) });
+  await producer.close();
+  await succeed("topic delete t");
+  assert.match((await run("topic undelete t")).stderr, /a transaction was open in partition 0/);
+  assert.match(await output("topic undelete t --force --dry-run"), /^would undelete topic t/);
+  await succeed("topic undelete t --force");
+  assert.equal(await output("consume t --from start --exit"), "before\n");
+});

@@ -1,0 +1,238 @@
+/**
+ * Backups are taken while transactions, compaction, kills and leader changes go on. Each point is restored into a new
+ * cluster, and must be a state that the writers' histories allow.
+ *
+ * Transaction N of a writer appends N to each partition of "events", stores N under key N mod 5 of the compacted topic
+ * "state" and deletes the next key, and commits N as the metadata of an offset of the writer's group.
+ */
+
+import assert from "node:assert/strict";
+import { createPoint } from "../../src/node/backup/create.ts";
+import type { Point } from "../../src/node/backup/point.ts";
+import { Repository } from "../../src/node/backup/repository.ts";
+import { restoreDirectory } from "../../src/node/backup/restore_directory.ts";
+import { createMissingTopics } from "../../src/client/admin/topics.ts";
+import { Cluster } from "../../src/client/cluster.ts";
+import { RangeReader } from "../../src/client/consumer/range_reader.ts";
+import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts";
+import { fetchOffsets } from "../../src/client/group/group_offsets.ts";
+import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
+import { InvariantError } from "../../src/common/core/assert.ts";
+import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
+import { nodeId } from "../../src/common/core/ids.ts";
+import { KeyRing } from "../../src/engine/tier/encoding/key_ring.ts";
+import { MemoryStore } from "../harness/memory_store.ts";
+import { seeds } from "../harness/sample.ts";
+import { Prng } from "../simulator/prng.ts";
+import { BOTH, SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
+
+const WRITERS = ["a", "b", "c"];
+const PARTITIONS = [0, 1, 2];
+const KEYS = 5;
+const LOAD_MS = 9_000;
+const SETTINGS = { "offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2 };
+
+/** The transactions of a writer whose commit it has requested, and those of them that were confirmed. */
+interface History {
+  readonly requested: Set<number>;
+  readonly confirmed: number[];
+}
+
+interface Taken {
+  readonly point: Point;
+  /** The last confirmed transaction of each writer when the run began. */
+  readonly confirmed: ReadonlyMap<string, number>;
+}
+
+interface Load {
+  readonly cluster: Cluster;
+  readonly prng: Prng;
+  readonly isRunning: () => boolean;
+}
+
+/** A kill makes requests fail, and the load then starts over. */
+function ignoreFailure(error: unknown): void {
+  if (error instanceof InvariantError || error instanceof TypeError) throw error;
+}
+
+async function write({ cluster, prng, isRunning }: Load, writer: string, history: History): Promise<void> {
+  const committer = { groupId: writer, memberId: "", generationId: -1, groupInstanceId: null };
+  const keyOf = (number: number) => encodeUtf8(`${writer}${number % KEYS}`);
+  let number = 0;
+  const writeAll = async () => {
+    const options = { transactionalId: writer, timeoutMs: 60_000, protocol: prng.pick([1, 2] as const) };
+    const producer = await TransactionalProducer.init(cluster, options);
+    while (isRunning()) {
+      const value = encodeUtf8(String(++number));
+      producer.begin();
+      for (const partition of PARTITIONS) {
+        await producer.send("events", { key: encodeUtf8(writer), value, partition });
+      }
+      await producer.send("state", { key: keyOf(number), value, partition: 0 });
+      await producer.send("state", { key: keyOf(number + 1), value: null, partition: 0 });
+      await producer.sendOffsets(committer, [{
+        topic: "events",
+        partition: 0,
+        offset: 0,
+        metadata: String(number),
+      }]);
+      if (prng.chance(0.1)) {
+        await producer.abort();
+        continue;
+      }
+      history.requested.add(number);
+      await producer.commit();
+      history.confirmed.push(number);
+      await cluster.options.timers.sleep(prng.pick([0, 0, 5, 60]));
+    }
+    await producer.close();
+  };
+  while (isRunning()) {
+    await writeAll().catch(ignoreFailure);
+    await cluster.options.timers.sleep(100);
+  }
+}
+
+async function backUp(
+  load: Load,
+  repository: Repository,
+  histories: ReadonlyMap<string, History>,
+): Promise<Taken[]> {
+  const taken: Taken[] = [];
+  while (load.isRunning()) {
+    await load.cluster.options.timers.sleep(load.prng.pick([100, 500, 2_500]));
+    const confirmed = new Map(
+      [...histories].map(([writer, { confirmed }]) => [writer, confirmed.at(-1) ?? 0]),
+    );
+    await createPoint(load.cluster, repository, { patterns: [], excluded: [] }).then(({ point, missed }) => {
+      assert.deepEqual(missed, []);
+      taken.push({ point, confirmed });
+    }, ignoreFailure);
+  }
+  return taken;
+}
+
+async function killNodes({ cluster: { options: { timers } }, prng, isRunning }: Load, staged: StagedCluster) {
+  while (isRunning()) {
+    await timers.sleep(1_000 + prng.below(2_000));
+    const node = staged.node(1 + prng.below(3));
+    if (!staged.cluster.isWhole) continue;
+    node.crash("process");
+    await timers.sleep(prng.pick([100, 3_000]));
+    node.start();
+  }
+}
+
+async function committedIn(cluster: Cluster, topic: string, partition: number) {
+  const records: { key: string; value: number | null }[] = [];
+  for await (
+    const piece of new RangeReader(cluster, { topic, partition }, { from: 0, isolation: "read_committed" })
+  ) {
+    for (const { key, value } of piece.records()) {
+      records.push({ key: textOf(key!)!, value: value && Number(textOf(value)) });
+    }
+  }
+  return records;
+}
+
+async function checkRestored(
+  cluster: Cluster,
+  { confirmed }: Taken,
+  histories: ReadonlyMap<string, History>,
+) {
+  await Promise.all(["events", "state"].map((topic) => cluster.topic(topic)));
+  const events = await Promise.all(PARTITIONS.map((partition) => committedIn(cluster, "events", partition)));
+  const rows = new Map((await committedIn(cluster, "state", 0)).map(({ key, value }) => [key, value]));
+  for (const [writer, history] of histories) {
+    const [numbers, ...others] = events.map((records) =>
+      records.filter(({ key }) => key === writer).map(({ value }) => value!)
+    );
+    for (const other of others) assert.deepEqual(other, numbers, `the transactions of ${writer} are whole`);
+    const last = numbers!.at(-1) ?? 0;
+    // A commit is confirmed before its markers are written, and a transaction is visible only with them.
+    const visible = history.confirmed.findLast((one) => one < confirmed.get(writer)!) ?? 0;
+    assert.ok(last >= visible, `${writer} ends at ${last}, but ${visible} was committed before the backup`);
+    assert.deepEqual(
+      numbers!.filter((one) => !history.requested.has(one)),
+      [],
+      "no aborted transaction is restored",
+    );
+    assert.deepEqual(
+      history.confirmed.filter((one) => one <= last && !numbers!.includes(one)),
+      [],
+      "none is skipped",
+    );
+
+    const model = new Map<string, number | null>();
+    for (const number of numbers!) {
+      model.set(`${writer}${number % KEYS}`, number).set(`${writer}${(number + 1) % KEYS}`, null);
+    }
+    for (const [key, value] of model) {
+      assert.equal(rows.get(key) ?? null, value, `the row ${key} after ${last}`);
+    }
+
+    const coordinator = new CoordinatorClient(cluster, writer);
+    const offsets = await fetchOffsets(cluster, coordinator, writer, null).finally(() => coordinator.close());
+    assert.equal(Number(offsets[0]?.metadata ?? 0), last, `the offsets of ${writer} belong to its records`);
+  }
+}
+
+for (const seed of seeds({ gate: 2, long: 40 })) {
+  Deno.test(`each point of a backup under load restores whole transactions with their offsets, seed ${seed}`, async () => {
+    const prng = new Prng(seed);
+    const staged = new StagedCluster([BOTH, BOTH, BOTH], { ...SETTINGS, "min.insync.replicas": 2 });
+    await staged.start();
+    const { platform } = staged.world.addMachine("10.0.2.1").boot();
+    const seal = { keys: new KeyRing(new Map()), loop: platform, randomBytes: () => assert.fail() };
+    const store = new MemoryStore();
+    const repository = new Repository("memory", store, { seal, keyPairId: null });
+    const histories = new Map(
+      WRITERS.map((one): [string, History] => [one, { requested: new Set(), confirmed: [] }]),
+    );
+    const compacted = {
+      ...SMALL_SEGMENTS,
+      "cleanup.policy": "compact",
+      "min.cleanable.dirty.ratio": "0.01",
+      "delete.retention.ms": "400",
+    };
+    await staged.withClient((cluster) =>
+      createMissingTopics(cluster, [
+        { name: "events", partitions: PARTITIONS.length, replicationFactor: 3, configs: [] },
+        { name: "state", partitions: 1, replicationFactor: 3, configs: Object.entries(compacted) },
+      ])
+    );
+    const endMs = platform.clock.monotonicMs() + LOAD_MS;
+    const taken = await staged.withClient(async (first) => {
+      const isRunning = () => platform.clock.monotonicMs() < endMs;
+      using clients = new DisposableStack();
+      const load = () => ({
+        cluster: clients.adopt(new Cluster(first.options), (one) => one.close()),
+        prng,
+        isRunning,
+      });
+      const [some, more] = await Promise.all([
+        backUp(load(), repository, histories),
+        backUp(load(), repository, histories),
+        killNodes(load(), staged),
+        ...[...histories].map(([writer, history]) => write(load(), writer, history)),
+      ]);
+      return [...some, ...more];
+    });
+    assert.ok(taken.length >= 2 && [...histories.values()].every(({ confirmed }) => confirmed.length > 5));
+
+    for (const one of taken) {
+      const restored = new StagedCluster([BOTH], SETTINGS);
+      const { machine } = restored.node(1);
+      const { platform } = machine.boot();
+      platform.disk.makeDirectory("/data");
+      const reader = new Repository("memory", store, { seal: { ...seal, loop: platform }, keyPairId: null });
+      const source = { repository: reader, pieces: await reader.pieces(), platform, onRead: () => {} };
+      await restored.until(
+        restoreDirectory(source, one.point, { directory: "/data", nodeId: nodeId(1), warn: assert.fail }),
+      );
+      machine.crash("power");
+      await restored.start();
+      await restored.withClient((cluster) => checkRestored(cluster, one, histories));
+    }
+  });
+}
