@@ -1,7 +1,7 @@
 /** Tasks on records, groups, queues and schemas that the dashboard once got wrong, in a browser. */
 
 import assert from "node:assert/strict";
-import type { Page } from "playwright-core";
+import type { Locator, Page, Route } from "playwright-core";
 import { sharedBroker } from "../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { commands } from "../harness/command.ts";
@@ -358,4 +358,42 @@ test("a deleted topic is listed for as long as it can be brought back", async (r
   await eventually(async () => assert.match(await deleted.innerText(), /1 of 1[^]*topic undelete regretted/));
   await succeed("topic undelete regretted");
   await deleted.waitFor({ state: "detached" });
+});
+
+test("a dialog keeps its entries and its cancellation when its form arrives late", async (rest, open) => {
+  await rest.done("POST", "/topics/late", {});
+  const page = await open("#/topics");
+  /** Opens a dialog in a new document, and returns a function that lets its form arrive. */
+  const openEarly = async (hash: string, label: string) => {
+    const { promise: requested, resolve } = Promise.withResolvers<Route>();
+    await page.route("**/openapi.json", resolve, { times: 1 });
+    await page.goto("about:blank");
+    await open(hash);
+    await press(page, label);
+    const route = await requested;
+    return async () => {
+      await route.continue();
+      await page.locator("dialog .note").filter({ hasText: "Loading" }).waitFor({ state: "detached" });
+    };
+  };
+  const hasFocus = (field: Locator) => field.evaluate((one) => one === document.activeElement);
+
+  let arrive = await openEarly("#/topics", "Create a topic");
+  await arrive();
+  assert.ok(await hasFocus(dialog(page).getByLabel("Topic", { exact: true })));
+
+  arrive = await openEarly("#/topics/late", "Delete");
+  const confirmation = dialog(page).getByLabel("Type late to confirm");
+  await confirmation.fill("late");
+  await arrive();
+  assert.equal(await confirmation.inputValue(), "late");
+  assert.ok(await hasFocus(confirmation));
+
+  // The browser hides a dialog at once and reports that later, so the form can arrive in between.
+  arrive = await openEarly("#/topics", "Create a topic");
+  await page.evaluate(() => addEventListener("close", (event) => event.stopPropagation(), { capture: true }));
+  await page.keyboard.press("Escape");
+  await arrive();
+  assert.equal(await dialog(page).count(), 0);
+  assert.ok(await hasFocus(page.getByRole("button", { name: "Create a topic" })));
 });

@@ -46,6 +46,8 @@ export function DialogHost() {
   );
 }
 
+const FIELDS = "input, select, textarea, summary";
+
 /** A dialog with a form, for a {@link DialogButton}. The user can close it with the Escape key or a button. */
 export function FormDialog(
   {
@@ -56,6 +58,7 @@ export function FormDialog(
     wide,
     sendsRecords,
     isStoppable,
+    isLoading,
     closing = "Cancel",
     onSubmit,
     footer,
@@ -70,6 +73,8 @@ export function FormDialog(
     sendsRecords?: boolean;
     /** Whether the dialog may be closed while it works. */
     isStoppable?: boolean;
+    /** Whether fields are still to come. The first one then takes the focus, unless another field has it. */
+    isLoading?: boolean;
     /** The label of the button that closes the dialog. */
     closing?: string;
     /**
@@ -84,6 +89,10 @@ export function FormDialog(
 ) {
   const element = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => element.current?.showModal(), []);
+  useLayoutEffect(() => {
+    if (isLoading !== false || document.activeElement?.matches(FIELDS)) return;
+    element.current?.querySelector<HTMLElement>(FIELDS)?.focus();
+  }, [isLoading]);
   // Work that ends after its dialog was closed must not close a later dialog.
   const close = () => element.current?.isConnected && closeDialog();
   const busy = useSignal(false);
@@ -152,6 +161,7 @@ export interface ChangeDialogProps {
   readonly title: string;
   readonly action: string;
   readonly danger?: boolean;
+  readonly isLoading?: boolean;
   readonly plan: PlanState;
   /** A name that the user must type to confirm. */
   readonly confirms?: string;

@@ -22,7 +22,8 @@ import {
 } from "./operation_form.ts";
 import { usePlan } from "./plan.tsx";
 
-export interface OperationProps extends Omit<ChangeDialogProps, "plan" | "children" | "onDone"> {
+export interface OperationProps
+  extends Omit<ChangeDialogProps, "plan" | "isLoading" | "children" | "onDone"> {
   /** The name of the operation, such as `trimTopic`. */
   readonly operation: string;
   /** The inputs that the page decides. They get no field, also if they are undefined. */
@@ -150,9 +151,8 @@ export function OperationDialog(
   const more = names.filter((name) => !main.includes(name) && !form!.required.includes(name));
   // A field with an entry stays in view, because a dialog sends only what it shows.
   const mustStayOpen = more.some((name) => isEntered(draft.value[name]));
-  // The key opens the dialog anew when its form has loaded, which puts the focus into the first field.
   return (
-    <ChangeDialog {...dialog} key={form === null} plan={plan} onDone={() => onDone?.(draft.value)}>
+    <ChangeDialog {...dialog} isLoading={form === null} plan={plan} onDone={() => onDone?.(draft.value)}>
       {form === null ? <Note tone={problem ? "bad" : "plain"}>{problem ?? "Loading"}</Note> : (
         <p>
           <WithCode text={`${form.summary}. ${form.description ?? ""}`} />
