@@ -61,15 +61,15 @@ function memoryTest(name: string, limitBytes: number, attack: () => Promise<void
     sanitizeOps: false,
     sanitizeResources: false,
     fn: async () => {
-      const before = broker.residentBytes();
+      const before = broker.allocatedBytes();
       let highest = before;
-      const watch = setInterval(() => highest = Math.max(highest, broker.residentBytes()), 20);
+      const watch = setInterval(() => highest = Math.max(highest, broker.allocatedBytes()), 20);
       try {
         await whileOthersWork(broker, attack);
       } finally {
         clearInterval(watch);
       }
-      const grown = Math.max(highest, broker.residentBytes()) - before;
+      const grown = Math.max(highest, broker.allocatedBytes()) - before;
       assert.ok(
         grown < limitBytes,
         `grew by ${Math.round(grown / MB)} MB, at most ${limitBytes / MB} were wanted`,
@@ -80,7 +80,7 @@ function memoryTest(name: string, limitBytes: number, attack: () => Promise<void
 }
 
 // First, for what other tests have left in the heap would be used again.
-memoryTest("fuzz broker: keeps serving with a thousand idle connections", 50 * MB, async () => {
+memoryTest("fuzz broker: keeps serving with a thousand idle connections", 40 * MB, async () => {
   const clients: WireClient[] = [];
   const open = async () => {
     const client = await WireClient.connect(broker.address);

@@ -234,9 +234,12 @@ export class BrokerProcess implements AsyncDisposable {
     await this.start();
   }
 
-  /** The physical memory that the process uses now, in bytes. */
-  residentBytes(): number {
-    return this.#statusBytes("VmRSS");
+  /**
+   * The physical memory that the process has allocated, in bytes. It leaves out the pages of the executable, which a
+   * node maps in the background after its start.
+   */
+  allocatedBytes(): number {
+    return this.#statusBytes("RssAnon");
   }
 
   /** The most physical memory that the process has used, in bytes. */
