@@ -13,7 +13,7 @@ export interface Shard {
   readonly seconds: number;
 }
 
-const CPU_BOUND = /^tests\/(fuzz|golden|scenarios|transcripts|unit\/\w+)\//;
+const CPU_BOUND = /^tests\/(fuzz|golden|scenarios|transcripts|unit\/((common|engine|tools)\/)?\w+)\//;
 
 /** These fuzzers wait for a running broker, unlike the others in their directory. */
 const BROKER_FUZZERS = ["tests/fuzz/broker_test.ts", "tests/fuzz/request_limits_test.ts"];

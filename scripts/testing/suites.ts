@@ -18,11 +18,11 @@ const BASIC = [
 /** The slowest unit tests, which do not fit into the five minutes. */
 const SLOW_UNIT_TESTS = [
   "cli/analyze",
-  "coordinator/group/consumer_history",
-  "coordinator/group/history",
-  "coordinator/group/streams_history",
-  "coordinator/share/share_partition",
-  "log/compaction/compaction_steps",
+  "engine/coordinator/group/consumer_history",
+  "engine/coordinator/group/history",
+  "engine/coordinator/group/streams_history",
+  "engine/coordinator/share/share_partition",
+  "engine/log/compaction/compaction_steps",
   "stream/built_keys",
   "stream/golden",
   "stream/test_stream",

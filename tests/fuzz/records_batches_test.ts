@@ -17,8 +17,8 @@ import {
   writeCrc,
 } from "../../src/common/records/batch.ts";
 import { RecordCursor } from "../../src/common/records/record.ts";
-import { goldens } from "../unit/records/golden.ts";
-import { oldRecords } from "../unit/records/old_records.ts";
+import { goldens } from "../unit/common/records/golden.ts";
+import { oldRecords } from "../unit/common/records/old_records.ts";
 
 const MAX_BYTES = 1 << 20;
 /** A message of magic 0 without key and value. */

@@ -11,7 +11,7 @@ import {
   decompress,
   DecompressError,
 } from "../../src/common/records/compression/codec.ts";
-import { noise, text } from "../unit/records/compression/samples.ts";
+import { noise, text } from "../unit/common/records/compression/samples.ts";
 import { sized } from "../harness/sample.ts";
 
 const sources = [text(200), text(5000), new Uint8Array(3000), noise(400), text(70_000)];

@@ -13,8 +13,8 @@ import {
 } from "../../src/common/records/compression/codec.ts";
 import { crc32c, loadWasm } from "../../src/common/records/checksums/crc32c.ts";
 import { recordsOf } from "../../src/common/records/record.ts";
-import { samples } from "../unit/records/compression/samples.ts";
-import { goldens } from "../unit/records/golden.ts";
+import { samples } from "../unit/common/records/compression/samples.ts";
+import { goldens } from "../unit/common/records/golden.ts";
 
 loadWasm();
 assert.equal(crc32c(new TextEncoder().encode("123456789")), 0xe3069283);

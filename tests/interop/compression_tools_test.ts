@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { compress, type CompressionName, decompress } from "../../src/common/records/compression/codec.ts";
 import { debianPackage, pythonModule } from "../harness/requirements.ts";
 import { requires } from "../harness/requires.ts";
-import { samples } from "../unit/records/compression/samples.ts";
+import { samples } from "../unit/common/records/compression/samples.ts";
 
 type Command = readonly [program: string, ...args: string[]];
 

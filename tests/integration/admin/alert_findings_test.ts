@@ -21,7 +21,7 @@ import { runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";
 import { Rest } from "../../harness/rest.ts";
-import { fakeContext } from "../../unit/http/fake_context.ts";
+import { fakeContext } from "../../unit/tools/http/fake_context.ts";
 import { FakeNode } from "../../unit/node/http/shown_node.ts";
 
 /** The line of `doctor` for each alert, by the test that causes it. */

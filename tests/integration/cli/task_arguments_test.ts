@@ -26,7 +26,7 @@ Deno.test("a task fails if its arguments select nothing", async () => {
   const cases = [
     ["scripts/ok.ts lint typo", /unknown check "typo"/],
     ["scripts/ok.ts --no-tests --job=2/3", /select no check and no test/],
-    ["scripts/test.ts tests/unit/platform/windows_test.ts --filter typo", /no test was selected/],
+    ["scripts/test.ts tests/unit/common/platform/windows_test.ts --filter typo", /no test was selected/],
     ["scripts/simulate.ts --seeds 0", /expected a positive integer/],
   ] as const;
   for (const [line, problem] of cases) {

@@ -1,4 +1,4 @@
-/** Streams groups (KIP-1071) on the wire. Their rules under faults are tested in tests/unit/coordinator/group. */
+/** Streams groups (KIP-1071) on the wire. Their rules under faults are tested in tests/unit/engine/coordinator/group. */
 
 import assert from "node:assert/strict";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";

@@ -17,7 +17,7 @@ import { startNode } from "../../harness/node.ts";
 import { produceTo } from "../../harness/requests.ts";
 import { startRestNode } from "../../harness/rest.ts";
 import { WireClient } from "../../harness/wire.ts";
-import { fakeContext } from "../../unit/http/fake_context.ts";
+import { fakeContext } from "../../unit/tools/http/fake_context.ts";
 
 /** Returns the requests that the clients of this process send during `act`. */
 async function requestsDuring(act: () => Promise<unknown>) {

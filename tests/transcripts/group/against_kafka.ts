@@ -21,7 +21,7 @@ import { syncGroup } from "../../../src/common/protocol/messages/14_sync_group.t
 import type { Api } from "../../../src/common/protocol/schema.ts";
 import { type JavaTools, prepareJava } from "../../../scripts/golden/java.ts";
 import { startRealKafka } from "../../../scripts/golden/real_kafka.ts";
-import { ShardDriver } from "../../unit/coordinator/group/driver.ts";
+import { ShardDriver } from "../../unit/engine/coordinator/group/driver.ts";
 import { formatResponse } from "./format.ts";
 import { parseRequest } from "./request.ts";
 import { type Command, commandsOf, parseCommand } from "../commands.ts";

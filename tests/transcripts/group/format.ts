@@ -9,7 +9,7 @@ import type {
   GroupResponse,
   Reply,
 } from "../../../src/engine/coordinator/group/types.ts";
-import { START_WALL_MS } from "../../unit/coordinator/group/driver.ts";
+import { START_WALL_MS } from "../../unit/engine/coordinator/group/driver.ts";
 
 /** What a token stands for. */
 export interface Asked {

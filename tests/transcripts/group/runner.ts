@@ -25,7 +25,7 @@ import { GroupShard } from "../../../src/engine/coordinator/group/group_shard.ts
 import type { GroupRequest } from "../../../src/engine/coordinator/group/types.ts";
 import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import { ErrorCode, type ErrorName } from "../../../src/common/protocol/error_codes.ts";
-import { ShardDriver } from "../../unit/coordinator/group/driver.ts";
+import { ShardDriver } from "../../unit/engine/coordinator/group/driver.ts";
 import { formatEffects } from "./format.ts";
 import { type Args, type Command, runBlocks } from "../commands.ts";
 import { parseRequest } from "./request.ts";

@@ -125,7 +125,7 @@ Deno.test("the lint check reports deepEqual and equal imported by name from node
 Deno.test("the lint check allows runtime-specific APIs only in the platform adapters and outside src", () => {
   assert.ok(isSeam("src/common/platform/adapters/deno/deno.ts"));
   assert.ok(isSeam("main.ts"));
-  assert.ok(isSeam("tests/unit/core/collections/heap_test.ts"));
+  assert.ok(isSeam("tests/unit/common/core/collections/heap_test.ts"));
   assert.ok(!isSeam("src/common/platform/network/memory_network.ts"));
   assert.ok(!isSeam("src/engine/broker/replica/partition.ts"));
 });

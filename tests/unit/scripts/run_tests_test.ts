@@ -31,14 +31,15 @@ Deno.test("the summary line mentions skipped tests only if there are any", () =>
 });
 
 Deno.test("the test runner groups test files into shards by directory", () => {
-  const names = "fuzz/a fuzz/broker integration/cli/b integration/cli/c interop/e unit/core/f unit/core/g/h";
+  const names =
+    "fuzz/a fuzz/broker integration/cli/b integration/cli/c interop/e unit/common/core/f unit/common/core/g/h";
   const shards = shardsOf(names.split(" ").map((name) => `tests/${name}_test.ts`));
   assert.deepEqual(shards.map(({ name, files, isCpuBound }) => [name, files.length, isCpuBound]), [
     ["tests/fuzz", 1, true],
     ["tests/fuzz/broker_test.ts", 1, false],
     ["tests/integration/cli", 2, false],
     ["tests/interop", 1, false],
-    ["tests/unit/core", 2, true],
+    ["tests/unit/common/core", 2, true],
   ]);
 });
 
@@ -60,7 +61,11 @@ Deno.test("the basic suite excludes tests that need other programs or may be ski
     assert.equal(suiteOf(`tests/${name}_test.ts`), "basic", name);
   }
   for (
-    const name of ["interop/admin", "unit/platform/adapters/sync_together", "unit/platform/adapters/unpaced"]
+    const name of [
+      "interop/admin",
+      "unit/common/platform/adapters/sync_together",
+      "unit/common/platform/adapters/unpaced",
+    ]
   ) {
     assert.equal(suiteOf(`tests/${name}_test.ts`), "extended", name);
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { batch } from "../../../harness/batches.ts";
 import { runCommand } from "../../../harness/command.ts";
-import { oldRecordsOf } from "../../records/old_records.ts";
+import { oldRecordsOf } from "../../common/records/old_records.ts";
 import { MetadataVersion } from "../../../../src/common/metadata/features.ts";
 import { mirrorRecord } from "../../../../src/common/metadata/mirrors.ts";
 import {

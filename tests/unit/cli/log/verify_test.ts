@@ -5,7 +5,7 @@ import { type CommandResult, runCommand } from "../../../harness/command.ts";
 import { goldenFiles } from "../../../harness/kafka_data_dir.ts";
 import { batches as batchesIn, setBaseOffset } from "../../../../src/common/records/batch.ts";
 import { batchAt, type BatchPlace } from "../../../harness/log_world.ts";
-import { oldFormats, oldRecordsOf } from "../../records/old_records.ts";
+import { oldFormats, oldRecordsOf } from "../../common/records/old_records.ts";
 
 const golden = fileURLToPath(new URL("../../../golden/kafka_data_dir", import.meta.url));
 
