@@ -42,12 +42,12 @@ export function* listJobs(
   const jobs: JobList["jobs"] = [];
   const wanted = new Set(states);
   const requested = offset;
-  const wasDelivered = wanted.size > 0 && states.every((state) => DELIVERED_STATES.includes(state));
+  const hasAttempts = wanted.size > 0 && states.every((state) => DELIVERED_STATES.includes(state));
   const until = (nextOffset: number) => ({ ...NO_ERROR, jobs, nextOffset });
   for (let reads = 0; reads < MAX_READS; reads++) {
-    offset = share.refreshForFetch()?.jobs(share.now()).nextOffset(offset, { wasDelivered }) ?? offset;
+    offset = share.refreshForFetch()?.jobs(share.now()).nextOffset(offset, { hasAttempts }) ?? offset;
     if (offset >= share.readableEnd) {
-      const hiddenOffsets = wasDelivered ? 0 : share.partition.highWatermark - share.readableEnd;
+      const hiddenOffsets = hasAttempts ? 0 : share.partition.highWatermark - share.readableEnd;
       return share.closeIfDeposed() ?? { ...until(-1), hiddenOffsets };
     }
     const batches = yield* readAt(share, offset);

@@ -12,7 +12,7 @@ import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import type { Moment } from "../shard.ts";
 import { Admission, hasUnreadRetries, type OfferedBatch, roomOf } from "./admission.ts";
 import { hasWaiting, RecordState, type ShareSettings } from "./types.ts";
-import { isReady, isUnread, type Run, type Unit, type Window } from "./window.ts";
+import { isReady, isUnread, type Run, type Unit, wasDelivered, type Window } from "./window.ts";
 
 /** The member that sent a ShareFetch request, and the request's limits. */
 export interface Demand {
@@ -46,7 +46,7 @@ export function nextOffset(
   const onlyRetries = hasUnreadRetries(window, settings);
   for (let index = window.indexAt(from); index < window.runs.length; index++) {
     const run = window.runs[index]!;
-    const isWanted = isUnread(run) ? readsGaps && (run.count > 0 || !onlyRetries) : isReady(run);
+    const isWanted = isUnread(run) ? readsGaps && (wasDelivered(run) || !onlyRetries) : isReady(run);
     if (isWanted) return Math.max(from, run.first);
   }
   return hasRoom && !onlyRetries ? window.endOffset : null;

@@ -14,7 +14,16 @@ import { assert } from "../../../common/core/assert.ts";
 import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import { isDueBefore } from "./delayed_records.ts";
 import { hasWaiting, RecordState, type ShareSettings } from "./types.ts";
-import { isReady, isUnread, newRun, type Run, sizeOf, type Unit, type Window } from "./window.ts";
+import {
+  isReady,
+  isUnread,
+  newRun,
+  type Run,
+  sizeOf,
+  type Unit,
+  wasDelivered,
+  type Window,
+} from "./window.ts";
 
 export interface OfferedBatch {
   readonly firstOffset: number;
@@ -95,7 +104,7 @@ export function roomOf(window: Window, settings: ShareSettings, known?: ReturnTy
  * of such a record.
  */
 export function hasUnreadRetries({ runs }: Window, { delays, ordersKeys }: ShareSettings): boolean {
-  return delays && ordersKeys && runs.some((run) => run.count > 0 && isUnread(run));
+  return delays && ordersKeys && runs.some((run) => wasDelivered(run) && isUnread(run));
 }
 
 /** Moves the records that are due from the heap into the window, in the order of their due times. */
@@ -169,7 +178,7 @@ export class Admission {
     const { firstOffset, lastOffset } = batch;
     const admitted = (run: Run, isNew: boolean) => {
       if (!isUnread(run) || (!this.hasRoom && (waits || isNew))) return [run];
-      if (this.#onlyRetries && run.count === 0) return [run];
+      if (this.#onlyRetries && !wasDelivered(run)) return [run];
       return delays || ordersKeys || run.checkpoint !== null
         ? this.#sort(run, batch, { wallMs, isNew })
         : this.#admitUninspected(run);
@@ -239,7 +248,7 @@ export class Admission {
       // due time. So even a record that is due must wait if a record with an earlier due time is still waiting.
       const isAhead = delays && (dueMs > wallMs || checkpoint !== null ||
         isDueBefore(delayed.nextDueMs, delayed.nextOffset, dueMs, offset));
-      const isDelayed = isAhead && count === 0 && !early.has(offset);
+      const isDelayed = isAhead && !wasDelivered(run) && !early.has(offset);
       // The heap may hold a record of this key that is due, and comes first.
       const mustFollow = isNew && key !== null && !isDelayed && delayed.nextDueMs <= wallMs;
       if (mustFollow || this.#left <= 0 || !hasSpace(window, this.#records)) {

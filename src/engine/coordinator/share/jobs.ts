@@ -14,7 +14,7 @@ import type { Moment } from "../shard.ts";
 import { invalidState } from "./acknowledgements.ts";
 import { isFinishedBy, type OfferedRecord } from "./admission.ts";
 import { isFinal, RecordState, type ShareSettings } from "./types.ts";
-import { newRun, NO_CHANGE, type Run, type Window } from "./window.ts";
+import { newRun, NO_CHANGE, type Run, wasDelivered, type Window } from "./window.ts";
 
 /** The maximum number of records in `window.early`. Each takes up to two ranges of the stored state. */
 const MAX_EARLY = 2_000;
@@ -42,13 +42,13 @@ export class Jobs {
   }
 
   /**
-   * The first offset at or after `from` that may be unfinished. With `wasDelivered`, only records that were delivered
-   * before count, and the result is Infinity if there is none.
+   * The first offset at or after `from` that may be unfinished. With `hasAttempts`, only records with a delivery
+   * count are considered, and the result is Infinity if there is none.
    */
-  nextOffset(from: number, { wasDelivered }: { readonly wasDelivered: boolean }): number {
+  nextOffset(from: number, { hasAttempts }: { readonly hasAttempts: boolean }): number {
     const { runs, delayed, keys, endOffset } = this.#window;
-    const run = runs.find(({ last, count }) => last >= from && (count > 0 || !wasDelivered));
-    const others = wasDelivered ? [] : [endOffset, delayed.offsets.next(from), keys.offsets.next(from)];
+    const run = runs.find(({ last, count }) => last >= from && (count > 0 || !hasAttempts));
+    const others = hasAttempts ? [] : [endOffset, delayed.offsets.next(from), keys.offsets.next(from)];
     return Math.max(from, Math.min(run?.first ?? Infinity, ...others));
   }
 
@@ -136,7 +136,7 @@ export class Jobs {
 }
 
 function isAdmitted(run: Run | undefined): boolean {
-  return run !== undefined && (run.unit !== null || run.count > 0);
+  return run !== undefined && (run.unit !== null || wasDelivered(run));
 }
 
 function wrongState({ offset }: OfferedRecord, state: JobState | undefined): Refusal {

@@ -15,10 +15,10 @@
  * - write {@link SharePartition.deadLetters} to the dead-letter topic,
  * - set a timer for {@link SharePartition.nextDeadlineMs}.
  *
- * Acquiring, renewing and releasing an unprocessed record (`isUnused`) change only memory. Any other outcome of a
- * delivery takes effect only after the share coordinator has stored it. Until then, the affected records cannot be
- * delivered or acknowledged again. Only one write is in flight at a time, and the next write contains all changes made
- * meanwhile.
+ * Acquiring, renewing and releasing an unprocessed record (`isUnused`) without a pause change only memory. Any other
+ * outcome of a delivery takes effect only after the share coordinator has stored it. Until then, the affected records
+ * cannot be delivered or acknowledged again. Only one write is in flight at a time, and the next write contains all
+ * changes made meanwhile.
  */
 
 import { assert } from "../../../common/core/assert.ts";
@@ -47,7 +47,7 @@ import {
   type StateWrite,
   type StoredState,
 } from "./types.ts";
-import { newRun, NO_CHANGE, type Run, sizeOf, Window } from "./window.ts";
+import { newRun, NO_CHANGE, type Run, sizeOf, wasDelivered, Window } from "./window.ts";
 
 /** Records that were rejected or have reached the delivery limit. */
 export type GivenUp = Readonly<Pick<Run, "first" | "last" | "count" | "isRejected" | "reason">>;
@@ -199,12 +199,12 @@ export class SharePartition {
       const { retryAfterMs = -1 } = batch;
       for (const run of window.within(first, last)) {
         if (type === AcknowledgeType.RELEASE && batch.isUnused) {
-          // The stored state never knew of this delivery.
+          // The stored state never knew of this delivery, so only a postponement has to be stored.
           Object.assign(run, { state: RecordState.AVAILABLE, count: run.count - 1, member: "", dueMs: 0 });
-          if (retryAfterMs > 0) this.#setDue(run, now.monotonicMs + retryAfterMs);
-          continue;
-        }
-        this.#change(run, type, batch.reason?.slice(0, MAX_REASON_LENGTH) ?? null);
+          if (retryAfterMs <= 0) continue;
+          run.next = RecordState.AVAILABLE;
+          this.#mustWrite = true;
+        } else this.#change(run, type, batch.reason?.slice(0, MAX_REASON_LENGTH) ?? null);
         run.retryAtMs = retryAfterMs < 0 ? -1 : Math.ceil(now.wallMs + retryAfterMs);
         isChanged = true;
       }
@@ -325,8 +325,8 @@ export class SharePartition {
       if (isStored && isFinal(run.next)) continue;
       run.isSent = false;
       if (isStored) this.#apply(run, now);
-      // Retries the write, because no member can repeat this change: the records were dead-lettered, or an operator has
-      // changed them.
+      // Retries the write, because no member can repeat this change: the records were dead-lettered or postponed, or an
+      // operator has changed them.
       else if (run.state !== RecordState.ACQUIRED) this.#mustWrite = true;
       else {
         run.next = NO_CHANGE;
@@ -400,7 +400,7 @@ export class SharePartition {
     const pauseMs = run.retryAtMs >= 0
       ? run.retryAtMs - now.wallMs
       : Math.min(backoffMs * 2 ** (run.count - 1), Math.max(backoffMs, maxBackoffMs));
-    if (pauseMs > 0 && run.count > 0) this.#setDue(run, now.monotonicMs + pauseMs);
+    if (pauseMs > 0 && wasDelivered(run)) this.#setDue(run, now.monotonicMs + pauseMs);
   }
 
   #setDue(run: Run, dueMs: number): void {
@@ -447,7 +447,7 @@ function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredState): 
     const { firstOffset, lastOffset, deliveryState, deliveryCount, retryAtMs } = batch;
     addGap(firstOffset);
     window.endOffset = lastOffset + 1;
-    const isEarly = deliveryCount === EARLY_COUNT || (deliveryCount === 0 && retryAtMs >= 0);
+    const isEarly = deliveryCount === EARLY_COUNT || (deliveryCount === 0 && retryAtMs === 0);
     for (let offset = firstOffset; isEarly && offset <= lastOffset; offset++) {
       window.early.set(offset, Infinity);
     }
@@ -474,7 +474,11 @@ function batchOf({ first, last, state, count, next, retryAtMs }: Run, { early }:
     lastOffset: last,
     deliveryState,
     deliveryCount: isEarly && isFinal(deliveryState) ? EARLY_COUNT : deliveries,
-    retryAtMs: deliveryState !== RecordState.AVAILABLE ? -1 : isEarly && deliveries === 0 ? 0 : retryAtMs,
+    retryAtMs: deliveryState !== RecordState.AVAILABLE
+      ? -1
+      : isEarly && deliveries === 0
+      ? Math.max(0, retryAtMs)
+      : retryAtMs,
   };
 }
 

@@ -108,6 +108,11 @@ export function isUnread({ unit, next }: Run): boolean {
   return unit === null && next === NO_CHANGE;
 }
 
+/** Whether a worker has had these records. One that was postponed at its first delivery has no delivery count. */
+export function wasDelivered({ count, retryAtMs }: Run): boolean {
+  return count > 0 || retryAtMs > 0;
+}
+
 export class Window {
   /** The ranges of unfinished records, sorted by offset. */
   runs: Run[] = [];

@@ -23,6 +23,7 @@ function runHistory(seed: number): void {
   const releasedMs = new Map<number, number>();
   const sentMs = new Map<number, number>();
   const runNow = new Set<number>();
+  const postponedUntilMs = new Map<number, number>();
   const fetch = (member: string) => {
     const [maxRecords, isStrict] = [1 + prng.below(30), prng.chance(0.5)];
     const offsets = world.fetch(member, maxRecords, isStrict);
@@ -37,6 +38,7 @@ function runHistory(seed: number): void {
         (releasedMs.get(offset) ?? -Infinity) + settings.backoffMs <= world.nowMs,
         `${offset} backs off`,
       );
+      assert.ok((postponedUntilMs.get(offset) ?? 0) <= world.nowMs, `${offset} stays postponed`);
       held.set(offset, { member, untilMs: world.nowMs + settings.lockMs });
       if (!settings.ordersKeys || key === null) continue;
       for (const other of world.records.values()) {
@@ -56,7 +58,7 @@ function runHistory(seed: number): void {
           `${offset} does not pass ${other.offset}`,
         );
         assert.ok(
-          !releasedMs.has(other.offset) || isArchiving,
+          !(releasedMs.has(other.offset) || postponedUntilMs.has(other.offset)) || isArchiving,
           `${offset} does not run between two deliveries of ${other.offset}`,
         );
       }
@@ -75,6 +77,17 @@ function runHistory(seed: number): void {
       if (type === ACCEPT) finished.add(offset);
       else releasedMs.set(offset, world.nowMs);
     }
+  };
+  const postpone = () => {
+    const retryAfterMs = 1 + prng.below(3000);
+    for (const [offset, { member }] of [...held].filter(() => prng.chance(0.3))) {
+      if (!world.acknowledge(member, offset, RELEASE, { isUnused: true, retryAfterMs })) continue;
+      held.delete(offset);
+      postponedUntilMs.set(offset, world.nowMs + retryAfterMs);
+    }
+    // The leader repeats a write that has failed.
+    world.store(prng.chance(0.8));
+    world.store();
   };
   const writeLetters = () => {
     for (const { first, last } of world.leader.deadLetters) {
@@ -96,6 +109,7 @@ function runHistory(seed: number): void {
     assert.equal(world.changeJob(action, offset), !isRefused, `${action} of ${offset}, which is ${state}`);
     if (isRefused) return;
     releasedMs.delete(offset);
+    if (state !== "ready") postponedUntilMs.delete(offset);
     held.delete(offset);
     (action === "cancel" ? finished : runNow).add(offset);
   };
@@ -110,6 +124,7 @@ function runHistory(seed: number): void {
       );
       for (const { offset } of world.batches.at(-1)!) sentMs.set(offset, world.nowMs);
     } else if (dice < 50) fetch(prng.pick(["a", "b", "c"]));
+    else if (dice < 54) postpone();
     else if (dice < 75) acknowledge([ACCEPT, ACCEPT, RELEASE, RELEASE, REJECT], prng.chance(0.9));
     else if (dice < 80) writeLetters();
     else if (dice < 85) operate();
@@ -118,7 +133,7 @@ function runHistory(seed: number): void {
       held.clear();
       if (dice < 99) world.failOver();
       else world.loseBatches(Math.max(0, world.batches.length - prng.below(4)));
-      for (const known of [finished, releasedMs, runNow]) {
+      for (const known of [finished, releasedMs, runNow, postponedUntilMs]) {
         for (const offset of known.keys()) if (offset >= world.endOffset) known.delete(offset);
       }
     }
@@ -136,7 +151,7 @@ function runHistory(seed: number): void {
   );
 }
 
-Deno.test("under random events, each record is accepted or dead-lettered, has one holder at a time, and respects its delay and key order", () => {
+Deno.test("under random events, each record is accepted or dead-lettered, has one holder at a time, and respects its delay, postponement and key order", () => {
   for (let seed = 1; seed <= 80; seed++) {
     try {
       runHistory(seed);

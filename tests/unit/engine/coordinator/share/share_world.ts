@@ -1,6 +1,7 @@
 /** A share partition with a log and a share coordinator, all in memory. */
 
 import assert from "node:assert/strict";
+import type { AcknowledgementBatch } from "../../../../../src/engine/coordinator/share/acknowledgements.ts";
 import type { OfferedRecord } from "../../../../../src/engine/coordinator/share/admission.ts";
 import { SharePartition } from "../../../../../src/engine/coordinator/share/share_partition.ts";
 import { cutToLog } from "../../../../../src/engine/coordinator/share/state_shard.ts";
@@ -116,7 +117,7 @@ export class World {
     const jobs = this.leader.jobs(this.now);
     const state = jobs.describe(this.records.get(offset)!)?.state;
     assert.ok(
-      state === undefined || jobs.nextOffset(offset, { wasDelivered: false }) === offset,
+      state === undefined || jobs.nextOffset(offset, { hasAttempts: false }) === offset,
       "a list finds it",
     );
     return state;
@@ -153,9 +154,14 @@ export class World {
   }
 
   /** Whether the leader takes the acknowledgement. */
-  acknowledge(member: string, offset: number, type: number): boolean {
-    const batch = { firstOffset: offset, lastOffset: offset, acknowledgeTypes: [type] };
-    return this.leader.acknowledge(member, [batch], this.now) === true;
+  acknowledge(
+    member: string,
+    offset: number,
+    type: number,
+    fields: Partial<AcknowledgementBatch> = {},
+  ): boolean {
+    const batch = { firstOffset: offset, lastOffset: offset, acknowledgeTypes: [type], ...fields };
+    return typeof this.leader.acknowledge(member, [batch], this.now) === "boolean";
   }
 
   store(isStored = true): void {
