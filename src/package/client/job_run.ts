@@ -54,38 +54,26 @@ interface Ending {
 }
 
 const ACCEPTED: Ending = { outcome: { type: "accept" } };
+const DEFERRED: Deferral = { type: "defer" };
 const NO_RETRY_REASON = "the handler asked for a retry";
 const MAX_CAUSES = 5;
 
 /**
  * Decodes a record and runs its job. The promise rejects, which stops the worker, if the schema registry denies access.
  */
-export function runJob<V, K>(
+export async function runJob<V, K>(
   delivery: Delivery,
   lock: JobLock,
   runner: JobRunner<V, K>,
 ): Promise<Outcome | Deferral> {
   let record;
   try {
-    const loading = schemasFor(runner.serdes, delivery, delivery);
-    if (loading !== null) return runAfter(loading, { delivery, lock }, runner);
+    for (let loading; (loading = schemasFor(runner.serdes, delivery, delivery)) !== null;) await loading;
     record = decodeRecord<V, K>(runner.serdes, delivery, delivery);
   } catch (error) {
-    return runAfter(Promise.reject(error), { delivery, lock }, runner);
+    return await onUnreadable(error, delivery, lock, runner);
   }
-  return new JobRun(delivery, lock, runner).run(record);
-}
-
-/** Runs a job once its schemas are loaded. If `ready` rejects, the record cannot be read. */
-function runAfter<V, K>(
-  ready: Promise<void>,
-  { delivery, lock }: { readonly delivery: Delivery; readonly lock: JobLock },
-  runner: JobRunner<V, K>,
-): Promise<Outcome | Deferral> {
-  return ready.then(
-    () => runJob(delivery, lock, runner),
-    (error) => onUnreadable(error, delivery, lock, runner),
-  );
+  return await new JobRun(delivery, lock, runner).run(record);
 }
 
 /** One call of the handler. */
@@ -107,25 +95,22 @@ class JobRun<V, K> {
     this.#scope = new JobScope(runner.owners);
   }
 
-  run(record: ReceivedRecord<V, K>): Promise<Outcome | Deferral> {
+  async run(record: ReceivedRecord<V, K>): Promise<Outcome | Deferral> {
     const { timeouts, member } = this.runner;
-    // The worker may have been closed while the record's schema was loading.
-    if (member.isStopping) return Promise.resolve(this.#defer());
     const job = new RunningJob(record, this);
-    const onThrown = (error: unknown) => this.#onThrown(error);
-    if (timeouts !== null) {
-      return timeouts.run(this.delivery, this.lock, () => this.#start(job)).then(
-        (hasBegun) => hasBegun ? this.#onReturned() : this.#defer(),
-        onThrown,
-      );
-    }
-    let result;
+    let ending;
     try {
-      result = Promise.resolve(this.#start(job));
+      // The worker may have been closed while the record's schema was loading.
+      if (member.isStopping) return DEFERRED;
+      if (timeouts === null) await this.#start(job);
+      else if (!await timeouts.run(this.delivery, this.lock, () => this.#start(job))) return DEFERRED;
+      ending = this.chosen === null ? ACCEPTED : { outcome: this.chosen };
     } catch (error) {
-      return new Promise((resolve) => resolve(onThrown(error)));
+      ending = failureOf(error, this.chosen);
+    } finally {
+      this.#scope.end();
     }
-    return result.then(() => this.#onReturned(), onThrown);
+    return this.#end(ending);
   }
 
   #start(job: Job<V, K>): unknown {
@@ -136,21 +121,6 @@ class JobRun<V, K> {
     }
     const span = this.#span = tracing?.process(job, member.groupOf(this.delivery));
     return span === undefined ? this.#scope.run(handle, job) : span.run(() => this.#scope.run(handle, job));
-  }
-
-  #defer(): Deferral {
-    this.#scope.end();
-    return { type: "defer" };
-  }
-
-  #onReturned(): Outcome {
-    this.#scope.end();
-    return this.#end(this.chosen === null ? ACCEPTED : { outcome: this.chosen });
-  }
-
-  #onThrown(error: unknown): Outcome {
-    this.#scope.end();
-    return this.#end(failureOf(error, this.chosen));
   }
 
   #end(ending: Ending): Outcome {
@@ -180,7 +150,7 @@ function onUnreadable<V, K>(
     runner.warnings.warn("a worker waits for the schema registry", { reason: error.message }, {
       key: delivery.topic,
     });
-    return { type: "defer" };
+    return DEFERRED;
   }
   if (!(error instanceof UnreadableError)) throw error;
   const { onUnreadable: choice, platform: { logger } } = runner;

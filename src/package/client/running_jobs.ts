@@ -6,13 +6,12 @@
  * The file also isolates the async contexts of a worker's jobs from each other.
  */
 
-import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import { AsyncLocalStorage } from "node:async_hooks";
 
 const scopes = new AsyncLocalStorage<JobScope | null>();
 /** The running jobs that wait for a `close`, and the objects that they close. */
 const closing = new Map<JobScope, Set<object>>();
 const NOBODY: readonly object[] = [];
-let running = 0;
 
 /** The time from the start of a job until {@link end}. */
 export class JobScope {
@@ -21,7 +20,6 @@ export class JobScope {
 
   constructor(waiting: readonly object[]) {
     this.waiting = waiting;
-    running++;
   }
 
   /** Calls the application's code. Whatever that code starts belongs to this job. */
@@ -32,8 +30,6 @@ export class JobScope {
   end(): void {
     this.waiting = NOBODY;
     if (closing.size > 0) closing.delete(this);
-    // Before version 24, Node runs a hook for every promise, timer and write while a storage is enabled.
-    if (--running === 0) scopes.disable();
   }
 }
 
@@ -42,10 +38,8 @@ export class JobScope {
  * get what the job before it has put into an `AsyncLocalStorage`.
  */
 export function isolated<A, B, R>(task: (one: A, other: B) => R): (one: A, other: B) => R {
-  // Before version 24, Node keeps the stores on the resource, so each call needs its own.
-  const enter = (one: A, other: B) => new AsyncResource("sluice.job").runInAsyncScope(task, null, one, other);
-  const present = new AsyncResource("sluice.worker");
-  return (one, other) => present.runInAsyncScope(enter, null, one, other);
+  const inPresentContext = AsyncLocalStorage.snapshot();
+  return (one, other) => inPresentContext(task, one, other);
 }
 
 /**
