@@ -382,12 +382,15 @@ class Copier {
       : null;
     const point = this.#former;
     const same = namesake?.id === id ? namesake : undefined;
-    // A restored topic begins at the start offsets of its original, so no run has missed the offsets before them.
+    // A restored topic begins at the start offsets of its original, so no run has missed the offsets before them. If the
+    // last point has that original, the offsets are missed from its end on.
+    const original = settings.restore === "none" ? undefined : namesake;
     const isContinued = point !== null && this.#isSelected(name, { ...point, excluded: point.omitted }) &&
-      (same !== undefined || settings.restore === "none");
+      (namesake !== undefined || settings.restore === "none");
     const copies = partitions.map(({ index }) => {
-      const saved = same?.partitions[index] ?? EMPTY;
-      const isBroken = saved !== EMPTY && !hasChain(point!.pieces, same!, index);
+      const { endOffset } = original?.partitions[index] ?? EMPTY;
+      const saved = same?.partitions[index] ?? { ...EMPTY, startOffset: endOffset, endOffset };
+      const isBroken = same?.partitions[index] !== undefined && !hasChain(point!.pieces, same, index);
       if (isBroken) this.broken.add(`${name}-${index}`);
       const former = isContinued ? { saved, startedMs: point.startedMs, isBroken } : null;
       return known?.copies[index] ??

@@ -217,6 +217,27 @@ Deno.test("retention deletes nothing that was just restored, and a run reports w
   await succeed(`backup create ${url}`);
 });
 
+Deno.test("a run reports the offsets that it has missed of a topic that was undeleted since", async () => {
+  await using broker = await startBroker({ configs: { "delete.topic.keep.ms": 86_400_000 } });
+  const { succeed, run } = commands(broker);
+  const url = temporaryDirectory();
+  for (const topic of ["copied", "missed"]) await succeed(`produce ${topic}`, "a\nb\n");
+  await succeed(`backup create ${url}`);
+  for (const [topic, offset] of [["copied", 2], ["missed", 4]]) {
+    await succeed(`produce ${topic}`, "c\nd\ne\n");
+    await succeed(`topic trim ${topic} --before ${offset}`);
+    await succeed(`topic delete ${topic}`);
+    await succeed(`topic undelete ${topic}`);
+  }
+  const { code, stderr } = await run(`backup create ${url}`);
+  assert.equal(code, 1);
+  assert.match(stderr, /^[^\n]* deleted offsets 2 to 3 of missed-0 before they could be copied\n$/);
+  await using restored = await restoredBroker(url);
+  for (const topic of ["copied", "missed"]) {
+    assert.deepEqual(await recordsOf(restored, topic), await recordsOf(broker, topic));
+  }
+});
+
 Deno.test("a topic is restored to a time beside the original, and keeps the first records of its old producers", async () => {
   await using cluster = await startCluster();
   const { succeed, run, output } = commands(cluster);
