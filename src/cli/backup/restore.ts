@@ -97,9 +97,8 @@ async function reading<T>(
   const progress = showProgress(context, () => `${humanBytes(readBytes)} of ${total} restored`);
   const onRead = (bytes: number) => void (readBytes += bytes);
   const source = { repository, pieces, platform: context.platform, onRead };
-  const result = await restore(source, (text) => void warnings.push(text)).finally(progress.stop);
-  await warn(context, warnings);
-  return result;
+  return await restore(source, (text) => void warnings.push(text))
+    .finally(progress.stop).finally(() => warn(context, warnings));
 }
 
 async function restoreCluster(

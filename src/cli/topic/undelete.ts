@@ -19,12 +19,12 @@ export const undeleteCommand = defineCommand({
     dryRun: dryRunFlag,
     force: option("--force", {
       description:
-        message`Go on without the committed offsets that only a stopped broker keeps, and without the records of transactions that were open at the deletion.`,
+        message`Go on without the offsets of groups that have members or that only a stopped broker keeps, and without the records of transactions that were open at the deletion.`,
     }),
   },
   sharedOptions: resultFlags,
   description:
-    message`Brings back a topic that was deleted in the last 24 hours: its records at their offsets, its configs, and the committed offsets of its groups. The records are copied, so the disks need room for them once more. If a name was deleted several times, the last deletion is undone first.`,
+    message`Brings back a topic that was deleted in the last 24 hours: its records at their offsets, its configs, the committed offsets of its groups, and the state of its jobs. The records are copied, so the disks need room for them once more. If a name was deleted several times, the last deletion is undone first.`,
   examples: [
     ["sluice topic undelete orders", "Bring back a topic"],
     ["sluice topic undelete orders --as orders-old", "The name exists again"],
@@ -42,8 +42,7 @@ export const undeleteCommand = defineCommand({
         force: options.force,
         warn: (text) => void warnings.push(text),
         onRead: (bytes) => void (readBytes += bytes),
-      }).finally(progress.stop);
-      await warn(context, warnings);
+      }).finally(progress.stop).finally(() => warn(context, warnings));
       const { partitions, groups, problems } = result;
       const text = `${options.dryRun ? "would undelete" : "undeleted"} topic ${name} with ${
         counted(partitions, "partition")

@@ -5,6 +5,7 @@ import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { offsetCommit } from "../../common/protocol/messages/08_offset_commit.ts";
 import { offsetFetch } from "../../common/protocol/messages/09_offset_fetch.ts";
+import type { ShareProgress } from "../../common/protocol/records/deleted_topic.ts";
 import type { Decoded } from "../../common/protocol/schema.ts";
 import type { Cluster } from "../cluster.ts";
 import { Retries } from "../../common/platform/time/retries.ts";
@@ -24,6 +25,8 @@ export interface OffsetToCommit extends TopicPartition {
    * created again. The same offset in the new topic would skip records.
    */
   readonly topicId?: string;
+  /** For a share group on Sluice: the state of the records from `offset` on. */
+  readonly progress?: ShareProgress;
 }
 
 /** A committed offset. */

@@ -60,9 +60,10 @@ export async function alterStartOffsets(
   groupId: string,
   offsets: readonly OffsetToCommit[],
 ): Promise<CommitResult[]> {
-  const topics = requestTopics(offsets, ({ partition, offset }) => ({
+  const topics = requestTopics(offsets, ({ partition, offset, progress = null }) => ({
     partitionIndex: partition,
     startOffset: Number(offset),
+    progress,
   }));
   const { errorCode, responses } = await coordinator.ask(alterShareGroupOffsets, {
     groupId,

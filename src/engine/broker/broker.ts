@@ -417,7 +417,16 @@ export class Broker {
       autoTopics,
       diskGuard,
       groups,
-      keptTopics: new KeptTopics({ config, logger, platform, metadata, replicas, groups, diskGuard }),
+      keptTopics: new KeptTopics({
+        config,
+        logger,
+        platform,
+        metadata,
+        replicas,
+        groups,
+        shareStates: () => shares.coordinator.shards,
+        diskGuard,
+      }),
       telemetry: new Telemetry({ config, logger, metadata, clock, random: platform.random }),
       mirrors: new MirrorHost(
         { nodeId, platform, config, logger, metadata, replicas, diskGuard, channel },

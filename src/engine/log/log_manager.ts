@@ -481,7 +481,12 @@ export class LogManager {
     const ofSegments = this.directories.flatMap(({ logs }) =>
       Array.from(logs.values(), (log) => log.segments.removedBytes)
     );
-    return sum([...ofSegments, ...this.#logs.deletedSizes.values()]);
+    return sum(ofSegments) + this.deletedLogBytes;
+  }
+
+  /** The part of {@link pendingDeletionBytes} that belongs to deleted logs. */
+  get deletedLogBytes(): number {
+    return sum([...this.#logs.deletedSizes.values()]);
   }
 
   /**

@@ -1,15 +1,16 @@
 /**
- * Creates a topic of a restore point, or a deleted one, in a running Sluice cluster, with the same offsets. The topic takes no records from
- * producers until it is complete.
+ * Creates a topic of a restore point, or a deleted one, in a running Sluice cluster, with the same offsets. The topic
+ * takes no records from producers until it is complete.
  */
 
 import { alterConfigs, ResourceType, topicConfigsOn, topicConfigValue } from "../../client/admin/configs.ts";
-import { createTopics } from "../../client/admin/topics.ts";
-import type { Cluster } from "../../client/cluster.ts";
+import { createTopics, deleteTopics } from "../../client/admin/topics.ts";
+import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { askLeaders } from "../../client/leaders.ts";
 import { RestoreConfig } from "../../common/core/backups.ts";
 import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf } from "../../common/core/errors.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { restoreRecords } from "../../common/protocol/own/backups.ts";
@@ -39,13 +40,47 @@ export interface TopicOptions {
   readonly warn: (text: string) => void;
 }
 
-export async function restoreTopic(saved: RestoredTopic, options: TopicOptions): Promise<void> {
+/** What a caller does while the topic is incomplete. */
+export interface RestoreSteps {
+  /** May throw to give up a topic that has been created. */
+  beforeCopy?(topic: TopicMetadata): void;
+  afterCopy?(): Promise<void>;
+}
+
+/** Deletes the topic again if the restore fails, so that it can be repeated and occupies no space. */
+export async function restoreTopic(
+  saved: RestoredTopic,
+  options: TopicOptions,
+  steps: RestoreSteps = {},
+): Promise<void> {
   const { cluster, name } = options;
   const topicId = await createRestoring(saved, options);
   if (options.dryRun) return;
-  await cluster.topic(name);
-  await mapConcurrently(saved.partitions.entries(), async ([partition, { startOffset, log }]) => {
-    const place = { topic: name, topicId, partition };
+  try {
+    const topic = await cluster.topic(name);
+    steps.beforeCopy?.(topic);
+    await copyRecords(cluster, saved, { topic: name, topicId });
+    await steps.afterCopy?.();
+  } catch (error) {
+    await deleteIncomplete(topicId, options);
+    throw error;
+  }
+  const outcome = await alterConfigs(cluster, { type: ResourceType.TOPIC, name }, [
+    { name: RestoreConfig.isRunning, value: null },
+    { name: PROTECTION, value: saved.configs[PROTECTION] ?? null },
+    { name: RestoreConfig.timeMs, value: String(cluster.options.clock.wallMs()) },
+  ]);
+  mustSucceed(`cannot open topic "${name}" for producers`, outcome);
+  await untilWritable(cluster, name);
+}
+
+async function copyRecords(
+  cluster: Cluster,
+  { partitions }: RestoredTopic,
+  target: { readonly topic: string; readonly topicId: string },
+): Promise<void> {
+  await mapConcurrently(partitions.entries(), async ([partition, { startOffset, log }]) => {
+    const place = { ...target, partition };
     let offset = startOffset;
     for await (const records of log()) {
       const nextOffset = retireProducers(records);
@@ -54,13 +89,15 @@ export async function restoreTopic(saved: RestoredTopic, options: TopicOptions):
     }
     await append(cluster, { ...place, startOffset, offset, records: new Uint8Array(0), isLast: true });
   }, PARTITIONS);
-  const outcome = await alterConfigs(cluster, { type: ResourceType.TOPIC, name }, [
-    { name: RestoreConfig.isRunning, value: null },
-    { name: PROTECTION, value: saved.configs[PROTECTION] ?? null },
-    { name: RestoreConfig.timeMs, value: String(cluster.options.clock.wallMs()) },
-  ]);
-  mustSucceed(`cannot open topic "${name}" for producers`, outcome);
-  await untilWritable(cluster, name);
+}
+
+/** A failure is only a warning here, because the caller reports the error that has ended the restore. */
+async function deleteIncomplete(topicId: string, { cluster, name, warn }: TopicOptions): Promise<void> {
+  try {
+    mustSucceed("the deletion was refused", (await deleteTopics(cluster, [name], [topicId]))[0]!);
+  } catch (error) {
+    warn(`topic "${name}" is incomplete; delete it before you try again (${messageOf(error)})`);
+  }
 }
 
 /** Creates the topic, and returns its id. Throws if it exists. */

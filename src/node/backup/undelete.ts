@@ -8,20 +8,25 @@ import {
   type DeletedTopic,
   listDeletedTopics,
   purgeDeletedTopic,
+  roomOfBrokers,
 } from "../../client/admin/deleted_topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
-import { CoordinatorClient } from "../../client/group/coordinator_client.ts";
-import { commitOffsets } from "../../client/group/group_offsets.ts";
+import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
+import { GroupAdmin } from "../../client/group/group_admin.ts";
+import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { textOf } from "../../common/core/bytes/bytes.ts";
 import { CommandError } from "../../common/core/command_error.ts";
+import { humanBytes } from "../../common/core/text/amounts.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { deletedTopics } from "../../common/protocol/own/backups.ts";
-import type {
-  DeletedTopicNote,
-  KeptOffset,
-  KeptReplica,
+import {
+  type DeletedTopicNote,
+  type KeptOffset,
+  type KeptQueue,
+  type KeptReplica,
+  sizeOfReplicas,
 } from "../../common/protocol/records/deleted_topic.ts";
 import { AclOperation } from "../../common/security/acl/names.ts";
 import { restoreTopic, type TopicOptions } from "./restore_topic.ts";
@@ -29,6 +34,13 @@ import { logOf } from "./saved_batches.ts";
 
 type BrokerNote = DeletedTopicNote & { readonly brokerId: number };
 type Replica = KeptReplica & { readonly brokerId: number };
+
+/** The offsets of one group in the topic. */
+interface KeptGroup {
+  readonly group: string;
+  readonly protocolType: string;
+  readonly offsets: readonly (KeptOffset | KeptQueue)[];
+}
 
 export interface Undeleted {
   readonly deletedMs: number;
@@ -61,7 +73,11 @@ export async function undelete(
     log: () =>
       logOf(chunksOf(cluster, deleted, { replica, onRead }), { ...replica, undone: [] }, cluster.options),
   }));
-  const losses = lossesOf(notes, replicas);
+  const groups = groupsOf(notes);
+  const busy = (await mapConcurrently(groups, (group) => checkGroup(cluster, topic, group))).flatMap((one) =>
+    one ?? []
+  );
+  const losses = [...lossesOf(notes, replicas), ...busy.map(({ group }) => hasMembersText(group))];
   if (losses.length > 0 && !options.force) {
     throw new CommandError([
       `cannot bring back all of topic "${topic}"`,
@@ -69,34 +85,69 @@ export async function undelete(
       "to do without that, pass --force",
     ]);
   }
-  const byGroup = Map.groupBy(notes.flatMap(({ offsets }) => offsets), ({ group }) => group);
-  await mapConcurrently(byGroup.keys(), async (group) => {
-    if ((await groupPermissions(cluster, group))(AclOperation.READ) !== false) return;
+  const saved = { ...notes[0]!, partitions };
+  const rooms = await roomOfBrokers(cluster);
+  const refuse = (shortage: string | null) => {
+    if (shortage === null) return;
+    throw new CommandError(`cannot undelete topic "${topic}": its copy needs ${shortage}`);
+  };
+  // Unless every broker gets a replica, their places are known only once the topic has been created.
+  const worstShortage = shortageOf(rooms, replicas, () => [...rooms.keys()]);
+  if (saved.replicationFactor >= rooms.size) refuse(worstShortage);
+  else if (worstShortage !== null && options.dryRun) options.warn(`the copy may need up to ${worstShortage}`);
+  let refusals = groups.map((one) => busy.includes(one) ? hasMembersText(one.group) : null);
+  await restoreTopic(saved, options, {
+    beforeCopy: ({ partitions }) =>
+      refuse(shortageOf(rooms, replicas, (index) => partitions[index]!.replicas)),
+    async afterCopy() {
+      refusals = await mapConcurrently(groups, (group) => commit(cluster, name, group));
+    },
+  });
+  const problems = refusals.flatMap((refusal) => refusal ?? []);
+  if (!options.dryRun && problems.length === 0) await purgeDeletedTopic(cluster, deleted);
+  return {
+    deletedMs: deleted.deletedMs,
+    partitions: replicas.length,
+    groups: groups.filter((_, index) => refusals[index] === null).map(({ group }) => group).sort(),
+    problems,
+  };
+}
+
+function groupsOf(notes: readonly BrokerNote[]): KeptGroup[] {
+  const byGroup = (protocolType: string, entries: readonly (KeptOffset | KeptQueue)[]) =>
+    Array.from(
+      Map.groupBy(entries, ({ group }) => group),
+      ([group, offsets]) => ({ group, protocolType, offsets }),
+    );
+  return [
+    ...byGroup(CONSUMER_PROTOCOL, notes.flatMap(({ offsets }) => offsets.entries)),
+    ...byGroup(SHARE_PROTOCOL, notes.flatMap(({ queues }) => queues.entries)),
+  ];
+}
+
+/** Returns the group if it has members. Throws if the user may not set its offsets. */
+async function checkGroup(cluster: Cluster, topic: string, kept: KeptGroup): Promise<KeptGroup | null> {
+  const { group } = kept;
+  if ((await groupPermissions(cluster, group))(AclOperation.READ) === false) {
     throw new CommandError(
       `cannot undelete topic "${topic}": restoring the offsets of group "${group}" needs READ on it`,
     );
-  });
-  await restoreTopic({ ...notes[0]!, partitions }, options);
-  const found = { deletedMs: deleted.deletedMs, partitions: replicas.length };
-  if (options.dryRun) return { ...found, groups: [...byGroup.keys()].sort(), problems: [] };
-  const refusals = await mapConcurrently(
-    byGroup,
-    ([group, offsets]) => commit(cluster, { group, topic: name, offsets }),
-  );
-  const problems = refusals.flatMap((refusal) => refusal ?? []);
-  if (problems.length === 0) await purgeDeletedTopic(cluster, deleted);
-  const groups = [...byGroup.keys()].filter((_, index) => refusals[index] === null).sort();
-  return { ...found, groups, problems };
+  }
+  return (await new GroupAdmin(cluster, group).describe()).members.length > 0 ? kept : null;
 }
+
+const hasMembersText = (group: string) =>
+  `group "${group}" gets its offsets back only while it has no members; stop them first`;
 
 /** Describes what the running brokers cannot bring back. */
 function lossesOf(notes: readonly BrokerNote[], replicas: readonly Replica[]): string[] {
-  const coordinated = new Set(notes.flatMap(({ coordinated }) => coordinated));
+  const lacksShards = (part: "offsets" | "queues") =>
+    new Set(notes.flatMap((note) => note[part].shards)).size < notes[0]![part].shardCount;
   const open = replicas.filter(({ hasOpenTransaction }) => hasOpenTransaction).map(({ partition }) =>
     partition
   );
   return [
-    ...coordinated.size < notes[0]!.coordinatorCount
+    ...lacksShards("offsets") || lacksShards("queues")
       ? ["the committed offsets of some groups are on a broker that is down, or was at the deletion"]
       : [],
     ...open.length > 0
@@ -108,6 +159,22 @@ function lossesOf(notes: readonly BrokerNote[], replicas: readonly Replica[]): s
       ]
       : [],
   ];
+}
+
+/** Names a broker that has no room for its copies of `replicas`; null if there is none. */
+function shortageOf(
+  rooms: ReadonlyMap<number, number>,
+  replicas: readonly Replica[],
+  brokersOf: (partition: number) => readonly number[],
+): string | null {
+  for (const [brokerId, roomBytes] of rooms) {
+    const neededBytes = sizeOfReplicas(
+      replicas.filter(({ partition }) => brokersOf(partition).includes(brokerId)),
+    );
+    if (neededBytes <= roomBytes) continue;
+    return `${humanBytes(neededBytes)} on broker ${brokerId}, which has room for ${humanBytes(roomBytes)}`;
+  }
+  return null;
 }
 
 function notesOf(cluster: Cluster, { name, topicId, brokerIds }: DeletedTopic): Promise<BrokerNote[]> {
@@ -162,20 +229,11 @@ async function* chunksOf(
 /** Returns why the offsets of a group are refused; null if they are committed. */
 async function commit(
   cluster: Cluster,
-  { group, topic, offsets }: {
-    readonly group: string;
-    readonly topic: string;
-    readonly offsets: readonly KeptOffset[];
-  },
+  topic: string,
+  { group, protocolType, offsets }: KeptGroup,
 ): Promise<string | null> {
-  const coordinator = new CoordinatorClient(cluster, group);
-  const committer = { groupId: group, memberId: "", generationId: -1, groupInstanceId: null };
-  const results = await commitOffsets(
-    coordinator,
-    committer,
-    offsets.map(({ partition, offset, metadata }) => ({ topic, partition, offset, metadata })),
-  )
-    .finally(() => coordinator.close());
+  const results = await new GroupAdmin(cluster, group)
+    .commit(offsets.map((one) => ({ ...one, topic })), protocolType);
   const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
   if (refused === undefined) return null;
   const reason = refused.errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? "it has members" : undefined;

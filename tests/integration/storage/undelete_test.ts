@@ -1,18 +1,22 @@
 /** `topic undelete`, the space of deleted topics, and `deletion.protection`. */
 
 import assert from "node:assert/strict";
+import { statfs } from "node:fs/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import { EARLIEST_LOCAL } from "../../../src/client/offsets.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { Transaction } from "../../../src/client/transactions/transaction.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
-import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { connect } from "../../../src/package/client/client.ts";
+import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 import { offsetOf } from "../../harness/requests.ts";
 import { requires } from "../../harness/requires.ts";
+import { SHARE_CONFIGS } from "../../harness/share_member.ts";
 import { createTiered, fill, startTieredNode, storedFiles } from "../../harness/tiered.ts";
 import { mountTinyDisk, TINY_DISKS, unmount } from "../../harness/tiny_disk.ts";
 import { WireClient } from "../../harness/wire.ts";
@@ -153,6 +157,96 @@ Deno.test("the space of a deleted topic is freed by a purge and by time, and at 
   await using broker = await startBroker({ configs: { ...KEPT, "test.controls.enable": true } });
   await deleted(broker, "t");
   assert.equal(await commands(broker).output("topic list --deleted"), "");
+});
+
+Deno.test("a purge names a broker that is down and still has the records", async () => {
+  await using cluster = await startCluster({ configs: KEPT });
+  const { succeed, run, output } = commands(cluster.node(1));
+  await succeed("topic create t --replication-factor 3");
+  await succeed("topic delete t");
+  await cluster.stop(3);
+  const { code, stderr } = await run("topic delete t --purge");
+  assert.equal(code, 1);
+  assert.match(stderr, /its records are still on broker 3, which is down/);
+  assert.equal(await output("topic list --deleted"), "");
+  await cluster.start(3);
+  await becomes(async () => (await output("topic list --deleted")).startsWith("t\t"), true);
+  await succeed("topic delete t --purge");
+  assert.equal(await output("topic list --deleted"), "");
+});
+
+Deno.test("an undeleted queue has each job in its former state, also after a restart", async () => {
+  await using broker = await startBroker({ configs: { ...KEPT, ...SHARE_CONFIGS } });
+  const { succeed, output } = commands(broker);
+  await succeed("topic create q -c cleanup.policy=compact");
+  await succeed("config set --group late share.auto.offset.reset=latest");
+  await succeed("group reset late --share --topic q --to start");
+  // The records get a leader epoch that the new topic does not have.
+  await broker.restart();
+  await succeed("produce q -k :", "k:done\nk:postponed\nk:done\nk:dead\nk:done\n");
+  {
+    await using kafka = await connect(bootstrapOf(broker.address));
+    let runs = 0;
+    kafka.work("q", {}, (job) => {
+      if (job.value === "postponed") job.postpone("1h");
+      if (job.value === "dead") job.reject();
+      runs++;
+    });
+    await until(() => runs === 5, "all jobs");
+  }
+  await succeed("produce q -k :", "k:ready\n");
+  const jobsOf = async (group: string) =>
+    JSON.parse(await output(`group jobs ${group} -o json`)).jobs
+      .map(({ offset, state }: { offset: number; state: string }) => `${offset} ${state}`).sort().join();
+  const states = "1 delayed,3 dead,5 ready";
+  await becomes(() => jobsOf("q-workers"), states);
+  await succeed("topic delete q");
+  assert.match(await output("topic undelete q"), /the offsets of 2 groups/);
+  assert.equal(await jobsOf("q-workers"), states);
+  await broker.restart();
+  assert.equal(await jobsOf("q-workers"), states);
+  assert.equal(await jobsOf("late"), "0 ready,1 ready,2 ready,3 ready,4 ready,5 ready");
+});
+
+Deno.test("an undelete and its preview are refused while a group of the topic has members", async () => {
+  await using broker = await startBroker({ configs: KEPT });
+  const { succeed, run, output } = commands(broker);
+  await fillOrders(broker);
+  await succeed("produce other", "a\n");
+  await using kafka = await connect(bootstrapOf(broker.address));
+  await kafka.consume("other", { group: "billing", from: "start" })[Symbol.asyncIterator]().next();
+  await succeed("topic delete orders");
+  for (const flags of ["--dry-run", "", "--force --dry-run"]) {
+    const { code, stderr } = await run(`topic undelete orders ${flags}`.trim());
+    assert.equal(code, 1);
+    assert.match(stderr, /group "billing" gets its offsets back only while it has no members/);
+  }
+  assert.doesNotMatch(await output("topic list"), /orders/);
+});
+
+requires(TINY_DISKS).test("an undelete for which the disk has no room loses no deleted topic", async () => {
+  await using stack = new AsyncDisposableStack();
+  const dataDir = stack.adopt((await mountTinyDisk(64 * 1024 * 1024))!, unmount);
+  await using broker = await startBroker({ dataDir, configs: KEPT });
+  const { succeed, run, output } = commands(broker);
+  await succeed("produce t --compression none", `${"x".repeat(100_000)}\n`.repeat(350));
+  await succeed("topic delete t");
+  const kept = await output("topic list --deleted");
+  for (const flags of [["--dry-run"], []]) {
+    const { stderr } = await run(["topic", "undelete", "t", ...flags]);
+    assert.match(stderr, /its copy needs 33 MiB on broker 1, which has room for/);
+  }
+  assert.equal(await output("topic list"), "");
+
+  // Something else can still fill the disk during a copy.
+  await succeed("topic create copy -c restore.running=true");
+  const { bavail, bsize } = await statfs(dataDir);
+  Deno.writeFileSync(`${dataDir}/filler`, new Uint8Array(bavail * bsize - 2 * 1024 * 1024));
+  await until(() => broker.stderr.includes("the disk is nearly full"), "a full disk");
+  await delay(1_500);
+  assert.equal(await output("topic list --deleted"), kept);
+  await succeed("topic delete copy");
+  await until(() => broker.stderr.includes("removed the records of a deleted topic"), "free space");
 });
 
 requires(TINY_DISKS).test("a low disk gives up a deleted topic, so that producers go on", async () => {

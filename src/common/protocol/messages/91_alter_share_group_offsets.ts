@@ -10,8 +10,11 @@ import {
   int16,
   int32,
   int64,
+  int8,
   message,
+  OWN_TAGS,
   string,
+  struct,
   uuid,
 } from "../schema.ts";
 
@@ -25,6 +28,22 @@ export const alterShareGroupOffsetsRequest = message("AlterShareGroupOffsetsRequ
       partitions: array("0+", {
         partitionIndex: int32("0+"),
         startOffset: int64("0+"),
+        /** Sluice extension: the state of the records from the start offset on. It needs ALTER on the cluster. */
+        progress: struct("0+", {
+          deliveryCompleteCount: int32("0+"),
+          stateBatches: array("0+", {
+            firstOffset: int64("0+"),
+            lastOffset: int64("0+"),
+            deliveryState: int8("0+"),
+            deliveryCount: int16("0+"),
+            retryAtMs: int64("0+"),
+          }),
+          checkpoint: struct("0+", {
+            endOffset: int64("0+"),
+            dueMs: int64("0+"),
+            dueOffset: int64("0+"),
+          }, { nullable: "0+" }),
+        }, { nullable: "0+", default: null, tag: OWN_TAGS }),
       }),
     }),
   },

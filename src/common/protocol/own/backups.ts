@@ -104,7 +104,11 @@ const deletedTopicsResponse = message("DeletedTopicsResponse", {
       /** The partitions of which this broker keeps a replica, and their size. */
       partitions: arrayOf(int32, "0+"),
       sizeBytes: int64("0+"),
+      /** The brokers that had a replica at the deletion. */
+      replicaBrokers: arrayOf(int32, "0+"),
     }),
+    /** For "list": how many bytes this broker can store before it gives up deleted topics. */
+    roomBytes: int64("0+", { default: 0 }),
     /** A `DeletedTopicNote` as JSON, or the batches that were read. */
     content: bytes("0+"),
     /** Where the next "read" continues. The segment is -1 at the end. */

@@ -3,12 +3,16 @@
  * data directories, and sends it to `topic undelete`.
  */
 
+import { sum } from "../../core/collections/lists.ts";
+import type { AlterShareGroupOffsetsRequest } from "../messages/91_alter_share_group_offsets.ts";
+
 export const DELETED_TOPIC_FORMAT = 1;
 
 /** A partition's state in the last metadata that had it. */
 export interface DeletedPartition {
   readonly partitionEpoch: number;
   readonly leader: number;
+  readonly replicas: readonly number[];
   readonly isr: readonly number[];
 }
 
@@ -23,11 +27,34 @@ export interface KeptReplica {
   readonly segments: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
 }
 
+export const sizeOfReplicas = (replicas: readonly KeptReplica[]): number =>
+  sum(replicas.flatMap(({ segments }) => segments.map(({ sizeBytes }) => sizeBytes)));
+
 export interface KeptOffset {
   readonly group: string;
   readonly partition: number;
   readonly offset: number;
   readonly metadata: string;
+}
+
+/** The state of a share group's records from its start offset on. */
+export type ShareProgress = NonNullable<
+  AlterShareGroupOffsetsRequest["topics"][number]["partitions"][number]["progress"]
+>;
+
+/** The jobs of a share group in one partition. The start offset is -1 if no member has fetched from it. */
+export interface KeptQueue {
+  readonly group: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly progress: ShareProgress;
+}
+
+/** What a broker has had in the partitions `shards` of a coordinator's topic, which has `shardCount` partitions. */
+export interface Coordinated<Entry> {
+  readonly entries: readonly Entry[];
+  readonly shards: readonly number[];
+  readonly shardCount: number;
 }
 
 export interface DeletedTopicNote {
@@ -41,8 +68,6 @@ export interface DeletedTopicNote {
   readonly partitions: readonly DeletedPartition[];
   /** The replicas that this broker keeps. */
   readonly replicas: readonly KeptReplica[];
-  /** The committed offsets in the partitions `coordinated` of `__consumer_offsets`, which has `coordinatorCount`. */
-  readonly offsets: readonly KeptOffset[];
-  readonly coordinated: readonly number[];
-  readonly coordinatorCount: number;
+  readonly offsets: Coordinated<KeptOffset>;
+  readonly queues: Coordinated<KeptQueue>;
 }

@@ -19,13 +19,19 @@ export interface DiskGuardParts extends WarningLimiterParts {
   readonly onChange?: () => void;
 }
 
+/** The size of a disk, and its free bytes beyond the reserve. */
+export interface DiskSpace {
+  readonly totalBytes: number;
+  readonly roomBytes: number;
+}
+
 interface Guarded {
   readonly directory: string;
   isFull: boolean;
   /** How many more bytes producers may append before the free space must be checked again. */
   bytesUntilCheck: number;
-  /** The size of the disk and its free bytes beyond the reserve, at the last check. */
-  space: { readonly totalBytes: number; readonly roomBytes: number } | null;
+  /** The result of the last check. */
+  space: DiskSpace | null;
 }
 
 const CHECK_INTERVAL_MS = 250;
@@ -79,8 +85,15 @@ export class DiskGuard {
   }
 
   /** Returns the size and the free space of the directory's disk at the last check; null if they could never be read. */
-  lastSpace(directory: string): Guarded["space"] {
+  lastSpace(directory: string): DiskSpace | null {
     return this.#directories.get(directory)?.space ?? null;
+  }
+
+  /** Like {@link lastSpace}, but checks the disk first. */
+  currentSpace(directory: string): DiskSpace | null {
+    const guarded = this.#directories.get(directory);
+    if (guarded !== undefined) this.#checkFreeSpace(guarded);
+    return this.lastSpace(directory);
   }
 
   stop(): void {

@@ -65,10 +65,13 @@ async function restore(
   const batch = new BatchCursor(records);
   let storedBytes = 0;
   while (batch.next() && batch.nextOffset <= log.logEndOffset) storedBytes = batch.nextAt;
-  if (
-    storedBytes < records.length && partition.appendMirrored(records.subarray(storedBytes)).error !== null
-  ) {
-    return log.offline === null ? ErrorCode.INVALID_RECORD : ErrorCode.KAFKA_STORAGE_ERROR;
+  const error = storedBytes < records.length
+    ? partition.appendMirrored(records.subarray(storedBytes)).error
+    : null;
+  if (error !== null) {
+    return error === "no-space" || log.offline !== null
+      ? ErrorCode.KAFKA_STORAGE_ERROR
+      : ErrorCode.INVALID_RECORD;
   }
   const endOffset = log.logEndOffset;
   const replicated = partition.replicated(endOffset);

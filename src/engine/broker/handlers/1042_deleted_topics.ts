@@ -8,9 +8,9 @@ import { DecodeError } from "../../../common/core/errors.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { deletedTopics } from "../../../common/protocol/own/backups.ts";
+import { sizeOfReplicas } from "../../../common/protocol/records/deleted_topic.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
-import { sizeOfReplicas } from "../replica/kept_topics.ts";
 import { brokerApi } from "./declaration.ts";
 
 const DONE = { errorCode: ErrorCode.NONE, topics: [], content: new Uint8Array(0) };
@@ -30,9 +30,11 @@ export const deletedTopicsApi = brokerApi(deletedTopics, {
           partitionCount: note.partitions.length,
           partitions: replicas.map(({ partition }) => partition),
           sizeBytes: sizeOfReplicas(replicas),
+          replicaBrokers: [...new Set(note.partitions.flatMap(({ replicas }) => replicas))],
         };
       });
-      return { ...DONE, topics };
+      const mayUndelete = access.has(context, ClusterPermission.ALTER);
+      return { ...DONE, topics, roomBytes: mayUndelete ? keptTopics.roomBytes : 0 };
     }
     if (action !== "purge" && !access.allows(context, ClusterPermission.ALTER)) {
       return { ...DONE, errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED };

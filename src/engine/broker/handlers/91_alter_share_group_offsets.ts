@@ -1,13 +1,15 @@
 /**
  * AlterShareGroupOffsets (91): sets the start offsets of a share group and resets its delivery counts in those
- * partitions (KIP-932). The group must have no members. A missing group is created.
+ * partitions (KIP-932). The group must have no members. A missing group is created. `topic undelete` also sets the
+ * state of the records from the start offset on.
  */
 
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { isStaleMirrorWrite } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { alterShareGroupOffsets } from "../../../common/protocol/messages/91_alter_share_group_offsets.ts";
-import { GroupPermission } from "../../../common/security/acl/permissions.ts";
+import type { ShareProgress } from "../../../common/protocol/records/deleted_topic.ts";
+import { ClusterPermission, GroupPermission } from "../../../common/security/acl/permissions.ts";
 import { succeededOffsets } from "../../server/access/audit_log.ts";
 import { onOffsets } from "../../server/access/local_rules.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
@@ -24,6 +26,10 @@ export const alterShareGroupOffsetsApi = brokerApi(alterShareGroupOffsets, {
   serve: (broker) => async ({ groupId, topics }, context) => {
     const refusal = checkOffsetsChange(broker, { groupId, permission: GroupPermission.READ }, context);
     if (refusal !== null) return { ...refusal, responses: [] };
+    const hasProgress = topics.some(({ partitions }) => partitions.some(({ progress }) => progress !== null));
+    if (hasProgress && !broker.access.allows(context, ClusterPermission.ALTER)) {
+      return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, responses: [] };
+    }
     const checked = topics.map(({ topicName, partitions }) => {
       const topic = topicToChange(broker, topicName, context);
       const topicId = "id" in topic ? topic.id : ZERO_UUID;
@@ -37,10 +43,17 @@ export const alterShareGroupOffsetsApi = brokerApi(alterShareGroupOffsets, {
           ? failure(ErrorCode.INVALID_REQUEST, `invalid start offset ${startOffset}`)
           : NO_ERROR;
       };
-      const places = partitions.map(({ partitionIndex: partition, startOffset }) => ({
+      // A state that is initialized with a start offset would claim the current leader epoch for all later records.
+      const startOf = (partition: number, startOffset: number, progress: ShareProgress | null) => {
+        const leaderEpoch = "id" in topic ? topic.partitions[partition]?.leaderEpoch : undefined;
+        return progress === null || leaderEpoch === undefined || startOffset < 0
+          ? { startOffset }
+          : { startOffset: -1, restored: { ...progress, startOffset, leaderEpoch } };
+      };
+      const places = partitions.map(({ partitionIndex: partition, startOffset, progress }) => ({
         topicId,
         partition,
-        startOffset,
+        ...startOf(partition, startOffset, progress),
         key: partitionKey(topicId, partition),
         error: errorOf(partition, startOffset),
       }));

@@ -3,17 +3,17 @@
  * topic.
  *
  * The cluster's metadata forgets a deleted topic, as in Kafka. Each broker therefore writes its own note, with the
- * topic's configs, the committed offsets that it coordinates, and its replicas. The replicas stay in `-delete`
+ * topic's configs, the committed offsets and jobs that it coordinates, and its replicas. The replicas stay in `-delete`
  * directories, which Kafka simply removes when it takes over.
  */
 
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
-import { isBackupState } from "../../../common/core/backups.ts";
+import { isBackupState, RestoreConfig } from "../../../common/core/backups.ts";
 import { hexOfUuid, ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { DecodeError, messageOf } from "../../../common/core/errors.ts";
 import type { Logger } from "../../../common/core/logger.ts";
-import { isInternalTopic, OFFSETS_TOPIC } from "../../../common/core/topic_names.ts";
+import { isInternalTopic } from "../../../common/core/topic_names.ts";
 import { decodeChecked, encodeChecked, isChecked } from "../../log/files/checked_text.ts";
 import { markedName } from "../../log/files/directory_entries.ts";
 import {
@@ -30,15 +30,21 @@ import { hasMark, namedTopicConfigs } from "../../../common/metadata/replication
 import { DiskError } from "../../../common/platform/disk.ts";
 import type { Platform, Timer } from "../../../common/platform/platform.ts";
 import {
+  type Coordinated,
   DELETED_TOPIC_FORMAT,
   type DeletedTopicNote,
   type KeptOffset,
+  type KeptQueue,
   type KeptReplica,
+  sizeOfReplicas,
 } from "../../../common/protocol/records/deleted_topic.ts";
 import { batchBytes, batches } from "../../../common/records/batch.ts";
-import type { DiskGuard } from "../disks/disk_guard.ts";
+import type { LedShards } from "../coordination/led_shards.ts";
+import type { DiskGuard, DiskSpace } from "../disks/disk_guard.ts";
 import type { GroupCoordinator } from "../groups/group_coordinator.ts";
+import type { GroupRunner } from "../groups/group_runner.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { StateRunner } from "../shares/state_coordinator.ts";
 import type { Partition } from "./partition.ts";
 import type { ReplicaManager } from "./replica_manager.ts";
 
@@ -47,8 +53,6 @@ const READ_BYTES = 4 * 1024 * 1024;
 /** A disk is low when less than this share of it, or less than this many bytes, is free beyond its reserve. */
 const LOW_SHARE = 0.05;
 const LOW_BYTES = 5 * 1024 ** 3;
-/** A topic that was read this recently is being undeleted, so a low disk does not take it. */
-const IN_USE_MS = 60_000;
 
 /** A segment of a kept replica, on the disk or in tiered storage. Its batches from offset `to` on are outdated. */
 export interface KeptSegment {
@@ -72,6 +76,7 @@ interface KeptTopicsParts {
   readonly metadata: MetadataCache;
   readonly replicas: ReplicaManager;
   readonly groups: GroupCoordinator;
+  readonly shareStates: () => LedShards<StateRunner>;
   readonly diskGuard: DiskGuard;
 }
 
@@ -79,8 +84,6 @@ interface Kept {
   readonly note: DeletedTopicNote;
   /** The segments of the partitions that have been read, by their index. */
   readonly segments: Map<number, KeptSegment[]>;
-  /** When the topic was last read, on the monotonic clock. */
-  readMs: number;
   /** The data directories that a low disk has emptied of the topic. */
   readonly evicted: Set<LogDirectory>;
 }
@@ -88,12 +91,8 @@ interface Kept {
 const keptOf = (note: DeletedTopicNote): Kept => ({
   note,
   segments: new Map(),
-  readMs: -Infinity,
   evicted: new Set(),
 });
-
-export const sizeOfReplicas = (replicas: readonly KeptReplica[]): number =>
-  sum(replicas.flatMap(({ segments }) => segments.map(({ sizeBytes }) => sizeBytes)));
 
 export class KeptTopics {
   stored: StoredTopics | null = null;
@@ -120,6 +119,12 @@ export class KeptTopics {
 
   get notes(): DeletedTopicNote[] {
     return Array.from(this.#topics.values(), ({ note }) => note);
+  }
+
+  /** How many bytes the disks can take before they are low. */
+  get roomBytes(): number {
+    const spare = this.#directories.map(({ path }) => spareBytesOf(this.#parts.diskGuard.currentSpace(path)));
+    return Math.min(Math.floor(sum(spare.map((bytes) => Math.max(0, bytes)))), Number.MAX_SAFE_INTEGER);
   }
 
   noteOf(topicId: string): DeletedTopicNote | undefined {
@@ -171,7 +176,6 @@ export class KeptTopics {
     at: { readonly partition: number; readonly segment: number; readonly position: number },
   ): Promise<{ readonly content: Uint8Array; readonly segment: number; readonly position: number }> {
     const kept = this.#topics.get(note.topicId)!;
-    kept.readMs = this.#parts.platform.clock.monotonicMs();
     const segments = kept.segments.get(at.partition) ?? await this.#segmentsOf(note, at.partition);
     kept.segments.set(at.partition, segments);
     const segment = segments[at.segment];
@@ -204,20 +208,14 @@ export class KeptTopics {
     return directories.filter(({ path }) => !failedDirectories.includes(path));
   }
 
+  /** Whether the cluster has a topic whose restore or undelete is incomplete. */
+  get #isRestoring(): boolean {
+    const { configs } = this.#parts.metadata.image;
+    return [...configs].some(([, values]) => values.get(RestoreConfig.isRunning) === "true");
+  }
+
   #describe(image: MetadataImage, topic: TopicImage, configs: ReadonlyMap<string, string>): DeletedTopicNote {
-    const { replicas, groups, platform } = this.#parts;
-    const shards = [...groups.shards].filter(({ isLoaded }) => isLoaded);
-    const offsets = shards.flatMap(({ shard }) => [...shard.committed()]).flatMap(([group, topics]) =>
-      [...topics.get(topic.name) ?? []].filter(([, { topicId }]) =>
-        topicId === topic.id || topicId === ZERO_UUID
-      )
-        .map(([partition, { offset, metadata }]): KeptOffset => ({
-          group,
-          partition,
-          offset: Number(offset),
-          metadata,
-        }))
-    );
+    const { replicas, groups, shareStates, platform } = this.#parts;
     return {
       format: DELETED_TOPIC_FORMAT,
       name: topic.name,
@@ -228,16 +226,16 @@ export class KeptTopics {
       configs: Object.fromEntries(
         [...configs].filter(([name]) => !isBackupState(name) && !name.endsWith(".throttled.replicas")),
       ),
-      partitions: topic.partitions.map(({ partitionEpoch, leader, isr }) => ({
+      partitions: topic.partitions.map(({ partitionEpoch, leader, replicas, isr }) => ({
         partitionEpoch,
         leader,
+        replicas,
         isr,
       })),
       replicas: topic.partitions.flatMap((_, index) => replicas.find(topic.name, index) ?? [])
         .filter(({ topicId, log }) => topicId === topic.id && log.offline === null).map(describeReplica),
-      offsets,
-      coordinated: shards.map(({ partition }) => partition.index),
-      coordinatorCount: image.topics.byName.get(OFFSETS_TOPIC)?.partitions.length ?? 0,
+      offsets: coordinated(image, groups.shards, (runner) => offsetsIn(runner, topic)),
+      queues: coordinated(image, shareStates(), (runner) => queuesIn(runner, topic)),
     };
   }
 
@@ -356,16 +354,17 @@ export class KeptTopics {
     });
   }
 
-  /** Removes the oldest replicas from a low disk. Their notes stay, because other brokers may have replicas too. */
+  /**
+   * Removes the oldest replicas from a low disk. Their notes stay, because other brokers may have replicas too. Nothing
+   * is removed for a copy that is incomplete, or that has just been deleted, because that could be the copy's source.
+   */
   #makeRoom(directory: LogDirectory): void {
-    const { diskGuard, logger, platform: { clock } } = this.#parts;
-    const space = diskGuard.lastSpace(directory.path);
-    let neededBytes = space === null
-      ? 0
-      : Math.min(LOW_SHARE * space.totalBytes, LOW_BYTES) - space.roomBytes;
-    for (const { note, readMs, evicted } of this.#topics.values()) {
+    const { diskGuard, logger, replicas: { logs } } = this.#parts;
+    if (spareBytesOf(diskGuard.lastSpace(directory.path)) >= 0 || this.#isRestoring) return;
+    let neededBytes = -spareBytesOf(diskGuard.currentSpace(directory.path)) - logs.deletedLogBytes;
+    for (const { note, evicted } of this.#topics.values()) {
       if (neededBytes <= 0) return;
-      if (evicted.has(directory) || clock.monotonicMs() - readMs < IN_USE_MS) continue;
+      if (evicted.has(directory)) continue;
       evicted.add(directory);
       const here = note.replicas.filter(({ partition }) =>
         this.#pathOf(note, partition, [directory]) !== undefined
@@ -379,6 +378,44 @@ export class KeptTopics {
       });
     }
   }
+}
+
+/** The bytes that a disk can take before it is low; negative if it is low. */
+function spareBytesOf(space: DiskSpace | null): number {
+  return space === null ? Infinity : space.roomBytes - Math.min(LOW_SHARE * space.totalBytes, LOW_BYTES);
+}
+
+/** Collects entries from the shards of a coordinator that this broker has loaded. */
+function coordinated<Runner extends GroupRunner | StateRunner, Entry>(
+  image: MetadataImage,
+  shards: LedShards<Runner>,
+  entriesOf: (runner: Runner) => Entry[],
+): Coordinated<Entry> {
+  const loaded = [...shards].filter(({ isLoaded }) => isLoaded);
+  return {
+    entries: loaded.flatMap(entriesOf),
+    shards: loaded.map(({ partition }) => partition.index),
+    shardCount: image.topics.byName.get(shards.topic)?.partitions.length ?? 0,
+  };
+}
+
+function offsetsIn({ shard }: GroupRunner, topic: TopicImage): KeptOffset[] {
+  return [...shard.committed()].flatMap(([group, topics]) =>
+    [...topics.get(topic.name) ?? []]
+      .filter(([, { topicId }]) => topicId === topic.id || topicId === ZERO_UUID)
+      .map(([partition, { offset, metadata }]) => ({ group, partition, offset: Number(offset), metadata }))
+  );
+}
+
+function queuesIn({ shard }: StateRunner, topic: TopicImage): KeptQueue[] {
+  return [...shard.states].filter(({ key }) => key.topicId === topic.id).map((
+    { key, startOffset, deliveryCompleteCount, batches, checkpoint },
+  ) => ({
+    group: key.groupId,
+    partition: key.partition,
+    offset: startOffset,
+    progress: { deliveryCompleteCount, stateBatches: batches.toArray(), checkpoint },
+  }));
 }
 
 const notePath = ({ path }: LogDirectory, { topicId }: DeletedTopicNote) =>

@@ -122,10 +122,18 @@ export class Shares {
     { stateEpoch, partitions, takesOver = false }: StateWork & { readonly takesOver?: boolean },
   ): Promise<StateResponse[]> {
     if (partitions.length === 0) return [];
-    const responses = await this.states.askAll(partitions.map(({ topicId, partition, startOffset }) => ({
+    const changed = await this.states.askAll(partitions.map(({ topicId, partition, startOffset }) => ({
       key: { groupId, topicId, partition },
       operation: type === "delete" ? { type } : { type, stateEpoch, startOffset },
     })));
+    // No member gets a partition before the group has learned of this result, so none sees it without its jobs' states.
+    const responses = await Promise.all(
+      partitions.map(({ topicId, partition, restored }, index) =>
+        restored === undefined || changed[index]!.errorCode !== ErrorCode.NONE
+          ? changed[index]!
+          : this.states.ask({ groupId, topicId, partition }, { type: "write", stateEpoch, ...restored })
+      ),
+    );
     const isDone = (index: number) =>
       responses[index]!.errorCode === ErrorCode.NONE ||
       (takesOver && responses[index]!.errorCode === ErrorCode.FENCED_STATE_EPOCH);

@@ -115,7 +115,9 @@ export class StateShard {
     return this.#states.size;
   }
 
-  get states(): Iterable<Readonly<Pick<State, "key" | "startOffset" | "deliveryCompleteCount">>> {
+  get states(): Iterable<
+    Readonly<Pick<State, "key" | "startOffset" | "deliveryCompleteCount" | "batches" | "checkpoint">>
+  > {
     return this.#states.values();
   }
 

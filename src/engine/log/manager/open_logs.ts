@@ -188,10 +188,10 @@ export class OpenLogs {
   remove(log: PartitionLog): void {
     const directory = this.directoryOf(log);
     const sizeBytes = log.segments.sizeBytes + log.segments.removedBytes;
-    this.#retire(log, DELETE_DIRECTORY_SUFFIX, (target) => {
-      this.deletedSizes.set(target, sizeBytes);
+    const target = this.#retire(log, DELETE_DIRECTORY_SUFFIX, (target) => {
       this.#scheduler.after(log.config.fileDeleteDelayMs, () => this.#queueRemoval({ directory, target }));
     });
+    this.deletedSizes.set(target, sizeBytes);
   }
 
   /** Like {@link remove}, but the directory has `id` in its name, and stays until {@link removeKept}. */

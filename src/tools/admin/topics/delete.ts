@@ -137,11 +137,18 @@ async function planPurge(
     return needing(
       [TopicPermission.DELETE, name],
       step(change, async () => {
-        for (const topic of await keptTopics(cluster)) {
-          if (liveId === undefined ? topic.name === name : topic.topicId === liveId) {
-            await purgeDeletedTopic(cluster, topic);
-          }
-        }
+        const topics = (await keptTopics(cluster))
+          .filter((topic) => liveId === undefined ? topic.name === name : topic.topicId === liveId);
+        for (const topic of topics) await purgeDeletedTopic(cluster, topic);
+        const down = [...new Set(topics.flatMap(({ downBrokerIds }) => downBrokerIds))];
+        if (down.length === 0) return;
+        throw new OperationError(
+          "unmet",
+          `the running brokers have purged topic "${name}", but its records are still on broker ${
+            down.join(" and ")
+          }, which is down`,
+          'purge it again if "sluice topic list --deleted" shows it after the broker has returned',
+        );
       }),
     );
   });
@@ -174,7 +181,9 @@ export const listDeletedTopics = operation({
     ),
   }),
   async run(cluster) {
-    return { topics: (await keptTopics(cluster)).map(({ brokerIds: _, ...topic }) => topic) };
+    return {
+      topics: (await keptTopics(cluster)).map(({ brokerIds: _, downBrokerIds: __, ...topic }) => topic),
+    };
   },
 });
 

@@ -6,6 +6,7 @@ import type {
   ShareGroupHeartbeatResponse,
 } from "../../../../common/protocol/messages/76_share_group_heartbeat.ts";
 import type { ShareGroupDescribeResponse } from "../../../../common/protocol/messages/77_share_group_describe.ts";
+import type { StateWrite } from "../../share/types.ts";
 import type { GroupRequestContext, Token } from "../types.ts";
 
 export interface StatePartition {
@@ -19,6 +20,8 @@ export interface StatePartition {
  */
 export interface StartingPartition extends StatePartition {
   readonly startOffset: number;
+  /** The state of an undeleted partition, which is written as soon as the partition is initialized. */
+  readonly restored?: StateWrite & { readonly leaderEpoch: number };
 }
 
 /**
