@@ -13,8 +13,14 @@ import { finderOf } from "./pattern.ts";
 import { pointerSteps, quoted } from "./text.ts";
 import type { Definitions, Fields, Subschema } from "./unify.ts";
 
-/** Returns a value's validation error, or null. Throws {@link SchemaError} if the value cannot be checked. */
-export type Check = (value: unknown) => string | null;
+/**
+ * Returns a value's validation error, or null. Throws {@link SchemaError} if the value cannot be checked. The message
+ * quotes `shown`, which may differ from the checked schemas and value only in its numbers.
+ */
+export type Check = (
+  value: unknown,
+  shown?: { readonly definitions: Definitions; readonly data: unknown },
+) => string | null;
 
 /** The values of `format` that are validated. Any other format is treated as user-defined and ignored. */
 const FORMATS = /^(?:date|time|date-time|email|hostname|ipv4|ipv6|uri|uuid|regex)$/;
@@ -25,37 +31,44 @@ function isHostName(name: string): boolean {
 }
 
 export function checkerOf(definitions: Definitions): Check {
-  const schemas = definitions.map(withKnownFormats);
-  const lookup = Object.fromEntries(schemas.map((one, index) => [`#/$defs/${index}`, one]));
+  const schemas = definitions.map((one) => mapSubschemas(one, withKnownFormat));
   const patterns = new Map<string, { test(text: string): boolean }>();
   const validator = new Validator({ $defs: Object.fromEntries(schemas.entries()) } as Schema, {
     formats: { hostname: isHostName },
     regExp: (pattern) => patterns.getOrInsertComputed(pattern, () => ({ test: finderOf(pattern)! })),
   });
-  return (value) => {
+  return (value, shown = { definitions, data: value }) => {
     try {
       const { valid, errors } = validator.validateAt(value, schemas[0] as Schema);
-      return valid ? null : describe(errors, lookup, value);
+      if (valid) return null;
+      const lookup = Object.fromEntries(shown.definitions.map((one, index) => [`#/$defs/${index}`, one]));
+      return describe(errors, lookup, shown.data);
     } catch (error) {
       throw new SchemaError(`cannot validate the data against the schema: ${messageOf(error)}`);
     }
   };
 }
 
-/** Returns a copy without the other formats, which the library would validate too. */
-function withKnownFormats(schema: Subschema): Subschema {
+/** Removes the other formats, which the library would validate too. */
+function withKnownFormat({ format, ...schema }: Fields): Fields {
+  return typeof format === "string" && FORMATS.test(format) ? { ...schema, format } : schema;
+}
+
+/** Returns a copy in which `change` has replaced the schema and each schema within it. */
+export function mapSubschemas(schema: Subschema, change: (schema: Fields) => Fields): Subschema {
   if (typeof schema === "boolean") return schema;
-  const { format, ...copy } = schema as Record<string, unknown>;
+  const copy = { ...change(schema) };
+  const map = (one: Subschema) => mapSubschemas(one, change);
   for (const [name, value] of Object.entries(copy)) {
     const form = KEYWORDS[name]?.form;
-    if (form === "schema") copy[name] = withKnownFormats(value as Subschema);
-    else if (form === "schemas") copy[name] = (value as Subschema[]).map(withKnownFormats);
+    if (form === "schema") copy[name] = map(value as Subschema);
+    else if (form === "schemas") copy[name] = (value as Subschema[]).map(map);
     else if (form === "schemasByName" || form === "schemasByPattern") {
       const entries = Object.entries(value as Record<string, Subschema>);
-      copy[name] = Object.fromEntries(entries.map(([key, one]) => [key, withKnownFormats(one)]));
+      copy[name] = Object.fromEntries(entries.map(([key, one]) => [key, map(one)]));
     }
   }
-  return typeof format === "string" && FORMATS.test(format) ? { ...copy, format } : copy;
+  return copy;
 }
 
 /**

@@ -4,15 +4,15 @@ import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { messageOf } from "../../core/errors.ts";
-import { checkNesting, isFields, parseExact, printExact, splitNumber } from "../../core/text/exact_json.ts";
+import { checkNesting, isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
 import { placeOfError } from "../../core/text/json_syntax.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../cell_types.ts";
 import { decodeText } from "../json_output.ts";
 import { CHEAP_COST, type Schema, SchemaError } from "../schema.ts";
 import { editObject, type EditTags, type EntityName } from "../tags.ts";
-import { type Check, checkerOf } from "./check.ts";
 import { findIncompatibilities } from "./compatibility.ts";
 import { Defaults, inShapeOf } from "./convert.ts";
+import { exactCheckerOf } from "./numbers.ts";
 import { compactJson, sortedJson } from "./text.ts";
 import { type Definitions, type Fields, type Subschema, unify } from "./unify.ts";
 import { exactValueOf } from "./values.ts";
@@ -26,17 +26,12 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
   const definitions = unified();
   const [root] = definitions;
   const title = JSON.parse(text)?.title;
-  let check: Check | undefined;
-  let limits: readonly bigint[] | undefined;
+  let check: ReturnType<typeof exactCheckerOf> | undefined;
 
   /** Returns the validation error of the data, or null. Throws {@link SchemaError} if the data are not JSON. */
   function problemOf(json: string): string | null {
     const value = parseJson(json, "the data");
-    const standIns = standInsFor(json, limits ??= [text, ...references.values()].flatMap(largeNumbersIn));
-    check ??= checkerOf(definitions);
-    if (standIns === null) return check(value) ?? lostFractionIn(json, check);
-    const problem = checkerOf(unified(standIns.put))(JSON.parse(standIns.put(json)));
-    return problem === null ? lostFractionIn(json, check) : standIns.takeBack(problem);
+    return (check ??= exactCheckerOf(unified, definitions))(json, value);
   }
 
   const schema: Schema<Definitions> = {
@@ -87,49 +82,6 @@ function parseJson(text: string, what: string): unknown {
   }
 }
 
-// Works around a limit of the validator: it compares doubles, which cannot tell integers above 2^53 apart.
-
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.][\d.eE+-]*/g;
-
-/** Returns the absolute values of all numbers in a JSON text that are at least 2^53. */
-function largeNumbersIn(json: string): bigint[] {
-  return (json.match(STRING_OR_NUMBER) ?? []).flatMap((token) => magnitudeOf(token) ?? []);
-}
-
-function magnitudeOf(token: string): bigint | undefined {
-  const number = Number(token);
-  if (number >= 2 ** 53 && number < Infinity) return BigInt(/^\d+$/.test(token) ? token : number);
-  return undefined;
-}
-
-/**
- * Creates substitutes for large numbers that would round to the same double. Returns null if no two numbers collide.
- * - `put` replaces the large numbers in a JSON text with distinct doubles that sort in the same order.
- * - `takeBack` restores the original numbers in an error message.
- */
-function standInsFor(json: string, ofSchema: readonly bigint[]) {
-  if (!/\d{16}/.test(json)) return null;
-  const sorted = [...new Set([...ofSchema, ...largeNumbersIn(json)])].sort((a, b) => a < b ? -1 : 1);
-  if (new Set(sorted.map(Number)).size === sorted.length) return null;
-  const standIns = new Map<unknown, string>(sorted.map((one, rank) => [one, String(2 ** 53 + 2 * rank)]));
-  return {
-    put: (text: string) =>
-      text.replace(STRING_OR_NUMBER, (token) => standIns.get(magnitudeOf(token)) ?? token),
-    takeBack: (text: string) =>
-      text.replace(/\d{16}/g, (one) => `${sorted[(Number(one) - 2 ** 53) / 2] ?? one}`),
-  };
-}
-
-/** Detects fractions that parsing rounds away, as in 1.00000000000000000001. They are errors in integer fields. */
-function lostFractionIn(json: string, check: (value: unknown) => string | null): string | null {
-  if (!/[\d.]{17}|\d[eE]-/.test(json)) return null;
-  const isLost = (token: string) => Number.isInteger(Number(token)) && splitNumber(token).hasFraction;
-  const marked = json.replace(STRING_OR_NUMBER, (token) => isLost(token) ? "0.1234321" : token);
-  const problem = marked === json ? null : check(JSON.parse(marked));
-  const found = /^(.*) is -?0\.1234321(, but must be of type [a-z ]+)$/s.exec(problem ?? "");
-  return found && `${found[1]} has a fraction${found[2]}`;
-}
-
 // Finds the cell types of a JSON Schema. A value that the schema does not restrict to other types is text.
 
 function cellTypesOf(definitions: Definitions): CellTypes {
@@ -176,7 +128,7 @@ function cellTypeFor(types: readonly string[]): CellType {
 // millisecond or two) are "cheap": they need no sandboxed helper process. One unit of cost is about the work of writing
 // one byte of JSON.
 
-/** The longest text that is cheap to parse. A record with very large numbers has it parsed again. */
+/** The longest text that is cheap to parse. A record with long numbers may have it indexed again. */
 const MAX_LENGTH = 4_096;
 /** The cost of applying one keyword to one byte of data. */
 const KEYWORD_COST = 4;

@@ -3,10 +3,12 @@
 import { Ajv2020 } from "ajv/dist/2020.js";
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
+import { Decimal, decimalText } from "../../../../../src/common/schemas/decimal.ts";
 import { decodeText } from "../../../../../src/common/schemas/json_output.ts";
 import { parseJsonSchema } from "../../../../../src/common/schemas/json/json_schema.ts";
 import { SchemaError } from "../../../../../src/common/schemas/schema.ts";
 import { bun } from "../../../../conformance/surroundings.ts";
+import { TEST_SEED } from "../../../../harness/sample.ts";
 
 const DRAFT_2020 = "https://json-schema.org/draft/2020-12/schema";
 const NO_REFERENCES = new Map<string, string>();
@@ -251,10 +253,60 @@ Deno.test("minimum, maximum, const and uniqueItems distinguish large integers th
   );
 });
 
+Deno.test("each numeric keyword gives the verdict of exact arithmetic, and its error quotes the real numbers", async () => {
+  const SCALE = 22;
+  const one = 10n ** BigInt(SCALE);
+  const anchors = [0n, 100n, 2n ** 53n, -(2n ** 63n), 1_700_000_000_000_000_000n].map((whole) => whole * one);
+  const steps = [1n, one / 1000n, one / 2n, one, 5n * one];
+  const number = (anchor: bigint) =>
+    fc.tuple(fc.constantFrom(...steps), fc.bigInt(-3n, 3n)).map(([step, times]) => anchor + step * times);
+  const textOf = (scaled: bigint) => decimalText(scaled, SCALE).replace(/\.?0+$/, "");
+  const rules: Record<string, (value: bigint, limit: bigint) => boolean> = {
+    minimum: (value, limit) => value >= limit,
+    maximum: (value, limit) => value <= limit,
+    exclusiveMinimum: (value, limit) => value > limit,
+    exclusiveMaximum: (value, limit) => value < limit,
+    const: (value, limit) => value === limit,
+    multipleOf: (value, limit) => value % limit === 0n,
+  };
+  const cases = fc.tuple(fc.constantFrom(...anchors), fc.constantFrom(...Object.keys(rules))).chain((
+    [anchor, keyword],
+  ) =>
+    fc.record({
+      keyword: fc.constant(keyword),
+      limit: keyword === "multipleOf"
+        ? fc.constantFrom(...steps, one / 100n, 2n * one, one + 1n)
+        : number(anchor),
+      values: fc.array(number(anchor), { minLength: 1, maxLength: 3 }),
+      type: fc.constantFrom("number", "integer"),
+    })
+  );
+  await fc.assert(
+    fc.property(cases, ({ keyword, limit, values, type }) => {
+      const text = `{"uniqueItems":true,"items":{"type":"${type}","${keyword}":${textOf(limit)}}}`;
+      const encode = () => parseJsonSchema(text, NO_REFERENCES).encode(`[${values.map(textOf)}]`);
+      const wrong = values.filter((value) =>
+        !rules[keyword]!(value, limit) || (type === "integer" && value % one !== 0n)
+      );
+      if (wrong.length === 0 && new Set(values).size === values.length) return void encode();
+      assert.throws(
+        encode,
+        ({ message }: Error) =>
+          wrong.length === 0
+            ? message.endsWith("must have no duplicate items")
+            : wrong.some((value) =>
+              new Decimal(textOf(value)).compare(/ is (\S+), but must/.exec(message)![1]!) === 0
+            ),
+      );
+    }),
+    { seed: TEST_SEED, numRuns: 2_000 },
+  );
+});
+
 Deno.test("type integer rejects a number whose fraction would be lost in a double", () => {
   const schema = { properties: { id: { type: "integer" }, price: { type: "number", minimum: 1 } } };
   for (const number of ["9007199254740993.5", "-1.00000000000000000001", "1e-400"]) {
-    assert.equal(problemOf(schema, `{"id":${number}}`), `"/id" has a fraction, but must be of type integer`);
+    assert.equal(problemOf(schema, `{"id":${number}}`), `"/id" is ${number}, but must be of type integer`);
   }
   assert.equal(problemOf(schema, `{"id":1.00000000000000000000,"price":1.00000000000000000001}`), "nothing");
 });
