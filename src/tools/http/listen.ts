@@ -35,10 +35,11 @@ function asksForFreePorts(config: BrokerConfig): boolean {
 export async function listenHttp(
   http: Http,
   at: { readonly address: Address; readonly isChosen: boolean; readonly tls: HttpTls | undefined },
-  handler: HttpHandler,
+  handle: HttpHandler,
   logger: Logger,
 ): Promise<HttpServer> {
   const { address, isChosen, tls } = at;
+  const handler = keepingEventSources(handle);
   try {
     return await http.serve(address, handler, tls);
   } catch (error) {
@@ -51,6 +52,26 @@ export async function listenHttp(
     });
     return server;
   }
+}
+
+/**
+ * An `EventSource` gives up at any status but 200. One that reconnects while the node is starting or busy therefore gets
+ * an empty stream in place of status 503, after which it reconnects again.
+ */
+function keepingEventSources(handle: HttpHandler): HttpHandler {
+  const resume: HttpHandler = async (request, info) => {
+    const response = await handle(request, info);
+    if (response.status !== 503) return response;
+    const headers = new Headers([...response.headers].filter(([name]) => name.startsWith("access-control-")));
+    headers.set("content-type", "text/event-stream");
+    headers.set("cache-control", "no-store");
+    return new Response(": the server is unavailable; reconnect later\n\n", { headers });
+  };
+  return (request, info) => {
+    const { headers } = request;
+    const isResuming = headers.get("last-event-id") !== null && headers.get("accept") === "text/event-stream";
+    return (isResuming ? resume : handle)(request, info);
+  };
 }
 
 /** Logs the Kafka clients that connect to an HTTP port by mistake. */
