@@ -3,10 +3,14 @@
  * certificate for each node or client. An existing file of that node or client is replaced.
  */
 
+import { X509Certificate } from "node:crypto";
 import { UsageError } from "../../common/core/errors.ts";
+import { parseIp } from "../../common/core/text/ip.ts";
 import {
   DAY_MS,
+  type Holder,
   type Identity,
+  isAddressLike,
   issue,
   makeAuthority,
   type Validity,
@@ -32,16 +36,21 @@ export async function makeCertificates(options: CertificateOptions, context: Cli
   const holders = [
     ...nodes.map((text) => {
       const hosts = text.split(",").map((host) => host.trim()).filter((host) => host !== "");
-      return { commonName: nameOf(hosts[0] ?? ""), hosts };
+      return { commonName: nameOf(hosts[0] ?? ""), hosts: hosts.map(checkedHost) };
     }),
     ...clients.map((name) => ({ commonName: nameOf(name), hosts: [] })),
   ];
+  const pathOf = ({ commonName }: Holder) => `${directory}/${commonName}.pem`;
+  for (const [path, [holder, twin]] of Map.groupBy(holders, pathOf)) {
+    if (twin !== undefined) throw new UsageError(`two certificates would be written to ${path}; rename one`);
+    if (disk.exists(path)) checkReplacement(holder!, path, readTextFile(disk, path));
+  }
   disk.makeDirectory(directory);
   const authority = await loadOrCreateCa(directory, context);
   const validity = await validityWithin(authority, options, context);
   for (const holder of holders) {
     const { key, certificate } = await issue(authority, holder, validity);
-    const path = `${directory}/${holder.commonName}.pem`;
+    const path = pathOf(holder);
     context.process.writeOwnFile(path, key + certificate + authority.certificate);
     const word = shellWord(path);
     const use = holder.hosts.length > 0 ? `sluice broker --tls ${word}` : `sluice topic list --cert ${word}`;
@@ -71,6 +80,24 @@ function nameOf(text: string): string {
   if (/^[\p{L}\p{N}_][\p{L}\p{N}_.:@ -]*$/u.test(text) && text !== "ca") return text;
   throw new UsageError(
     `invalid name "${text}"; use only letters, digits and the characters ._:@- (the name "ca" is reserved)`,
+  );
+}
+
+function checkedHost(host: string): string {
+  if (!isAddressLike(host) || parseIp(host) !== null) return host;
+  throw new UsageError(`invalid host "${host}"; expected a host name or an IP address, without a port`);
+}
+
+/** A certificate may be renewed, but a node's is never replaced with a client's, or the reverse. */
+function checkReplacement({ hosts }: Holder, path: string, text: string): void {
+  const [certificate] = pemContent(text).certificates;
+  if (certificate === undefined) return;
+  const isOfNode = new X509Certificate(certificate).subjectAltName !== undefined;
+  if (isOfNode === hosts.length > 0) return;
+  throw new UsageError(
+    `${path} has the certificate of a ${
+      isOfNode ? "node" : "client"
+    }; choose another name, or remove the file`,
   );
 }
 

@@ -117,7 +117,9 @@ function nameOf(commonName: string): x509.Name {
   return new x509.Name([{ CN: [{ utf8String: commonName }] }]);
 }
 
+/** Whether a host cannot be a DNS name, and so must be an IP address. */
+export const isAddressLike = (host: string): boolean => /^[\d.]+$/.test(host) || host.includes(":");
+
 function alternativeNameOf(host: string): x509.GeneralName {
-  const isAddress = /^[\d.]+$/.test(host) || host.includes(":");
-  return new x509.GeneralName(isAddress ? "ip" : "dns", host);
+  return new x509.GeneralName(isAddressLike(host) ? "ip" : "dns", host);
 }
