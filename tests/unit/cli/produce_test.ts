@@ -160,6 +160,8 @@ Deno.test("an input line that is not valid JSON or not a record object is refuse
     [`{"value":"a","headers":"x"}`, /field "headers" "x" is not an object/],
     [`{"value":"a","headers":[{"value":"x"}]}`, /field "headers\/0\/key" is missing/],
     [`{"valueBase64":"%"}`, /field "valueBase64" is not base64/],
+    [`{"valueBase64":"hello world"}`, /field "valueBase64" is not base64/],
+    [`{"valueBase64":"orders"}`, /field "valueBase64" is not base64/],
   ];
   for (const [line, wanted] of cases) assert.throws(() => jsonRecord(line), wanted, line);
 });

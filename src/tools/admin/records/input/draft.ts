@@ -280,7 +280,10 @@ function jsonIn(value: unknown): string | null {
 function bytesOf({ part, isBinary, value, base64, text }: Forms): Uint8Array | null {
   if (base64 !== undefined) {
     const bytes = fromBase64(base64);
-    if (bytes === null) throw new InvalidValue("is not base64").inside(`${part}Base64`);
+    // The decoder also skips spaces and surplus bits, so it would take much plain text.
+    if (bytes === null || bytes.toBase64({ omitPadding: true }) !== base64.replace(/[\r\n=]/g, "")) {
+      throw new InvalidValue("is not base64").inside(`${part}Base64`);
+    }
     return bytes;
   }
   if (isBinary) {
