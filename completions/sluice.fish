@@ -360,7 +360,7 @@ complete -c sluice -n '__sluice_in topic delete' -s h -l help -d 'Show help for 
 complete -c sluice -n '__sluice_in topic delete' -a '(__sluice_names topic)'
 complete -c sluice -n '__sluice_in topic undelete' -l as -x -d 'Another name for it'
 complete -c sluice -n '__sluice_in topic undelete' -l dry-run -d 'Only show what would change'
-complete -c sluice -n '__sluice_in topic undelete' -l force -d 'Go on without the committed offsets that only a stopped broker keeps'
+complete -c sluice -n '__sluice_in topic undelete' -l force -d 'Go on without the offsets of groups that have members or that only a stopped broker keeps'
 complete -c sluice -n '__sluice_in topic undelete' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'
 complete -c sluice -n '__sluice_in topic undelete' -s b -l bootstrap -x -d 'Bootstrap brokers'
 complete -c sluice -n '__sluice_in topic undelete' -l timeout -x -d 'Timeout for reaching a broker'

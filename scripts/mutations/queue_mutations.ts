@@ -30,7 +30,7 @@ const mutations: readonly Mutation[] = [
   {
     name: "a job is admitted before its due time",
     in: "Admission.#sort",
-    find: "const isDelayed = isAhead && count === 0 && !early.has(offset);",
+    find: "const isDelayed = isAhead && !wasDelivered(run) && !early.has(offset);",
     replace: "const isDelayed = false;",
   },
   {

@@ -80,7 +80,7 @@ export function longOf(value: unknown): Long | null {
  * Splits the text of a JSON number at its decimal point, after applying the exponent. It works on the digits, because a
  * double would lose the fraction of 1e-400 or 1.0000000000000000001. `whole` is cut off after 40 digits.
  */
-export function splitNumber(text: string): { readonly whole: string; readonly hasFraction: boolean } {
+function splitNumber(text: string): { readonly whole: string; readonly hasFraction: boolean } {
   const [, sign, before = "", after = "", exponent = 0] = /(-?)(\d+)\.?(\d*)(?:e(.+))?/i.exec(text) ?? [];
   const digits = (before + after).replace(/^0+/, "");
   const point = digits === "" ? 0 : Math.max(0, digits.length - after.length + Number(exponent));
