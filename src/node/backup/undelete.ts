@@ -11,22 +11,22 @@ import {
   roomOfBrokers,
 } from "../../client/admin/deleted_topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { BrokerError, mustSucceed } from "../../client/errors.ts";
+import { mustSucceed } from "../../client/errors.ts";
 import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
 import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { textOf } from "../../common/core/bytes/bytes.ts";
+import { sum } from "../../common/core/collections/lists.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { humanBytes } from "../../common/core/text/amounts.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
-import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { ErrorCode, errorInfo } from "../../common/protocol/error_codes.ts";
 import { deletedTopics } from "../../common/protocol/own/backups.ts";
-import {
-  type DeletedTopicNote,
-  type KeptOffset,
-  type KeptQueue,
-  type KeptReplica,
-  sizeOfReplicas,
+import type {
+  DeletedTopicNote,
+  KeptOffset,
+  KeptQueue,
+  KeptReplica,
 } from "../../common/protocol/records/deleted_topic.ts";
 import { AclOperation } from "../../common/security/acl/names.ts";
 import { restoreTopic, type TopicOptions } from "./restore_topic.ts";
@@ -73,11 +73,13 @@ export async function undelete(
     log: () =>
       logOf(chunksOf(cluster, deleted, { replica, onRead }), { ...replica, undone: [] }, cluster.options),
   }));
-  const groups = groupsOf(notes);
-  const busy = (await mapConcurrently(groups, (group) => checkGroup(cluster, topic, group))).flatMap((one) =>
-    one ?? []
-  );
-  const losses = [...lossesOf(notes, replicas), ...busy.map(({ group }) => hasMembersText(group))];
+  const all = groupsOf(notes);
+  const hasMembers = await mapConcurrently(all, ({ group }) => checkGroup(cluster, topic, group));
+  const groups = all.filter((_, index) => !hasMembers[index]);
+  const losses = [
+    ...lossesOf(notes, replicas),
+    ...all.filter((_, index) => hasMembers[index]).map((one) => lostOffsetsText(one, "it has members")),
+  ];
   if (losses.length > 0 && !options.force) {
     throw new CommandError([
       `cannot bring back all of topic "${topic}"`,
@@ -85,20 +87,22 @@ export async function undelete(
       "to do without that, pass --force",
     ]);
   }
+  for (const loss of losses) options.warn(loss);
   const saved = { ...notes[0]!, partitions };
   const rooms = await roomOfBrokers(cluster);
+  const sizes = await mapConcurrently(replicas, (replica) => sizeOf(cluster, deleted, replica));
   const refuse = (shortage: string | null) => {
     if (shortage === null) return;
     throw new CommandError(`cannot undelete topic "${topic}": its copy needs ${shortage}`);
   };
   // Unless every broker gets a replica, their places are known only once the topic has been created.
-  const worstShortage = shortageOf(rooms, replicas, () => [...rooms.keys()]);
+  const worstShortage = shortageOf(rooms, sizes, () => true);
   if (saved.replicationFactor >= rooms.size) refuse(worstShortage);
   else if (worstShortage !== null && options.dryRun) options.warn(`the copy may need up to ${worstShortage}`);
-  let refusals = groups.map((one) => busy.includes(one) ? hasMembersText(one.group) : null);
+  let refusals: (string | null)[] = [];
   await restoreTopic(saved, options, {
     beforeCopy: ({ partitions }) =>
-      refuse(shortageOf(rooms, replicas, (index) => partitions[index]!.replicas)),
+      refuse(shortageOf(rooms, sizes, (brokerId, index) => partitions[index]!.replicas.includes(brokerId))),
     async afterCopy() {
       refusals = await mapConcurrently(groups, (group) => commit(cluster, name, group));
     },
@@ -108,7 +112,7 @@ export async function undelete(
   return {
     deletedMs: deleted.deletedMs,
     partitions: replicas.length,
-    groups: groups.filter((_, index) => refusals[index] === null).map(({ group }) => group).sort(),
+    groups: groups.filter((_, index) => !refusals[index]).map(({ group }) => group).sort(),
     problems,
   };
 }
@@ -125,19 +129,20 @@ function groupsOf(notes: readonly BrokerNote[]): KeptGroup[] {
   ];
 }
 
-/** Returns the group if it has members. Throws if the user may not set its offsets. */
-async function checkGroup(cluster: Cluster, topic: string, kept: KeptGroup): Promise<KeptGroup | null> {
-  const { group } = kept;
+/** Returns whether a group has members. Throws if the user may not set its offsets. */
+async function checkGroup(cluster: Cluster, topic: string, group: string): Promise<boolean> {
   if ((await groupPermissions(cluster, group))(AclOperation.READ) === false) {
     throw new CommandError(
       `cannot undelete topic "${topic}": restoring the offsets of group "${group}" needs READ on it`,
     );
   }
-  return (await new GroupAdmin(cluster, group).describe()).members.length > 0 ? kept : null;
+  return (await new GroupAdmin(cluster, group).describe()).members.length > 0;
 }
 
-const hasMembersText = (group: string) =>
-  `group "${group}" gets its offsets back only while it has no members; stop them first`;
+function lostOffsetsText({ group, offsets }: KeptGroup, reason: string): string {
+  const wanted = offsets.map(({ partition, offset }) => `${offset} in partition ${partition}`);
+  return `cannot restore the offsets of group "${group}": ${reason}; they were ${wanted.join(", ")}`;
+}
 
 /** Describes what the running brokers cannot bring back. */
 function lossesOf(notes: readonly BrokerNote[], replicas: readonly Replica[]): string[] {
@@ -161,20 +166,28 @@ function lossesOf(notes: readonly BrokerNote[], replicas: readonly Replica[]): s
   ];
 }
 
-/** Names a broker that has no room for its copies of `replicas`; null if there is none. */
+/** Names a broker that has no room for its partitions, which have `sizes`; null if there is none. */
 function shortageOf(
   rooms: ReadonlyMap<number, number>,
-  replicas: readonly Replica[],
-  brokersOf: (partition: number) => readonly number[],
+  sizes: readonly number[],
+  hasReplica: (brokerId: number, partition: number) => boolean,
 ): string | null {
   for (const [brokerId, roomBytes] of rooms) {
-    const neededBytes = sizeOfReplicas(
-      replicas.filter(({ partition }) => brokersOf(partition).includes(brokerId)),
-    );
+    const neededBytes = sum(sizes.filter((_, partition) => hasReplica(brokerId, partition)));
     if (neededBytes <= roomBytes) continue;
     return `${humanBytes(neededBytes)} on broker ${brokerId}, which has room for ${humanBytes(roomBytes)}`;
   }
   return null;
+}
+
+async function sizeOf(
+  cluster: Cluster,
+  { name, topicId }: DeletedTopic,
+  { brokerId, partition }: Replica,
+): Promise<number> {
+  const response = await cluster.send(brokerId, deletedTopics, { action: "measure", topicId, partition });
+  mustSucceed(`cannot read the deleted ${name}-${partition} on broker ${brokerId}`, response);
+  return response.sizeBytes;
 }
 
 function notesOf(cluster: Cluster, { name, topicId, brokerIds }: DeletedTopic): Promise<BrokerNote[]> {
@@ -227,21 +240,12 @@ async function* chunksOf(
 }
 
 /** Returns why the offsets of a group are refused; null if they are committed. */
-async function commit(
-  cluster: Cluster,
-  topic: string,
-  { group, protocolType, offsets }: KeptGroup,
-): Promise<string | null> {
-  const results = await new GroupAdmin(cluster, group)
-    .commit(offsets.map((one) => ({ ...one, topic })), protocolType);
+async function commit(cluster: Cluster, topic: string, kept: KeptGroup): Promise<string | null> {
+  const results = await new GroupAdmin(cluster, kept.group)
+    .commit(kept.offsets.map((one) => ({ ...one, topic })), kept.protocolType);
   const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
   if (refused === undefined) return null;
-  const reason = refused.errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? "it has members" : undefined;
-  const wanted = offsets.map(({ partition, offset }) => `${offset} in partition ${partition}`).join(", ");
-  const { message } = new BrokerError(
-    `cannot restore the offsets of group "${group}"`,
-    refused.errorCode,
-    reason,
-  );
-  return `${message}; they were ${wanted}, which "sluice group reset" can set`;
+  const { errorCode } = refused;
+  const reason = errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? "it has members" : errorInfo(errorCode).name;
+  return `${lostOffsetsText(kept, reason)}, which "sluice group reset" can set`;
 }

@@ -8,6 +8,7 @@ import { Producer } from "../../../src/client/producer/producer.ts";
 import { Transaction } from "../../../src/client/transactions/transaction.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
+import { deletedTopics } from "../../../src/common/protocol/own/backups.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
@@ -125,7 +126,10 @@ Deno.test("a tiered topic comes back with the records that were only in the buck
   );
   const read = () => output("consume t --from start --exit --format %o,%v\\n");
   const before = await read();
+  const { topicId } = JSON.parse(await output("topic describe t -o json"))[0];
   await succeed("topic delete t");
+  const { sizeBytes } = await client.send(deletedTopics, 0, { action: "measure", topicId, partition: 0 });
+  assert.ok(sizeBytes >= before.length, "the room that the copy needs includes the bucket's records");
   await succeed("topic undelete t");
   assert.equal(await read(), before);
   await until(() => storedFiles(folder, ".log").length >= 3, "uploaded segments");
@@ -165,6 +169,7 @@ Deno.test("a purge names a broker that is down and still has the records", async
   await succeed("topic create t --replication-factor 3");
   await succeed("topic delete t");
   await cluster.stop(3);
+  await becomes(async () => (await run("topic list --deleted")).code, 0);
   const { code, stderr } = await run("topic delete t --purge");
   assert.equal(code, 1);
   assert.match(stderr, /its records are still on broker 3, which is down/);
@@ -208,7 +213,7 @@ Deno.test("an undeleted queue has each job in its former state, also after a res
   assert.equal(await jobsOf("late"), "0 ready,1 ready,2 ready,3 ready,4 ready,5 ready");
 });
 
-Deno.test("an undelete and its preview are refused while a group of the topic has members", async () => {
+Deno.test("an undelete and its preview need --force while a group of the topic has members", async () => {
   await using broker = await startBroker({ configs: KEPT });
   const { succeed, run, output } = commands(broker);
   await fillOrders(broker);
@@ -216,12 +221,33 @@ Deno.test("an undelete and its preview are refused while a group of the topic ha
   await using kafka = await connect(bootstrapOf(broker.address));
   await kafka.consume("other", { group: "billing", from: "start" })[Symbol.asyncIterator]().next();
   await succeed("topic delete orders");
-  for (const flags of ["--dry-run", "", "--force --dry-run"]) {
-    const { code, stderr } = await run(`topic undelete orders ${flags}`.trim());
-    assert.equal(code, 1);
-    assert.match(stderr, /group "billing" gets its offsets back only while it has no members/);
+  const loss = /cannot restore the offsets of group "billing": it has members; they were \d+ in partition/;
+  for (
+    const [flags, expected] of [[["--dry-run"], 1], [[], 1], [["--force", "--dry-run"], 0], [
+      ["--force"],
+      0,
+    ]] as const
+  ) {
+    assert.doesNotMatch(await output("topic list"), /orders/);
+    const { code, stderr } = await run(["topic", "undelete", "orders", ...flags]);
+    assert.equal(code, expected);
+    assert.match(stderr, loss);
   }
-  assert.doesNotMatch(await output("topic list"), /orders/);
+  assert.match(await output("topic list"), /orders/);
+  assert.equal(await output("topic list --deleted"), "");
+});
+
+Deno.test("no deleted topic expires while a copy is incomplete", async () => {
+  await using broker = await startBroker({ configs: KEPT });
+  const { succeed, output } = commands(broker);
+  await succeed("produce t", "a\n");
+  await succeed("topic delete t");
+  await succeed("topic create copy -c restore.running=true");
+  await succeed("config set --all-brokers delete.topic.keep.ms=1");
+  await delay(1_500);
+  assert.match(await output("topic list --deleted"), /^t\t/);
+  await succeed("topic delete copy");
+  await becomes(() => output("topic list --deleted"), "");
 });
 
 requires(TINY_DISKS).test("an undelete for which the disk has no room loses no deleted topic", async () => {

@@ -78,7 +78,7 @@ const deletedTopicsRequest = message("DeletedTopicsRequest", {
   fields: {
     /**
      * "list" returns the topics that the client may describe. The other actions are for `topicId`: "describe" returns
-     * its `note`, "read" the next batches of a partition, and "purge" frees its space.
+     * its `note`, "measure" the size of a partition, "read" its next batches, and "purge" frees the topic's space.
      */
     action: string("0+"),
     topicId: uuid("0+", { default: ZERO_UUID }),
@@ -109,6 +109,8 @@ const deletedTopicsResponse = message("DeletedTopicsResponse", {
     }),
     /** For "list": how many bytes this broker can store before it gives up deleted topics. */
     roomBytes: int64("0+", { default: 0 }),
+    /** For "measure": the size of the partition's segments, also of those in tiered storage. */
+    sizeBytes: int64("0+", { default: 0 }),
     /** A `DeletedTopicNote` as JSON, or the batches that were read. */
     content: bytes("0+"),
     /** Where the next "read" continues. The segment is -1 at the end. */

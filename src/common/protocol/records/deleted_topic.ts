@@ -3,7 +3,6 @@
  * data directories, and sends it to `topic undelete`.
  */
 
-import { sum } from "../../core/collections/lists.ts";
 import type { AlterShareGroupOffsetsRequest } from "../messages/91_alter_share_group_offsets.ts";
 
 export const DELETED_TOPIC_FORMAT = 1;
@@ -26,9 +25,6 @@ export interface KeptReplica {
   readonly hasOpenTransaction: boolean;
   readonly segments: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
 }
-
-export const sizeOfReplicas = (replicas: readonly KeptReplica[]): number =>
-  sum(replicas.flatMap(({ segments }) => segments.map(({ sizeBytes }) => sizeBytes)));
 
 export interface KeptOffset {
   readonly group: string;

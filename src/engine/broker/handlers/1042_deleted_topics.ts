@@ -4,13 +4,14 @@
  */
 
 import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { deletedTopics } from "../../../common/protocol/own/backups.ts";
-import { sizeOfReplicas } from "../../../common/protocol/records/deleted_topic.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
+import { sizeOfReplicas } from "../replica/kept_topics.ts";
 import { brokerApi } from "./declaration.ts";
 
 const DONE = { errorCode: ErrorCode.NONE, topics: [], content: new Uint8Array(0) };
@@ -55,8 +56,13 @@ export const deletedTopicsApi = brokerApi(deletedTopics, {
       case "purge":
         keptTopics.purge(note, `${context.connection.principal.name} has purged it`);
         return DONE;
+      case "measure":
       case "read":
         try {
+          if (action === "measure") {
+            const segments = await keptTopics.segmentsOf(note, partition);
+            return { ...DONE, sizeBytes: sum(segments.map(({ sizeBytes }) => sizeBytes)) };
+          }
           return {
             ...DONE,
             ...await keptTopics.read(note, { partition, segment, position: Number(position) }),

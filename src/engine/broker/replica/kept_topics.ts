@@ -36,7 +36,6 @@ import {
   type KeptOffset,
   type KeptQueue,
   type KeptReplica,
-  sizeOfReplicas,
 } from "../../../common/protocol/records/deleted_topic.ts";
 import { batchBytes, batches } from "../../../common/records/batch.ts";
 import type { LedShards } from "../coordination/led_shards.ts";
@@ -93,6 +92,9 @@ const keptOf = (note: DeletedTopicNote): Kept => ({
   segments: new Map(),
   evicted: new Set(),
 });
+
+export const sizeOfReplicas = (replicas: readonly KeptReplica[]): number =>
+  sum(replicas.flatMap(({ segments }) => segments.map(({ sizeBytes }) => sizeBytes)));
 
 export class KeptTopics {
   stored: StoredTopics | null = null;
@@ -167,18 +169,19 @@ export class KeptTopics {
     this.#parts.logger.info("removed the records of a deleted topic", { topic: note.name, reason });
   }
 
-  /**
-   * Reads whole batches of a kept replica, and says where the next ones are. Throws `DiskError`, `DecodeError`, and the
-   * errors of tiered storage.
-   */
+  /** Lists a replica's segments, also those in tiered storage. Throws `DiskError`, `DecodeError` and `StoreError`. */
+  async segmentsOf(note: DeletedTopicNote, partition: number): Promise<readonly KeptSegment[]> {
+    const { segments } = this.#topics.get(note.topicId)!;
+    if (!segments.has(partition)) segments.set(partition, await this.#findSegments(note, partition));
+    return segments.get(partition)!;
+  }
+
+  /** Reads whole batches of a kept replica, and says where the next ones are. Throws like {@link segmentsOf}. */
   async read(
     note: DeletedTopicNote,
     at: { readonly partition: number; readonly segment: number; readonly position: number },
   ): Promise<{ readonly content: Uint8Array; readonly segment: number; readonly position: number }> {
-    const kept = this.#topics.get(note.topicId)!;
-    const segments = kept.segments.get(at.partition) ?? await this.#segmentsOf(note, at.partition);
-    kept.segments.set(at.partition, segments);
-    const segment = segments[at.segment];
+    const segment = (await this.segmentsOf(note, at.partition))[at.segment];
     const { position } = at;
     if (segment === undefined || position < 0) {
       return { content: new Uint8Array(0), segment: -1, position: 0 };
@@ -288,7 +291,7 @@ export class KeptTopics {
     );
   }
 
-  async #segmentsOf(note: DeletedTopicNote, partition: number): Promise<KeptSegment[]> {
+  async #findSegments(note: DeletedTopicNote, partition: number): Promise<KeptSegment[]> {
     const { disk } = this.#parts.platform;
     const replica = note.replicas.find((one) => one.partition === partition);
     const directory = this.#pathOf(note, partition);
@@ -344,23 +347,28 @@ export class KeptTopics {
     if (this.#timer !== null || this.#isStopped || this.#topics.size === 0) return;
     this.#timer = this.#parts.platform.timers.after(CHECK_MS, () => {
       this.#timer = null;
-      const limitMs = this.#parts.replicas.retentionClock.limitMs(this.keepMs);
-      for (const { note } of this.#topics.values()) {
-        if (note.deletedMs > limitMs) break;
-        this.purge(note, `it was deleted more than delete.topic.keep.ms=${this.keepMs} ago`);
-      }
-      for (const directory of this.#directories) this.#makeRoom(directory);
+      this.#check();
       this.#checkLater();
     });
   }
 
-  /**
-   * Removes the oldest replicas from a low disk. Their notes stay, because other brokers may have replicas too. Nothing
-   * is removed for a copy that is incomplete, or that has just been deleted, because that could be the copy's source.
-   */
+  /** Nothing is given up while the cluster has an incomplete copy, because a kept topic may be its source. */
+  #check(): void {
+    const { replicas, diskGuard } = this.#parts;
+    const limitMs = replicas.retentionClock.limitMs(this.keepMs);
+    const expired = this.notes.filter(({ deletedMs }) => deletedMs <= limitMs);
+    const low = this.#directories.filter(({ path }) => spareBytesOf(diskGuard.lastSpace(path)) < 0);
+    if (expired.length + low.length === 0 || this.#isRestoring) return;
+    for (const note of expired) {
+      this.purge(note, `it was deleted more than delete.topic.keep.ms=${this.keepMs} ago`);
+    }
+    for (const directory of low) this.#makeRoom(directory);
+  }
+
+  /** Removes the oldest replicas from a low disk. Their notes stay, because other brokers may have replicas too. */
   #makeRoom(directory: LogDirectory): void {
     const { diskGuard, logger, replicas: { logs } } = this.#parts;
-    if (spareBytesOf(diskGuard.lastSpace(directory.path)) >= 0 || this.#isRestoring) return;
+    // The files of a copy that has failed, and was deleted, are about to go.
     let neededBytes = -spareBytesOf(diskGuard.currentSpace(directory.path)) - logs.deletedLogBytes;
     for (const { note, evicted } of this.#topics.values()) {
       if (neededBytes <= 0) return;
@@ -408,13 +416,13 @@ function offsetsIn({ shard }: GroupRunner, topic: TopicImage): KeptOffset[] {
 }
 
 function queuesIn({ shard }: StateRunner, topic: TopicImage): KeptQueue[] {
-  return [...shard.states].filter(({ key }) => key.topicId === topic.id).map((
-    { key, startOffset, deliveryCompleteCount, batches, checkpoint },
+  return shard.statesOf(topic.id).map((
+    { key, startOffset, deliveryCompleteCount, stateBatches, checkpoint },
   ) => ({
     group: key.groupId,
     partition: key.partition,
     offset: startOffset,
-    progress: { deliveryCompleteCount, stateBatches: batches.toArray(), checkpoint },
+    progress: { deliveryCompleteCount, stateBatches, checkpoint },
   }));
 }
 

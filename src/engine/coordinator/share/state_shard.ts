@@ -115,10 +115,15 @@ export class StateShard {
     return this.#states.size;
   }
 
-  get states(): Iterable<
-    Readonly<Pick<State, "key" | "startOffset" | "deliveryCompleteCount" | "batches" | "checkpoint">>
-  > {
+  get states(): Iterable<Readonly<Pick<State, "key" | "startOffset" | "deliveryCompleteCount">>> {
     return this.#states.values();
+  }
+
+  /** Describes the states of a topic in full, each from its first unfinished offset on. */
+  statesOf(topicId: Uuid): (StateWrite & { readonly key: ShareKey })[] {
+    return [...this.#states.values()].filter(({ key }) => key.topicId === topicId).map((state) => (
+      { ...describe(state, false), key: state.key, stateBatches: state.batches.toArray() }
+    ));
   }
 
   /**
