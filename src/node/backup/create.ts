@@ -107,6 +107,7 @@ export async function createPoint(
   await repository.begin(run.id);
   try {
     const newest = (await repository.points()).at(-1);
+    if (newest !== undefined) await repository.checkEncryption(newest);
     const former = newest === undefined ? null : await repository.readPoint(newest);
     if (former !== null && former.clusterId !== clusterId) {
       throw new CommandError(

@@ -14,7 +14,12 @@ import { DecodeError } from "../../common/core/errors.ts";
 import { topicNameProblem } from "../../common/core/topic_names.ts";
 import type { Platform } from "../../common/platform/platform.ts";
 import { crc32c } from "../../common/records/checksums/crc32c.ts";
-import { type ObjectSeal, openObject, sealObject } from "../../engine/tier/encoding/sealed_object.ts";
+import {
+  isSealed,
+  type ObjectSeal,
+  openObject,
+  sealObject,
+} from "../../engine/tier/encoding/sealed_object.ts";
 import {
   contentOf,
   CorruptObjectError,
@@ -156,6 +161,18 @@ export class Repository {
       throw new CorruptObjectError(name.key, problem);
     }
     return point;
+  }
+
+  /** Throws if only one of this point and a new one would be encrypted, because points share their objects. */
+  async checkEncryption({ key }: PointName): Promise<void> {
+    const isEncrypted = isSealed(await this.#store.get(key));
+    if (isEncrypted === (this.#keyPairId !== null)) return;
+    throw new CommandError(
+      `${this.name} holds ${isEncrypted ? "an encrypted" : "an unencrypted"} backup, but encryption is ` +
+        `${
+          isEncrypted ? "off" : "on"
+        } for this run; use the same settings, or choose another directory or prefix`,
+    );
   }
 
   /** Lists the objects with batches: those of one topic, or all. */

@@ -428,6 +428,17 @@ requires(S3_SERVER).test(
     }
     await using restored = await restoredBroker(url, {}, flags);
     assert.deepEqual(await recordsOf(restored, "t"), await recordsOf(broker, "t"));
+    const plain = `${flags} --set rsm.config.encryption.enabled=false`;
+    const { run, succeed } = commands(broker);
+    assert.match(
+      (await run(`backup create ${url}${plain}`)).stderr,
+      /holds an encrypted backup, but encryption is off/,
+    );
+    await succeed(`backup create s3://archive/plain${plain}`);
+    assert.match(
+      (await run(`backup create s3://archive/plain${flags}`)).stderr,
+      /holds an unencrypted backup, but encryption is on/,
+    );
     await findsCorruption(url, `${server.folder}/backup`, flags);
   },
 );

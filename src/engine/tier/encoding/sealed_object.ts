@@ -20,6 +20,8 @@ export interface ObjectSeal {
   readonly randomBytes: (length: number) => Uint8Array;
 }
 
+export const isSealed = (object: Uint8Array): boolean => MARK.every((byte, index) => object[index] === byte);
+
 export async function sealObject(
   key: string,
   bytes: Uint8Array,
@@ -37,7 +39,7 @@ export async function openObject(
   object: Uint8Array,
   { keys, loop }: Pick<ObjectSeal, "keys" | "loop">,
 ): Promise<Uint8Array> {
-  if (!MARK.every((byte, index) => object[index] === byte)) return object;
+  if (!isSealed(object)) return object;
   const end = object.indexOf(LINE_END);
   if (end < 0) throw new DecodeError("the header of the encrypted object is incomplete");
   const dataKey = keys.unwrap(new TextDecoder().decode(object.subarray(MARK.length, end)));
