@@ -237,15 +237,18 @@ Deno.test("an undelete and its preview need --force while a group of the topic h
   assert.equal(await output("topic list --deleted"), "");
 });
 
-Deno.test("no deleted topic expires while a copy is incomplete", async () => {
+Deno.test("only the source of an undelete outlives its time while a copy is incomplete", async () => {
   await using broker = await startBroker({ configs: KEPT });
   const { succeed, output } = commands(broker);
-  await succeed("produce t", "a\n");
-  await succeed("topic delete t");
+  for (const topic of ["t", "other"]) {
+    await succeed(`produce ${topic}`, "a\n");
+    await succeed(`topic delete ${topic}`);
+  }
+  await succeed("topic undelete t --dry-run");
   await succeed("topic create copy -c restore.running=true");
   await succeed("config set --all-brokers delete.topic.keep.ms=1");
-  await delay(1_500);
-  assert.match(await output("topic list --deleted"), /^t\t/);
+  await until(() => broker.stderr.includes("removed the records of a deleted topic"), "an expired topic");
+  await becomes(async () => /^t\t.*\n$/.test(await output("topic list --deleted")), true);
   await succeed("topic delete copy");
   await becomes(() => output("topic list --deleted"), "");
 });

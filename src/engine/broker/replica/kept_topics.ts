@@ -81,7 +81,7 @@ interface KeptTopicsParts {
 
 interface Kept {
   readonly note: DeletedTopicNote;
-  /** The segments of the partitions that have been read, by their index. */
+  /** The segments of the partitions that an undelete has measured or read, by their index. */
   readonly segments: Map<number, KeptSegment[]>;
   /** The data directories that a low disk has emptied of the topic. */
   readonly evicted: Set<LogDirectory>;
@@ -211,10 +211,11 @@ export class KeptTopics {
     return directories.filter(({ path }) => !failedDirectories.includes(path));
   }
 
-  /** Whether the cluster has a topic whose restore or undelete is incomplete. */
-  get #isRestoring(): boolean {
+  /** Whether a topic may be the source of an incomplete copy, and so must not be given up. */
+  #isInUse({ segments }: Kept): boolean {
     const { configs } = this.#parts.metadata.image;
-    return [...configs].some(([, values]) => values.get(RestoreConfig.isRunning) === "true");
+    return segments.size > 0 &&
+      [...configs].some(([, values]) => values.get(RestoreConfig.isRunning) === "true");
   }
 
   #describe(image: MetadataImage, topic: TopicImage, configs: ReadonlyMap<string, string>): DeletedTopicNote {
@@ -352,27 +353,26 @@ export class KeptTopics {
     });
   }
 
-  /** Nothing is given up while the cluster has an incomplete copy, because a kept topic may be its source. */
   #check(): void {
-    const { replicas, diskGuard } = this.#parts;
-    const limitMs = replicas.retentionClock.limitMs(this.keepMs);
-    const expired = this.notes.filter(({ deletedMs }) => deletedMs <= limitMs);
-    const low = this.#directories.filter(({ path }) => spareBytesOf(diskGuard.lastSpace(path)) < 0);
-    if (expired.length + low.length === 0 || this.#isRestoring) return;
-    for (const note of expired) {
-      this.purge(note, `it was deleted more than delete.topic.keep.ms=${this.keepMs} ago`);
+    const limitMs = this.#parts.replicas.retentionClock.limitMs(this.keepMs);
+    for (const kept of this.#topics.values()) {
+      if (kept.note.deletedMs > limitMs) break;
+      if (this.#isInUse(kept)) continue;
+      this.purge(kept.note, `it was deleted more than delete.topic.keep.ms=${this.keepMs} ago`);
     }
-    for (const directory of low) this.#makeRoom(directory);
+    for (const directory of this.#directories) this.#makeRoom(directory);
   }
 
   /** Removes the oldest replicas from a low disk. Their notes stay, because other brokers may have replicas too. */
   #makeRoom(directory: LogDirectory): void {
     const { diskGuard, logger, replicas: { logs } } = this.#parts;
+    if (spareBytesOf(diskGuard.lastSpace(directory.path)) >= 0) return;
     // The files of a copy that has failed, and was deleted, are about to go.
     let neededBytes = -spareBytesOf(diskGuard.currentSpace(directory.path)) - logs.deletedLogBytes;
-    for (const { note, evicted } of this.#topics.values()) {
+    for (const kept of this.#topics.values()) {
+      const { note, evicted } = kept;
       if (neededBytes <= 0) return;
-      if (evicted.has(directory)) continue;
+      if (evicted.has(directory) || this.#isInUse(kept)) continue;
       evicted.add(directory);
       const here = note.replicas.filter(({ partition }) =>
         this.#pathOf(note, partition, [directory]) !== undefined
