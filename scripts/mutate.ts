@@ -52,6 +52,7 @@ function runOf(
     backlogs,
     generated,
     mirrored,
+    powerCuts,
     ...mutation
   }: Mutation,
   settings: Settings,
@@ -71,6 +72,7 @@ function runOf(
     ...(backlogs ? { backlogs } : {}),
     ...(generated ? { generated } : {}),
     ...(mirrored ? { mirrored } : {}),
+    ...(powerCuts ? { powerCuts } : {}),
   };
 }
 

@@ -8,6 +8,7 @@ import { Prng } from "../../tests/simulator/prng.ts";
 import type { FaultKind } from "../../tests/simulator/faults/fault_kinds.ts";
 import type { ClientChoice } from "../../tests/simulator/workload.ts";
 import { runMirrorSeed } from "../../tests/simulator/mirror/mirror_run.ts";
+import { drawPowerCut, runPowerCut } from "../../tests/simulator/power/power_run.ts";
 import { simulate } from "../../tests/simulator/simulation.ts";
 import { judgeInCluster } from "../../tests/simulator/streams/cluster_trial.ts";
 import { generateTrial } from "../../tests/simulator/streams/trial.ts";
@@ -29,6 +30,7 @@ export interface MutantRun {
   readonly backlogs?: boolean;
   readonly generated?: boolean;
   readonly mirrored?: boolean;
+  readonly powerCuts?: boolean;
 }
 
 /** How a seed went; the first report, of seed -1, says that the simulator could be loaded. */
@@ -62,7 +64,7 @@ async function checkMirror(seed: number): ReturnType<typeof judgeProgram> {
 }
 
 async function main(): Promise<void> {
-  const { from, seeds, seconds, nodes: [least, most], generated, mirrored, ...rest } = JSON.parse(
+  const { from, seeds, seconds, nodes: [least, most], generated, mirrored, powerCuts, ...rest } = JSON.parse(
     process.argv[2] ?? "",
   ) as MutantRun;
   // Stack traces take a tenth of the time, and the report does not show them.
@@ -75,6 +77,8 @@ async function main(): Promise<void> {
       ? await judgeProgram(seed)
       : mirrored
       ? await checkMirror(seed)
+      : powerCuts
+      ? await runPowerCut(realHost, drawPowerCut(seed))
       : await simulate(realHost, options);
     report({ seed, virtualSeconds: virtualUs / 1e6, finding });
     if (finding !== null) break;

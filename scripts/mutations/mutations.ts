@@ -6,6 +6,7 @@ import { clientMutations } from "./client_mutations.ts";
 import { clusterMutations } from "./cluster_mutations.ts";
 import { corruptionMutations } from "./corruption_mutations.ts";
 import { operatorMutations } from "./operator_mutations.ts";
+import { powerMutations } from "./power_mutations.ts";
 import { queueMutations } from "./queue_mutations.ts";
 import { forwardMutations } from "./forward_mutations.ts";
 import { groupMutations } from "./group_mutations.ts";
@@ -41,6 +42,8 @@ export interface Mutation extends Edit {
   readonly generated?: boolean;
   /** Whether the seeds are migrations between two clusters. */
   readonly mirrored?: boolean;
+  /** Whether each seed is one power cut, at some disk operation of a fixed scene. */
+  readonly powerCuts?: boolean;
   /** Whether the nodes share an object store in any case; some do unless set. */
   readonly tiered?: boolean;
   /** Whether the seeds are calm days, on which nothing fails. */
@@ -65,7 +68,7 @@ const disks: readonly Mutation[] = [
   {
     name: "forget to sync the directory of a new segment",
     exactly: ["power-cut", "crash-after-answer"],
-    in: "LogFlusher.#syncSegments",
+    in: "LogFlusher.#sync",
     find: "await this.syncDirectories();",
     replace: "",
   },
@@ -82,9 +85,14 @@ const disks: readonly Mutation[] = [
     exactly: ["disk-errors", "forgotten-sync", "power-cut"],
     seconds: 30,
     seeds: 60,
-    in: "Partition.flushed",
-    find: "if (durable && this.isLeader) this.#advance(); return durable;",
-    replace: "if (this.isLeader) this.#advance(); return true;",
+    in: "LogFlusher.#syncSegments",
+    find: "await latency.time(active.withFile((file) => file.sync()));",
+    replace: "await latency.time(active.withFile((file) => file.sync())).catch(() => {});",
+    and: [{
+      in: "JournalFile.commit",
+      find: "await open.file.sync();",
+      replace: "await open.file.sync().catch(() => {});",
+    }],
   },
   {
     name: "group writes: acknowledge the batches of a failed write",
@@ -491,6 +499,7 @@ export const mutations: readonly Mutation[] = [
   ...streamMutations,
   ...clientMutations,
   ...queueMutations,
+  ...powerMutations,
   ...tierMutations,
   ...alertMutations,
   ...mirrorMutations,

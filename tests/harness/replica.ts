@@ -2,6 +2,7 @@
 
 import { admissionOf } from "../../src/engine/broker/produce/admission.ts";
 import { BrokerConfig } from "../../src/common/config/broker_config.ts";
+import type { Flushing } from "../../src/engine/broker/replica/durability.ts";
 import { Partition } from "../../src/engine/broker/replica/partition.ts";
 import type { PartitionContext } from "../../src/engine/broker/replica/partition_context.ts";
 import { BrokerCounters } from "../../src/common/metrics/traffic.ts";
@@ -80,6 +81,7 @@ export async function replicaOn(
     isEligible: (one: NodeId) => !ineligible.has(one),
     isAlive: (one: NodeId) => !fenced.has(one),
     heardMs: (one: NodeId) => heard.get(one) ?? -Infinity,
+    isOnThisMachine: () => false,
     brokerEpochOf: (one: NodeId) => brokerEpochs.get(one) ?? -1,
     clock: time.clock,
     timers: time,
@@ -93,7 +95,8 @@ export async function replicaOn(
   const identity = { topic: "t", topicId: "topic" as Uuid, index: 0 };
   const throttled = { leader: false, follower: false };
   const { minInSyncReplicas = 1 } = options;
-  const start = { state, settings: { minInSyncReplicas, admission: plainAdmission, throttled } };
+  const flushing: Flushing = log.config.flushMessages === 1 ? "always" : "never";
+  const start = { state, settings: { minInSyncReplicas, flushing, admission: plainAdmission, throttled } };
   return Object.assign(replica, {
     partition: new Partition(identity, log, shared, start),
     log,

@@ -58,6 +58,7 @@ export class Machine {
     this.#prng = options.prng;
     this.clock = new MachineClock(options.scheduler, options.clock);
     this.medium = new Medium(options.diskBytes ?? DISK_BYTES);
+    this.medium.machine = options.host;
     this.faults = new DiskFaults(options.prng.fork());
     this.#state = options.fabric.addHost(options.host, options.makesCalls);
   }

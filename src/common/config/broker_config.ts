@@ -179,6 +179,12 @@ export class BrokerConfig {
     const definition: Definition = brokerTable[name];
     const derived = this.#derivedDefaults[name];
     if (derived !== undefined) return derived;
+    if (
+      definition.testBroker !== undefined &&
+      (this.#valueOf("test.controls.enable") || this.#valueOf("ephemeral"))
+    ) {
+      return definition.testBroker;
+    }
     return this.#isAlone && definition.singleNode !== undefined ? definition.singleNode : definition.fallback;
   }
 

@@ -69,6 +69,8 @@ export interface RowOptions {
   readonly own?: true;
   /** The default that applies if the cluster has only one node. Omitted if the normal default applies there too. */
   readonly singleNode?: ConfigValue;
+  /** The default on a test broker and on an ephemeral node. Omitted if the normal default applies there too. */
+  readonly testBroker?: ConfigValue;
   /** How and why Sluice differs from Kafka here, in one sentence. */
   readonly differs?: string;
   /** Kafka's default, as text. Omitted if Kafka and Sluice have the same default. Null if Kafka has no default. */

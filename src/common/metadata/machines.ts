@@ -1,10 +1,24 @@
 /** Determines which brokers share a machine, and how many replicas a topic gets automatically. */
 
-import type { BrokerImage, EndpointImage } from "./image.ts";
+import type { NodeId } from "../core/ids.ts";
+import type { BrokerImage, EndpointImage, MetadataImage } from "./image.ts";
 
 /** The failure domain of a broker: its machine, or its host if it reports no machine. */
 export function machineOf(broker: BrokerImage, listener: string | null): string {
   return broker.machine || (peerEndpoint(broker, listener)?.host ?? String(broker.id));
+}
+
+/**
+ * Returns the other brokers that lose power together with broker `id`. Apache Kafka reports no machine, and neither does
+ * Sluice outside Linux. The hosts of the two brokers then decide.
+ */
+export function neighboursOf({ brokers }: MetadataImage, id: NodeId, listener: string | null): Set<NodeId> {
+  const own = brokers.get(id);
+  if (own === undefined) return new Set();
+  const hostOf = (broker: BrokerImage) => peerEndpoint(broker, listener)?.host;
+  const isNeighbour = (other: BrokerImage) =>
+    own.machine && other.machine ? own.machine === other.machine : hostOf(own) === hostOf(other);
+  return new Set([...brokers.values()].filter((one) => one !== own && isNeighbour(one)).map(({ id }) => id));
 }
 
 /** The endpoint at which other brokers, and the controllers, reach a broker. */

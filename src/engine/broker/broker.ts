@@ -710,8 +710,8 @@ export class Broker {
   }
 
   /**
-   * Flushes every log that has `flush.messages=1`. Clients can read only the flushed records of such a log, and a
-   * killed process may have left unflushed records. Without this flush, clients could see the end offset move backwards
+   * Flushes every log of which clients can read only the flushed records, because a killed process may have left
+   * unflushed ones. Without this flush, clients could see the end offset move backwards
    * after a restart.
    */
   async #untilReadable(): Promise<void> {

@@ -22,8 +22,8 @@ export interface LogConfig {
   /** `max.decompressed.batch.bytes`: the maximum size of a batch after decompression. */
   readonly maxDecompressedBatchBytes: number;
   /**
-   * `flush.messages`: the log is synced after this many records. With the value 1, a produce request is acknowledged
-   * only after the sync ({@link PartitionLog.flushedTo}).
+   * `flush.messages`: the log is synced after this many records. With the value 1, the broker commits each append
+   * instead ({@link PartitionLog.commit}).
    */
   readonly flushMessages: number;
   /** `flush.ms`: sync records that are older than this. */

@@ -4,6 +4,7 @@ import type { Disk } from "../../common/platform/disk.ts";
 import type { Clock, Platform, Random, Timers } from "../../common/platform/platform.ts";
 import { DiskLatency } from "./files/disk_latency.ts";
 import type { WriteBack } from "./files/write_back.ts";
+import type { Journal } from "./journal/journal.ts";
 import { TailCache } from "./read/tail_cache.ts";
 import { SegmentPool } from "./segments/segment_pool.ts";
 import type { Uuid } from "../../common/core/ids.ts";
@@ -113,6 +114,8 @@ export interface LogContext {
   readonly latency: DiskLatency;
   /** The write-back of the log's data directory. The metadata log needs none, because it syncs each append. */
   readonly writeBack?: WriteBack;
+  /** The journal of the log's data directory. The metadata log has none. */
+  readonly journal?: Journal;
   readonly expiry: Expiry;
   /** Receives events for the operator. */
   readonly report: (event: LogEvent) => void;

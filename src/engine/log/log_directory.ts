@@ -1,5 +1,5 @@
 /**
- * One data directory: its checkpoint files, its clean-shutdown marker, and the marker `.sluice_running`, which
+ * One data directory: its journal, its checkpoint files, its clean-shutdown marker, and the marker `.sluice_running`, which
  * distinguishes a killed process from a power cut. The log manager owns the logs in it.
  *
  * A "namesake" is a new log that reuses the name of an earlier log, whose offsets may still be in the checkpoint files.
@@ -35,6 +35,7 @@ import {
 import { namesMarkedAs } from "./files/directory_entries.ts";
 import { DiskLatency } from "./files/disk_latency.ts";
 import { WriteBack } from "./files/write_back.ts";
+import { Journal } from "./journal/journal.ts";
 import type { LogContext, LogEvent } from "./log_context.ts";
 import type { EpochEntry } from "./files/leader_epoch_cache.ts";
 import type { PartitionLog } from "./partition_log.ts";
@@ -79,6 +80,7 @@ export class LogDirectory {
   /** The latency of the directory's disk. */
   readonly latency: DiskLatency;
   readonly writeBack: WriteBack;
+  readonly journal: Journal;
   /** The open logs of this data directory, keyed by `topic-partition`. */
   readonly logs = new Map<string, PartitionLog>();
   /**
@@ -129,12 +131,18 @@ export class LogDirectory {
     this.#loop = platform;
     this.latency = new DiskLatency(platform.clock);
     this.writeBack = new WriteBack(platform);
+    this.journal = new Journal({
+      disk: platform.disk,
+      timers: platform.timers,
+      directory: path,
+      latency: this.latency,
+    });
     this.path = path;
   }
 
   /** Returns the context of a log in this directory that uses `disk`. */
   contextOf(shared: LogContext, disk: Disk): LogContext {
-    return { ...shared, disk, latency: this.latency, writeBack: this.writeBack };
+    return { ...shared, disk, latency: this.latency, writeBack: this.writeBack, journal: this.journal };
   }
 
   /**

@@ -1,15 +1,21 @@
 /**
- * Syncs a log to disk. Concurrent callers share one sync.
+ * Makes the records of a log durable, in one of two ways:
+ * - A commit hands them to the journal of the data directory, which decides whether their segment must be synced.
+ * - A sync writes the segments themselves to disk. Concurrent callers share one sync.
  *
- * Callers wait only for the records. The indexes, producer snapshots and leader epoch checkpoint are synced afterwards,
- * because recovery can rebuild them. Then the recovery point advances.
+ * Callers wait only for the records. The indexes, producer snapshots and leader epoch checkpoint are saved after a
+ * sync, because recovery can rebuild them. Then the recovery point advances.
  */
 
 import { assert } from "../../common/core/assert.ts";
+import type { Uuid } from "../../common/core/ids.ts";
+import { SharedRuns } from "../../common/core/work/shared_runs.ts";
 import { type Disk, DiskError } from "../../common/platform/disk.ts";
 import { CLEANED_SUFFIX, LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } from "./files/file_names.ts";
 import type { LeaderEpochCache } from "./files/leader_epoch_cache.ts";
 import { join, parentOf } from "./files/paths.ts";
+import type { JournalWriter, PendingAppends } from "./journal/journal.ts";
+import { encodeLabel } from "./journal/journal_format.ts";
 import { isAboutRemoved, type Segment } from "./segments/segment.ts";
 import type { LogContext } from "./log_context.ts";
 
@@ -19,8 +25,12 @@ const RETRY_MS = 1_000;
 /** The parts of a log that its flusher uses. */
 interface FlushableLog {
   readonly directory: string;
+  readonly name: string;
+  /** The topic id, once its file is durable. */
+  readonly savedTopicId: Uuid | null;
   readonly logEndOffset: number;
   readonly active: Segment;
+  readonly closed: boolean;
   /** Takes the log offline. */
   fail(error: DiskError): void;
   /** While the log has known corruption, its producer state may be incomplete. */
@@ -28,10 +38,18 @@ interface FlushableLog {
   readonly inventory: { save(): Promise<void> };
 }
 
-/** A segment that is complete but not yet durable, and the producer state at its end. */
+interface FlusherOptions {
+  readonly epochs: LeaderEpochCache;
+  readonly recoveryPoint: number;
+  /** Called when {@link LogFlusher.flushedOffset} has advanced. */
+  readonly onFlushed: () => void;
+}
+
+/** A segment that is complete but not yet settled, and the producer state at its end. */
 interface SealedSegment {
   readonly segment: Segment;
   readonly endOffset: number;
+  isSynced: boolean;
   /**
    * The encoded producer snapshot; null if the log was corrupt when the segment was rolled, or has been repaired since.
    */
@@ -43,54 +61,80 @@ function release({ segment, snapshot }: SealedSegment): void {
   snapshot?.discard();
 }
 
+/** The place up to which a log is durable. The segment's name and all earlier segments are durable too. */
+interface DurableEnd {
+  readonly segment: Segment;
+  position: number;
+  /** The segment's name in the journal, once it was needed. */
+  label?: Uint8Array;
+}
+
 interface Waiter {
   readonly offset: number;
+  /** True if an entry in the journal is not enough. */
+  readonly needsSync: boolean;
   readonly settle: (durable: boolean) => void;
 }
 
 /** A view of a flusher that can wait for it or delay it. Only the log itself changes its offsets. */
 export type FlushState = Readonly<
-  Pick<LogFlusher, "idle" | "flushAfter" | "lastFlushMs" | "unsavedSnapshot">
+  Pick<LogFlusher, "idle" | "settle" | "flushAfter" | "lastSyncMs" | "syncedOffset" | "unsavedSnapshot">
 >;
 
-export class LogFlusher {
-  /** Everything below this offset survives a crash. */
+export class LogFlusher implements JournalWriter {
+  /** Everything below this offset survives a crash, in the segments or in the journal. */
   flushedOffset: number;
+  /** Everything below this offset survives a crash in the segments. */
+  syncedOffset: number;
   /** Everything below this offset survives a crash together with its indexes, so recovery need not check it. */
   recoveryPoint: number;
   /** The closed segments below this offset are synced to disk, and so are their indexes and leader epochs. */
   settledOffset: number;
-  /** The time of the log's last flush, on the monotonic clock. */
-  lastFlushMs: number;
+  /** The time of the log's last sync, on the monotonic clock. */
+  lastSyncMs: number;
 
   readonly #context: LogContext;
   readonly #log: FlushableLog;
-  readonly #epochs: LeaderEpochCache;
+  readonly #options: FlusherOptions;
   #sealed: SealedSegment[] = [];
   #waiters: Waiter[] = [];
-  #running: Promise<void> | null = null;
+  /** The offsets up to which a commit and a sync were requested. */
+  #commitTo = 0;
+  #syncTo = 0;
+  /** Null until the first sync, and whenever the next flush needs more than the bytes of the active segment. */
+  #durableEnd: DurableEnd | null = null;
+  /** The last appends that were copied for the journal, until a sync of their segment begins. */
+  #copied: PendingAppends | null = null;
+  /** The value of `#generation` at that time. */
+  #copiedGeneration = 0;
+  #copiedSync: Promise<void> = Promise.resolve();
+  #syncing: Promise<void> | null = null;
+  #saving: Promise<void> | null = null;
+  /** Whether a sync has ended since the derived files were last saved. */
+  #mustSave = false;
   #isStopped = false;
-  /** Whether the next flush round is delayed because the disk was full or no file could be opened. */
-  #isAwaitingRetry = false;
   /** Counts truncations. */
   #generation = 0;
   /** The directories that need a sync because files were created in them. */
   readonly #unsyncedDirectories = new Set<string>();
+  #directorySyncs: SharedRuns | null = null;
   /** Work on another disk that must end before further records count as durable. */
   #prerequisite: Promise<unknown> | null = null;
 
-  constructor(
-    context: LogContext,
-    log: FlushableLog,
-    { epochs, recoveryPoint }: { readonly epochs: LeaderEpochCache; readonly recoveryPoint: number },
-  ) {
+  constructor(context: LogContext, log: FlushableLog, options: FlusherOptions) {
     this.#context = context;
     this.#log = log;
-    this.#epochs = epochs;
-    this.flushedOffset = recoveryPoint;
-    this.recoveryPoint = recoveryPoint;
-    this.settledOffset = recoveryPoint;
-    this.lastFlushMs = context.clock.monotonicMs();
+    this.#options = options;
+    this.flushedOffset =
+      this.syncedOffset =
+      this.recoveryPoint =
+      this.settledOffset =
+        options.recoveryPoint;
+    this.lastSyncMs = context.clock.monotonicMs();
+  }
+
+  get name(): string {
+    return this.#log.name;
   }
 
   /**
@@ -98,12 +142,14 @@ export class LogFlusher {
    * sync of the parent directory.
    */
   onFileCreated(options: { readonly newDirectory: boolean }): void {
+    this.#durableEnd = null;
     this.#unsyncedDirectories.add(this.#log.directory);
     if (options.newDirectory) this.#unsyncedDirectories.add(parentOf(this.#log.directory));
   }
 
   /** Lets flushes wait until `work` has ended. The caller handles its error. */
   flushAfter(work: Promise<void>): void {
+    this.#durableEnd = null;
     this.#prerequisite = Promise.allSettled([this.#prerequisite, work]);
   }
 
@@ -115,19 +161,103 @@ export class LogFlusher {
     const snapshot = this.#log.repair.damage === null
       ? new UnsavedSnapshot(this.#context.disk, path, producers)
       : null;
-    this.#sealed.push({ segment, endOffset, snapshot });
+    this.#sealed.push({ segment, endOffset, snapshot, isSynced: false });
     const memoryBytes = this.#sealed.reduce((sum, each) => sum + (each.snapshot?.memoryBytes ?? 0), 0);
     if (memoryBytes > UNSAVED_SNAPSHOTS_BYTES) snapshot?.spill();
-    this.#startFlush();
+    this.#startSync();
+  }
+
+  /** Starts to make everything below `offset` durable. */
+  commit(offset: number): void {
+    if (offset <= this.flushedOffset || this.#isStopped) return;
+    this.#commitTo = Math.max(this.#commitTo, offset);
+    const { journal } = this.#context;
+    // The metadata log has no journal: it is the only log that its quorum waits for.
+    if (journal === undefined) this.syncPending();
+    else journal.commit(this);
   }
 
   /** Resolves true once everything below `offset` is durable, or false if that can no longer happen. */
   flushedTo(offset: number): Promise<boolean> {
     if (offset <= this.flushedOffset) return DONE;
-    const { promise, resolve } = Promise.withResolvers<boolean>();
-    this.#waiters.push({ offset, settle: resolve });
-    this.#startFlush();
-    return promise;
+    this.commit(offset);
+    return this.#wait(offset, { needsSync: false });
+  }
+
+  /** Like {@link flushedTo}, but syncs the segments, so that the recovery point can advance. */
+  syncedTo(offset: number): Promise<boolean> {
+    if (offset <= this.syncedOffset) return DONE;
+    this.#syncTo = Math.max(this.#syncTo, offset);
+    this.#startSync();
+    return this.#wait(offset, { needsSync: true });
+  }
+
+  #wait(offset: number, { needsSync }: Pick<Waiter, "needsSync">): Promise<boolean> {
+    if (this.#isStopped) return Promise.resolve(false);
+    return new Promise((settle) => this.#waiters.push({ offset, needsSync, settle }));
+  }
+
+  pendingAppends(): PendingAppends | null {
+    const end = this.#durableEnd;
+    if (end === null || this.#commitTo <= this.flushedOffset) return null;
+    const { savedTopicId: topicId, name: log, logEndOffset: endOffset } = this.#log;
+    const { segment, position: from } = end;
+    if (topicId === null || from === segment.sizeBytes) return null;
+    assert(segment === this.#log.active, "the journal gets only appends to the active segment");
+    const label = end.label ??= encodeLabel({ topicId, log, baseOffset: segment.baseOffset });
+    return { segment, label, from, to: segment.sizeBytes, endOffset };
+  }
+
+  syncPending(): void {
+    if (this.#commitTo <= this.flushedOffset) return;
+    this.#syncTo = Math.max(this.#syncTo, this.#commitTo);
+    this.#startSync();
+  }
+
+  onCopied(appends: PendingAppends): void {
+    this.#copied = appends;
+    this.#copiedGeneration = this.#generation;
+  }
+
+  onJournaled({ segment, to, endOffset }: PendingAppends): void {
+    if (this.#copiedGeneration !== this.#generation || this.#isStopped) return;
+    const end = this.#durableEnd;
+    if (end?.segment === segment) end.position = Math.max(end.position, to);
+    this.#onFlushed(endOffset);
+  }
+
+  syncCopied(): Promise<void> {
+    const copied = this.#copied;
+    if (copied === null || copied.endOffset <= this.syncedOffset) return this.#copiedSync;
+    this.#copied = null;
+    return this.#copiedSync = copied.segment.sync().catch((error) => {
+      if (!(error instanceof DiskError)) throw error;
+      if (isAboutRemoved(error)) return;
+      // Entries cannot bring back a file that somebody has removed.
+      if (error.code === "not-found") return this.#log.fail(error);
+      if (error.code !== "too-many-files") throw this.#context.journal!.failWith(error);
+      // A closed log cannot try again. It was deleted, or another sync of its files follows.
+      if (this.#log.closed) return;
+      this.#copied ??= copied;
+      this.#copiedSync = Promise.resolve();
+      throw error;
+    });
+  }
+
+  /**
+   * Resolves when the journal has no entries of this log, or none of the segments that `isMeant` selects. Throws
+   * DiskError.
+   */
+  async eraseEntries(isMeant?: (segment: Segment) => boolean): Promise<void> {
+    await this.#context.journal?.erase(this.name, isMeant);
+  }
+
+  /** Prepares a truncation: finishes the requested commits without the journal, and erases the log's entries. */
+  async leaveJournal(): Promise<void> {
+    this.syncPending();
+    await this.idle();
+    this.#durableEnd = null;
+    await this.eraseEntries();
   }
 
   /** True if the flusher has not yet written the indexes and the producer snapshot of every closed segment. */
@@ -135,9 +265,18 @@ export class LogFlusher {
     return this.#sealed.length > 0;
   }
 
-  /** Resolves when no flush is running, including background flushes. */
+  /** Resolves when no sync is running, including background syncs. A log with steady appends may never be idle. */
   async idle(): Promise<void> {
-    while (this.#running !== null) await this.#running;
+    while (this.#syncing !== null || this.#saving !== null) await (this.#syncing ?? this.#saving);
+  }
+
+  /** Resolves when the segments that are closed now and their indexes are durable, or the attempt has failed. */
+  async settle(): Promise<void> {
+    // A run that has already begun may miss the last segment, but the next one does not.
+    await this.#syncing;
+    await this.#syncing;
+    await this.#saving;
+    await this.#saving;
   }
 
   /**
@@ -146,39 +285,49 @@ export class LogFlusher {
    */
   onTruncated(endOffset: number): void {
     this.#generation++;
+    this.#durableEnd = this.#copied = null;
     this.flushedOffset = Math.min(this.flushedOffset, endOffset);
+    this.syncedOffset = Math.min(this.syncedOffset, endOffset);
     this.recoveryPoint = Math.min(this.recoveryPoint, endOffset);
     this.settledOffset = Math.min(this.settledOffset, endOffset);
+    this.#commitTo = Math.min(this.#commitTo, this.flushedOffset);
+    this.#syncTo = Math.min(this.#syncTo, endOffset);
     this.#sealed = this.#sealed.filter((sealed) => {
       if (sealed.endOffset <= endOffset) return true;
       release(sealed);
       return false;
     });
-    this.#settle((waiter) => waiter.offset > endOffset, false);
+    this.#settleWaiters((waiter) => waiter.offset > endOffset, false);
   }
 
   /** Called when the log is empty and begins at `offset`. Nothing below that offset needs a flush any more. */
   restartAt(offset: number): void {
-    this.flushedOffset = offset;
-    this.recoveryPoint = offset;
-    this.settledOffset = offset;
+    this.flushedOffset =
+      this.syncedOffset =
+      this.recoveryPoint =
+      this.settledOffset =
+        offset;
     this.onFileCreated({ newDirectory: false });
   }
 
   /**
-   * Stops flushing, because the log is closed or offline. All pending {@link flushedTo} calls resolve to false.
+   * Stops flushing, because the log is closed or offline. All waiting callers get the result false.
    *
    * The recovery point does not advance, so the next recovery rebuilds any unsaved producer snapshots and indexes,
    * including the aborted-transaction indexes.
    */
   stop(): void {
     this.#isStopped = true;
-    this.#settle(() => true, false);
+    this.#durableEnd = null;
+    // The next checkpoint of the journal awaits this sync, but could not begin it, because the segment is closed by then.
+    if (this.#context.journal?.isStopped === false) this.syncCopied().catch(() => {});
+    this.#settleWaiters(() => true, false);
     this.#sealed.forEach(release);
     this.#sealed = [];
   }
 
-  #settle(which: (waiter: Waiter) => boolean, durable: boolean): void {
+  #settleWaiters(which: (waiter: Waiter) => boolean, durable: boolean): void {
+    if (this.#waiters.length === 0) return;
     const rest: Waiter[] = [];
     for (const waiter of this.#waiters) {
       if (which(waiter)) waiter.settle(durable);
@@ -187,54 +336,76 @@ export class LogFlusher {
     this.#waiters = rest;
   }
 
-  #startFlush(): void {
-    if (this.#running !== null || this.#isStopped) return;
-    this.#isAwaitingRetry = false;
-    this.#running = this.#context.pool.flushes.run(() => this.#run()).finally(() => {
-      this.#running = null;
-      if (!this.#isAwaitingRetry && (this.#waiters.length > 0 || this.#sealed.length > 0)) this.#startFlush();
+  #onFlushed(offset: number): void {
+    const hasAdvanced = offset > this.flushedOffset;
+    if (hasAdvanced) this.flushedOffset = offset;
+    assert(this.flushedOffset <= this.#log.logEndOffset, "a flush ends within the log");
+    const reached = (waiter: Waiter) => waiter.needsSync ? this.syncedOffset : this.flushedOffset;
+    this.#settleWaiters((waiter) => waiter.offset <= reached(waiter), true);
+    if (hasAdvanced) this.#options.onFlushed();
+  }
+
+  #startSync(): void {
+    const isDue = this.#syncTo > this.syncedOffset || this.#sealed.at(-1)?.isSynced === false;
+    if (this.#syncing !== null || this.#isStopped || !isDue) return;
+    this.#syncing = this.#context.pool.flushes.run(() => this.#sync()).then((mayGoOn) => {
+      this.#syncing = null;
+      if (mayGoOn) this.#startSync();
     });
   }
 
-  /**
-   * Retries the flush after a delay. Waiting is harmless, because the records are already in the file and can be read.
-   */
-  #retryLater(): void {
-    this.#isAwaitingRetry = true;
-    this.#context.timers.after(RETRY_MS, () => this.#startFlush());
+  #startSave(): void {
+    if (this.#saving !== null || this.#isStopped || !this.#mustSave) return;
+    this.#saving = this.#context.pool.flushes.run(() => this.#save()).then((mayGoOn) => {
+      this.#saving = null;
+      if (mayGoOn) this.#startSave();
+    });
   }
 
-  async #run(): Promise<void> {
+  /** Syncs the closed segments, and the active one if that was requested. Returns false if a retry is scheduled. */
+  async #sync(): Promise<boolean> {
     let isSynced = false;
     try {
       // Waits for the next event-loop iteration, so that all requests that have arrived by then share one sync.
       await this.#context.timers.yield(true);
-      if (this.#isStopped) return;
+      if (this.#isStopped) return true;
       const generation = this.#generation;
-      const sealed = [...this.#sealed];
-      // The active segment is synced only if a caller is waiting. Otherwise only rolled segments are synced.
-      const active = this.#waiters.length > 0 ? this.#log.active : null;
+      const sealed = this.#sealed.filter(({ isSynced }) => !isSynced);
+      const active = this.#syncTo > this.syncedOffset ? this.#log.active : null;
       const endOffset = active === null ? sealed.at(-1)?.endOffset ?? 0 : this.#log.logEndOffset;
+      const position = active?.sizeBytes ?? 0;
       await this.#syncSegments(sealed, active);
       isSynced = true;
-      if (this.#prerequisite !== null) await this.#prerequisite;
+      await this.syncDirectories();
+      for (let work; (work = this.#prerequisite) !== null;) {
+        await work;
+        if (work === this.#prerequisite) this.#prerequisite = null;
+      }
       // If the log was truncated during the sync, new records may have replaced the synced ones at the same offsets.
       // The new records are not durable until the next sync.
-      if (generation !== this.#generation) return;
-      assert(endOffset <= this.#log.logEndOffset, "a flush ends within the log");
-      this.#onDurable(endOffset);
-      await this.#saveDerivedFiles(sealed);
+      if (generation !== this.#generation || this.#isStopped) return true;
+      for (const each of sealed) each.isSynced = true;
+      if (active === this.#log.active && this.#unsyncedDirectories.size === 0) {
+        const end = this.#durableEnd ??= { segment: active, position };
+        end.position = Math.max(end.position, position);
+      }
+      this.#onSynced(endOffset);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // Ignores errors about files that were removed during this flush. The next flush does not include those files.
-      if (isAboutRemoved(error)) return;
-      // After a failed sync, the operating system may have discarded the unsynced records. So the log goes offline. The
-      // flush is retried only in these cases:
-      // - The sync succeeded, and a later step failed with a temporary error.
-      // - A file could not be opened because too many files are open.
-      if (isSynced ? error.isTransient : error.code === "too-many-files") this.#retryLater();
-      else this.#log.fail(error);
+      // Ignores errors about files that were removed during this sync. The next sync does not include those files.
+      if (isAboutRemoved(error)) return true;
+      // Waiting for a file descriptor is harmless, because the records are already in the file.
+      if (error.code === "too-many-files") return this.#retryLater(() => this.#startSync());
+      // After a failed sync, the operating system may have discarded the unsynced records. So the log goes offline.
+      const hasEntries = !isSynced && this.flushedOffset > this.syncedOffset && error.code !== "not-found";
+      this.#log.fail(hasEntries ? this.#context.journal!.failWith(error) : error);
     }
+    return true;
+  }
+
+  #retryLater(start: () => void): false {
+    this.#context.timers.after(RETRY_MS, start);
+    return false;
   }
 
   async #syncSegments(sealed: readonly SealedSegment[], active: Segment | null): Promise<void> {
@@ -246,11 +417,15 @@ export class LogFlusher {
       await latency.time(segment.sync());
     }
     if (active !== null) await latency.time(active.withFile((file) => file.sync()));
-    await this.syncDirectories();
   }
 
   /** Makes the names of new files durable. Throws DiskError. */
   async syncDirectories(): Promise<void> {
+    if (this.#directorySyncs === null && this.#unsyncedDirectories.size === 0) return;
+    await (this.#directorySyncs ??= new SharedRuns(() => this.#syncDirectories())).run();
+  }
+
+  async #syncDirectories(): Promise<void> {
     for (const directory of this.#unsyncedDirectories) {
       this.#unsyncedDirectories.delete(directory);
       try {
@@ -262,10 +437,12 @@ export class LogFlusher {
     }
   }
 
-  #onDurable(offset: number): void {
-    this.lastFlushMs = this.#context.clock.monotonicMs();
-    if (offset > this.flushedOffset) this.flushedOffset = offset;
-    this.#settle((waiter) => waiter.offset <= this.flushedOffset, true);
+  #onSynced(offset: number): void {
+    this.lastSyncMs = this.#context.clock.monotonicMs();
+    this.syncedOffset = Math.max(this.syncedOffset, offset);
+    this.#mustSave = true;
+    this.#startSave();
+    this.#onFlushed(offset);
   }
 
   /**
@@ -284,13 +461,28 @@ export class LogFlusher {
     }
   }
 
+  /** Runs beside the next sync, so that no acknowledgement waits for it. Returns false if a retry is scheduled. */
+  async #save(): Promise<boolean> {
+    this.#mustSave = false;
+    try {
+      if (!this.#isStopped) await this.#saveDerivedFiles(this.#sealed.filter(({ isSynced }) => isSynced));
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#mustSave = true;
+      if (isAboutRemoved(error)) return true;
+      if (error.isTransient) return this.#retryLater(() => this.#startSave());
+      this.#log.fail(error);
+    }
+    return true;
+  }
+
   /**
-   * Saves the indexes, producer snapshots and leader epochs for the durable part of the log. Then advances the recovery
+   * Saves the indexes, producer snapshots and leader epochs for the synced part of the log. Then advances the recovery
    * point.
    */
   async #saveDerivedFiles(sealed: readonly SealedSegment[]): Promise<void> {
-    const target = this.flushedOffset;
-    const epochs = this.#epochs;
+    const target = this.syncedOffset;
+    const { epochs } = this.#options;
     const { directory } = this.#log;
     const { activity, disk } = this.#context;
     let settledBytes = 0;
@@ -310,12 +502,12 @@ export class LogFlusher {
     }
     if (this.#isStopped) return;
     if (this.#sealed.length === 0 || this.#sealed[0]!.endOffset > target) {
-      this.settledOffset = Math.max(this.settledOffset, Math.min(target, this.flushedOffset));
+      this.settledOffset = Math.max(this.settledOffset, Math.min(target, this.syncedOffset));
       // Saves the inventory file (the list of closed segments) before the recovery point advances. Startup would ignore
       // an inventory that lacks a segment below the recovery point.
       if (this.recoveryPoint <= this.#log.active.baseOffset) await this.#log.inventory.save();
       if (this.#isStopped) return;
-      this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.flushedOffset));
+      this.recoveryPoint = Math.max(this.recoveryPoint, Math.min(target, this.syncedOffset));
     }
     activity.settledBytes += settledBytes;
   }

@@ -111,6 +111,7 @@ export class LogManager {
     this.compaction = new CompactionRunner(context, this.directories);
     const scheduler = this.#scheduler = new LogScheduler(context);
     const logs = this.#logs = new OpenLogs(context, scheduler);
+    for (const each of this.directories) each.journal.onFailed = (error) => logs.onFailed(each, error);
     this.#newTopicIds = new Map(
       this.directories.map((each) => [each, new NewTopicIds(context.timers, scheduler)]),
     );
@@ -454,8 +455,7 @@ export class LogManager {
     await enforceRetention(log, this.retention.clock);
     if (!log.config.cleanupCompact) return;
     // Compaction stops at the recovery point, which advances after the flush.
-    await log.flush();
-    await log.flusher.idle();
+    await log.cleaning.settle();
     await this.compaction.compactNow(log, directory);
   }
 
@@ -511,6 +511,7 @@ export class LogManager {
     this.#scheduler.stop();
     void this.unchecked.stop();
     this.#logs.closing.abandon();
+    for (const { journal } of this.directories) journal.stop();
     this.futures.close();
     for (const { logs } of this.directories) for (const log of logs.values()) log.abandon();
     this.#releaseLocks();

@@ -34,6 +34,8 @@ export interface LogParts {
 /** The state of a log that was found on the disk. */
 export interface LoadedLog extends LogOffsets, Pick<LogParts, "segments" | "epochs" | "producers"> {
   readonly topicId: Uuid | null;
+  /** The topic id in `partition.metadata`. */
+  readonly savedTopicId: Uuid | null;
   readonly config: LogConfig;
   readonly recoveryPoint: number;
   /**
@@ -63,6 +65,8 @@ export interface LogHooks {
   readonly onCut: () => Promise<void>;
   /** Saves the log start offset, before the segments below it are removed. Null if nobody saves it. */
   readonly saveStart: (() => Promise<void>) | null;
+  /** Called when more of the log's records have become durable. */
+  readonly onFlushed: () => void;
   /** Called when a disk error hits this log. */
   readonly onFailed: (error: DiskError) => void;
   /** Called when the log goes offline. The cause may be a failure of this log or of another log on the same disk. */
@@ -86,6 +90,7 @@ export interface LogHooks {
 export const NO_HOOKS: LogHooks = {
   onCut: () => Promise.resolve(),
   saveStart: null,
+  onFlushed() {},
   onFailed() {},
   onOffline() {},
   onCorruptionFound() {},

@@ -81,11 +81,13 @@ export class LogTruncation {
 
   /**
    * Blocks truncations while `task` runs. Compaction uses this while it replaces old segments with compacted segments.
+   * The journal first loses the entries of the closed segments. Throws DiskError.
    */
   async holdOff<T>(task: () => Promise<T>): Promise<T> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#swapUnderWay = promise;
     try {
+      await this.#parts.flusher.eraseEntries(({ sealed }) => sealed);
       return await task();
     } finally {
       this.#swapUnderWay = null;
@@ -104,7 +106,8 @@ export class LogTruncation {
 
   async #carryOut(cut: Steps<void>): Promise<void> {
     try {
-      await this.#parts.flusher.idle();
+      // After a power cut, entries in the journal would bring the truncated records back.
+      await this.#parts.flusher.leaveJournal();
       // Waits until compaction has finished replacing segments. Otherwise, after a crash, recovery could complete the
       // replacement and so bring back the truncated records.
       await this.#swapUnderWay;

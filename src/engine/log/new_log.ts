@@ -26,6 +26,7 @@ export function createLog(
   const segment = createSegment(context, directory, startOffset);
   return new PartitionLog(context, {
     topicId,
+    savedTopicId: null,
     config,
     segments: new LogSegments(context, directory, [segment]),
     logStartOffset: startOffset,

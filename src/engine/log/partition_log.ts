@@ -9,9 +9,8 @@
  * - `read` returns the records at once if they are in memory. Otherwise it returns a cold read, whose `load()` reads
  *   the file without blocking the event loop. A read returns whole batches, starting with the batch that holds the
  *   requested offset. The reader must skip the records before that offset.
- * - Nothing is durable until it is flushed. With `flush.messages=1` ({@link PartitionLog.mustFlushForAck}), the broker
- *   responds only after `await log.flushedTo(lastOffset + 1)`. The result false means that the records will not become
- *   durable.
+ * - Nothing is durable until it is flushed. {@link PartitionLog.commit} and {@link PartitionLog.flushedTo} do that for
+ *   an acknowledgement, through the journal of the data directory. {@link PartitionLog.flush} syncs the segments.
  * - The broker's replica manager sets {@link PartitionLog.highWatermark}, and the log manager saves it. Retention and
  *   the last stable offset depend on the high watermark.
  * - Appends and reads return their errors: {@link AppendRefused}, {@link ReadRefused}. Other methods may throw.
@@ -124,6 +123,7 @@ export class PartitionLog {
   readonly #appender: LogAppender;
   readonly #truncation: LogTruncation;
   #topicId: Uuid | null;
+  #savedTopicId: Uuid | null;
   #savingTopicId: Promise<void> | null = null;
   #config: LogConfig;
   #offline: DiskError | null = null;
@@ -144,10 +144,12 @@ export class PartitionLog {
     this.isRepairable = loaded.isRepairable;
     this.integrity = integrity;
     this.#topicId = loaded.topicId;
+    this.#savedTopicId = loaded.savedTopicId;
     this.#config = loaded.config;
     const state = this.#state = new LogState(loaded, producers, loaded);
     const tail = new LogTail(context.tailCache, () => state.truncations);
-    const flusher = new LogFlusher(context, this, { epochs, recoveryPoint });
+    const onFlushed = () => this.#parts.hooks.onFlushed();
+    const flusher = new LogFlusher(context, this, { epochs, recoveryPoint, onFlushed });
     const inventory = this.inventory = new Inventory(this, flusher, loaded.inventory);
     const parts = this.#parts = {
       segments,
@@ -160,7 +162,10 @@ export class PartitionLog {
       integrity,
       hooks: NO_HOOKS,
     };
-    segments.beforeRemoval = () => inventory.save();
+    segments.beforeRemoval = async (removed) => {
+      await inventory.save();
+      await flusher.eraseEntries((segment) => removed.includes(segment));
+    };
     this.#appender = new LogAppender(this, parts);
     this.#truncation = new LogTruncation(this, parts);
     this.repair = new LogRepair(this, parts);
@@ -205,6 +210,10 @@ export class PartitionLog {
   /** The topic id. A log from before Kafka had topic ids (KIP-516) returns null until {@link saveTopicId} is called. */
   get topicId(): Uuid | null {
     return this.#topicId;
+  }
+  /** The topic id in `partition.metadata`; null until that file is written. */
+  get savedTopicId(): Uuid | null {
+    return this.#savedTopicId;
   }
   /** The first offset that can be read. */
   get logStartOffset(): number {
@@ -284,13 +293,9 @@ export class PartitionLog {
   get recoveryPoint(): number {
     return this.#parts.flusher.recoveryPoint;
   }
-  /** The records below this offset are durable, although their indexes may not be. */
+  /** The records below this offset are durable, in their segments or in the journal. */
   get flushedOffset(): number {
     return this.#parts.flusher.flushedOffset;
-  }
-  /** True if an append must not be acknowledged until {@link flushedTo} has resolved. */
-  get mustFlushForAck(): boolean {
-    return this.#config.flushMessages === 1;
   }
   /** The offset below which all records are replicated. The broker sets it; after a start it has the saved value. */
   get highWatermark(): number {
@@ -451,19 +456,30 @@ export class PartitionLog {
     return (this.#rewrites ??= new LimitedRuns(1)).run(task);
   }
 
-  /** Resolves true when everything appended so far survives a crash. Callers that wait together share one sync. */
+  /** Resolves true when everything appended so far is synced in its segments. Concurrent callers share one sync. */
   flush(): Promise<boolean> {
-    return this.flushedTo(this.logEndOffset);
+    return this.#untilDurable(this.logEndOffset, "syncedTo");
+  }
+
+  /** Starts to make everything appended so far durable. The hook `onFlushed` reports the progress. */
+  commit(): void {
+    if (this.#truncation.isUnderWay) void this.#truncation.completed.then(() => this.commit());
+    else this.#parts.flusher.commit(this.logEndOffset);
   }
 
   /** Resolves to true once everything below `offset` is durable, or to false if it can no longer become durable. */
   flushedTo(offset: number): Promise<boolean> {
-    if (this.#offline !== null || this.#closed) return Promise.resolve(offset <= this.flushedOffset);
+    return this.#untilDurable(offset, "flushedTo");
+  }
+
+  #untilDurable(offset: number, how: "flushedTo" | "syncedTo"): Promise<boolean> {
+    const { flusher } = this.#parts;
+    const reached = how === "flushedTo" ? flusher.flushedOffset : flusher.syncedOffset;
     // A truncation may have removed the active segment for the moment, and may yet remove the records.
-    if (this.#truncation.isUnderWay && offset > this.flushedOffset) {
-      return this.#truncation.completed.then(() => offset <= this.logEndOffset && this.flushedTo(offset));
-    }
-    return this.#parts.flusher.flushedTo(offset);
+    if (!this.#truncation.isUnderWay || offset <= reached) return flusher[how](offset);
+    return this.#truncation.completed.then(() =>
+      offset <= this.logEndOffset && this.#untilDurable(offset, how)
+    );
   }
 
   /**
@@ -519,9 +535,16 @@ export class PartitionLog {
     // Keeps the lower `compactedTo` of the two logs, because this log may hold records that compaction removed from
     // `log`.
     this.#state.compaction.onDirty(compactedTo);
-    const { onCorruptionFound, onExpired, onOffline, mayRemoveDeletions, compactedElsewhere } =
+    const { onCorruptionFound, onExpired, onFlushed, onOffline, mayRemoveDeletions, compactedElsewhere } =
       log.#parts.hooks;
-    this.listen({ onCorruptionFound, onExpired, onOffline, mayRemoveDeletions, compactedElsewhere });
+    this.listen({
+      onCorruptionFound,
+      onExpired,
+      onFlushed,
+      onOffline,
+      mayRemoveDeletions,
+      compactedElsewhere,
+    });
   }
 
   /**
@@ -642,6 +665,7 @@ export class PartitionLog {
     const path = join(this.directory, PARTITION_METADATA);
     this.#savingTopicId = this.context.disk.writeFileAtomic(path, encodePartitionMetadata(topicId));
     await this.#savingTopicId.finally(() => this.#savingTopicId = null);
+    this.#savedTopicId = topicId;
   }
 
   /**
@@ -657,11 +681,12 @@ export class PartitionLog {
     return isClean;
   }
 
-  /** Closes an offline log. Resolves when none of its work uses the disk any more. */
+  /** Closes an offline log. Resolves when none of its work uses the disk any more. Throws DiskError. */
   async settle(): Promise<void> {
     await this.#truncation.completed;
     await this.rewrite(() => this.#parts.flusher.idle());
     this.abandon();
+    await this.#parts.flusher.eraseEntries();
   }
 
   /** Closes the files as they are, as a crash would leave them. */

@@ -53,7 +53,8 @@ export class ClientContext {
   /** Whether a topic keeps its acknowledged records, whatever this run does to the nodes. */
   isDurable({ flushes, replicationFactor, minInSync }: Safeguards): boolean {
     const { plan, loses } = this.cluster;
-    const isFlushed = (flushes || plan.flushes) && !loses.disks;
+    // Without `flushes`, only one machine loses its power at a time, which every topic survives by default.
+    const isFlushed = (flushes || plan.flushes || plan.actsAsKafka !== true) && !loses.disks;
     return isFlushed || (!loses.together && replicationFactor >= 2 && minInSync >= 2);
   }
 

@@ -8,7 +8,7 @@ import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
 import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
 import type { Moment, PartitionHistory } from "../model/partition_history.ts";
 import { makeValue, nameOfValue } from "../model/record_values.ts";
-import type { KnownTopic } from "../model/topic_catalog.ts";
+import { isAcks1Enough, type KnownTopic } from "../model/topic_catalog.ts";
 import { batchOfValues } from "./batches.ts";
 import type { ClientOptions } from "./client_context.ts";
 import type { LeaderPlace } from "./session.ts";
@@ -113,7 +113,11 @@ export class IdempotentProducer extends SessionClient {
     }
     const confirmed = this.#confirmed;
     // Records that only the leader has may be lost with it, and then the next sequence is out of order.
-    const acks = prng.pick([-1, -1, this.#topic.replicationFactor === 1 ? 1 : -1]);
+    const acks = prng.pick([
+      -1,
+      -1,
+      this.#topic.replicationFactor === 1 && isAcks1Enough(this.#topic) ? 1 : -1,
+    ]);
     const verdicts = await Promise.all(sent.map((batch) => this.#sendOne(place, batch, acks)));
     // When a batch must be retried, all later batches must be retried, too.
     const failed = verdicts.findIndex((verdict) => verdict !== "acked");

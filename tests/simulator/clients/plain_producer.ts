@@ -5,7 +5,7 @@ import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
 import type { Decoded } from "../../../src/common/protocol/schema.ts";
 import type { Moment, PartitionHistory } from "../model/partition_history.ts";
 import { makeValue, nameOfValue } from "../model/record_values.ts";
-import type { KnownTopic } from "../model/topic_catalog.ts";
+import { isAcks1Enough, type KnownTopic } from "../model/topic_catalog.ts";
 import { batchOfValues } from "./batches.ts";
 import type { ClientOptions } from "./client_context.ts";
 import { SessionClient } from "./client.ts";
@@ -90,7 +90,7 @@ export class PlainProducer extends SessionClient {
     this.#underWay--;
     const answers = response?.responses[0]?.partitionResponses ?? [];
     // Only the leader has a record with acks=1. It is lost with the leader, unless that hands over.
-    const isSafe = acks === -1 || context.cluster.plan.nodes.length === 1 ||
+    const isSafe = acks === -1 || context.cluster.plan.nodes.length === 1 && isAcks1Enough(topic) ||
       context.movesByPlan && context.phase === "faults";
     for (const one of sent) {
       const answer = answers.find(({ index }) => index === one.partition);

@@ -22,6 +22,8 @@ export interface ClusterPlan {
   readonly quorum: QuorumPlan;
   /** Every broker flushes before it acknowledges records and before it reports its position to the leader. */
   readonly flushes: boolean;
+  /** True for `log.flush.before.ack=false`: not even a broker that has the only in-sync replica flushes. */
+  readonly actsAsKafka?: boolean;
   /**
    * Whether any number of nodes may lose unflushed data at the same time. If not, one node does at a time, and the next
    * only after the first is in sync again: then two in-sync replicas are as safe as a disk.
@@ -68,6 +70,7 @@ export function drawCluster(prng: Prng, count: number, tiered = false): ClusterP
     minInSync: brokers >= 3 ? 2 : 1,
     hasLogins: prng.chance(0.3),
     isTiered: prng.chance(TIERED_SHARE) || tiered,
+    actsAsKafka: !flushes && prng.chance(0.25),
   };
 }
 
@@ -125,10 +128,11 @@ export function clusterSettings(
 
 /** A plan in a few words. */
 export function describePlan(plan: ClusterPlan): string {
-  const { nodes, quorum, flushes, losesTogether, hasLogins, isTiered } = plan;
+  const { nodes, quorum, flushes, actsAsKafka, losesTogether, hasLogins, isTiered } = plan;
+  const flushing = flushes ? "flushes" : actsAsKafka ? "flushes late" : "flushes when alone";
   const roles = nodes.map(({ roles, joinsLate }) => `${roles.join("+")}${joinsLate ? " (late)" : ""}`);
   const loses = losesTogether ? "all lose data at once" : "one at a time loses data";
-  return `${roles.join(", ")}; quorum ${quorum}; ${flushes ? "flushes" : "flushes late"}; ${loses}${
-    hasLogins ? "; logins" : ""
-  }${isTiered ? "; tiered" : ""}`;
+  return `${roles.join(", ")}; quorum ${quorum}; ${flushing}; ${loses}${hasLogins ? "; logins" : ""}${
+    isTiered ? "; tiered" : ""
+  }`;
 }

@@ -68,6 +68,8 @@ export function drawSharedConfig(prng: Prng, plan: ClusterPlan): Record<string, 
     "request.timeout.ms": prng.pick([3000, 30_000]),
     "leader.imbalance.check.interval.seconds": prng.pick([2, 300]),
     ...(plan.flushes ? { "log.flush.interval.messages": 1 } : {}),
+    // A node that takes fault rules is a test broker, and would have another default.
+    "log.flush.before.ack": plan.actsAsKafka !== true,
     ...(plan.hasRacks
       ? { "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector" }
       : {}),

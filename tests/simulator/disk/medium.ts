@@ -18,6 +18,8 @@ export class Medium {
   capacityBytes: number;
   /** The bytes of all files that have a name. */
   usedBytes = 0;
+  /** The name of the machine, which is part of its boot id. */
+  machine = "machine";
   /** How often the machine has lost its power. */
   powerCuts = 0;
   readonly #locks = new Map<Directory, Life>();

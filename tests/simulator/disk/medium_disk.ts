@@ -66,7 +66,7 @@ export abstract class MediumDisk implements Disk {
 
   /** Between two power cuts a machine keeps what was written. */
   get bootId(): string | undefined {
-    return `boot-${this.#medium.powerCuts}`;
+    return `${this.#medium.machine}-boot-${this.#medium.powerCuts}`;
   }
 
   /** Resolves when the disk has taken so many bytes, with the milliseconds that it needed. */

@@ -18,7 +18,7 @@ import { RestoredCopies } from "./restored_copies.ts";
 import { isStoreKind, troubleStore } from "./store_faults.ts";
 
 /** Parts of the names of rarely written files: otherwise no crash would hit the middle of such a write. */
-const RARE_FILES = [".cleaned", ".swap", ".snapshot", "checkpoint"] as const;
+const RARE_FILES = [".cleaned", ".swap", ".snapshot", "checkpoint", "journal"] as const;
 
 export class FaultInjector {
   readonly #world: World;

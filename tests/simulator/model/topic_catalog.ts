@@ -28,6 +28,8 @@ export interface KnownTopic extends TopicKind {
   readonly replicationFactor: number;
   /** Its acknowledged records are permanent. */
   readonly isDurable: boolean;
+  /** It has `flush.messages=1`, so that even `acks=1` waits for the disk. */
+  readonly flushes: boolean;
   existence: Existence;
   /** The topic id, once any client has received it; "" before. */
   id: string;
@@ -37,6 +39,11 @@ export interface KnownTopic extends TopicKind {
   grownUs: number;
   /** Configs that were acknowledged, and values that may be in force because a response was lost. */
   readonly configs: Map<string, KnownConfig>;
+}
+
+/** Whether the only replica of a topic promises as much with `acks=1` as with `acks=all`. */
+export function isAcks1Enough({ isDurable, flushes }: KnownTopic): boolean {
+  return flushes || !isDurable;
 }
 
 export interface KnownConfig {
@@ -115,7 +122,7 @@ export class TopicCatalog {
 
   onCreating(
     name: string,
-    options: TopicKind & Pick<KnownTopic, "partitions" | "replicationFactor" | "isDurable">,
+    options: TopicKind & Pick<KnownTopic, "partitions" | "replicationFactor" | "isDurable" | "flushes">,
   ): KnownTopic {
     const former = this.#topics.get(name);
     if (former?.compacts === true) this.#compacted.add(name);

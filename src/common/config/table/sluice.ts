@@ -163,6 +163,13 @@ export const sluiceConfigs = {
     67_108_864,
     { min: 1, max: 268_435_456, update: "cluster-wide", own: true, acts: true },
   ),
+  "log.flush.before.ack": boolean(
+    "Whether records are synced to the disk before acks=all is answered and consumers see them, if all in-sync " +
+      "replicas are on one machine. With false, a power failure can lose them, as in Kafka. It is false by " +
+      "default on a test broker and on an ephemeral node.",
+    true,
+    { testBroker: false, update: "cluster-wide", own: true, acts: true },
+  ),
   "log.retention.disk.percent": double(
     "The percentage of the disk that all partitions of this broker may use together; -1 sets no limit.",
     -1,

@@ -21,6 +21,7 @@ export const topicConfigs = {
     acts: true,
     own: true,
   }),
+  "flush.before.ack": follows("log.flush.before.ack"),
   "flush.messages": follows("log.flush.interval.messages"),
   "flush.ms": long("How long a record may wait before it is synced to the disk.", LONG_MAX, {
     min: 0,

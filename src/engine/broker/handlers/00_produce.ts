@@ -10,8 +10,8 @@
  * Acknowledgements:
  * - acks=0 gets no response. An error closes the connection.
  * - acks=1 waits for the append on this broker.
- * - acks=all (-1) waits for every in-sync replica.
- * - With `flush.messages=1`, acks=1 and acks=all also wait for the disk.
+ * - acks=all (-1) waits for every in-sync replica, and for the disk if they are all on one machine (durability.ts).
+ * - With `flush.messages=1`, acks=1 and acks=all always wait for the disk.
  *
  * Transactional records are first verified with the transaction coordinator (KIP-890).
  *

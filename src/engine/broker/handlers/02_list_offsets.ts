@@ -89,6 +89,10 @@ export const listOffsetsApi = brokerApi(listOffsets, {
         [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()]
           .map((requested) => ({ topic, requested }))
       );
+      const flushes = places.flatMap(({ topic, requested }) =>
+        broker.replicas.find(topic.name, requested.partitionIndex)?.untilAcknowledgedIsFlushed() ?? []
+      );
+      if (flushes.length > 0) yield* waitFor(Promise.all(flushes));
       const begun = yield* mapInGroups<(typeof places)[number], PartitionResponse | Scheduled>(
         places,
         ({ topic, requested }) =>

@@ -83,6 +83,8 @@ async function deleteBelow(
 ): Promise<PartitionResponse> {
   const refuse = (errorCode: number): PartitionResponse => ({ partitionIndex, lowWatermark: -1, errorCode });
   if (isInternalTopic(topic)) return refuse(ErrorCode.INVALID_TOPIC_EXCEPTION);
+  const flushing = broker.replicas.find(topic, partitionIndex)?.untilAcknowledgedIsFlushed();
+  if (flushing) await flushing;
   const partition = broker.replicas.leaderOf(topic, partitionIndex);
   if (typeof partition === "number") return refuse(partition);
   if (partition.log.offline !== null) return refuse(ErrorCode.KAFKA_STORAGE_ERROR);

@@ -185,8 +185,9 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
     this.offset = lastOffset + 1;
     this.#isDuplicate = duplicate;
     const { acks } = attempt.request;
-    const needsReplicas = acks === ACKS_ALL && partition.state.replicas.length > 1;
-    this.#isPending = needsReplicas || (acks !== 0 && partition.acksNeedFlush);
+    this.#isPending = acks === ACKS_ALL
+      ? partition.state.replicas.length > 1 || partition.acksNeedFlush
+      : acks !== 0 && partition.settings.flushing === "always";
     if (this.#isPending) attempt.waitFor(this);
   }
 
@@ -206,7 +207,7 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
     }
     const delayMs = partition.producerDelayMs;
     if (delayMs > 0) context.connection.mute(delayMs);
-    if (!this.#isPending) return;
+    if (!this.#isPending) return partition.onAcknowledged(this.offset);
     // The wait can outlast the request, and must not keep a recompressed copy of the records in memory.
     this.records = NO_RECORDS;
     this.checked = undefined;

@@ -21,6 +21,7 @@ import { BatchCursor, setPartitionLeaderEpoch } from "../../../common/records/ba
 import type { PartitionTier } from "../../tier/partition_tier.ts";
 import { WaitingFetches } from "../fetch/waiting_fetches.ts";
 import { Traffic } from "../../../common/metrics/traffic.ts";
+import { mustFlush } from "./durability.ts";
 import { type OffsetWaiter, OffsetWaiters } from "./offset_waiters.ts";
 import type {
   IsrProposal,
@@ -63,6 +64,10 @@ export class Partition {
    * The leader's view of its followers. Null if this broker is a follower, or if the partition has only one replica.
    */
   #leading: LeaderState | null = null;
+  /** See {@link acksNeedFlush}. */
+  #acksNeedFlush = false;
+  /** The end of the records that were acknowledged without waiting for the high watermark. */
+  #acknowledgedTo = 0;
 
   constructor(
     identity: PartitionIdentity,
@@ -78,12 +83,17 @@ export class Partition {
     this.#state = state;
     this.#settings = settings;
     const onCorruptionFound = () => context.onCorruptionFound(this);
-    const onOffline = () => (this.fetches.onLogChanged(), onCorruptionFound());
+    const onOffline = () => {
+      if (this.#acksNeedFlush) this.#waiters.onLost();
+      this.fetches.onLogChanged();
+      onCorruptionFound();
+    };
     const mayRemoveDeletions = (endOffset: number) =>
       this.#leading?.mayRemoveDeletions(endOffset, context.clock.monotonicMs()) ?? true;
     const compactedElsewhere = () => context.compactedElsewhere(this);
     log.listen({
       onExpired: () => this.#onExpired(),
+      onFlushed: () => this.#acksNeedFlush && this.isLeader && this.#advance(),
       onOffline,
       onCorruptionFound,
       mayRemoveDeletions,
@@ -110,7 +120,9 @@ export class Partition {
   useLog(copy: PartitionLog): void {
     this.#log = copy;
     // Flushes the new log object, because requests may still be waiting for a flush of the old one.
-    if (this.acksNeedFlush && this.isLeader) void this.flushed(copy.logEndOffset);
+    if (!this.#acksNeedFlush || !this.isLeader) return;
+    copy.commit();
+    this.#advance();
   }
 
   /**
@@ -196,6 +208,7 @@ export class Partition {
   }
   set settings(settings: PartitionSettings) {
     this.#settings = settings;
+    this.#updateFlushing();
     // A lower min.insync.replicas may let the high watermark advance.
     if (this.isLeader) this.#advance();
   }
@@ -317,16 +330,40 @@ export class Partition {
     // records could not be restored any more, because the new records now use their offsets.
     this.#log.repair.onEndProven();
     this.fetches.onAppended(bytes);
-    if (!this.log.mustFlushForAck) this.#advance();
-    // Starts a flush even if the producer does not wait for it (acks=0), because consumers can read the records only
-    // after the flush.
-    else void this.flushed(this.log.logEndOffset);
+    // Starts a flush even if the producer does not wait for it, because consumers can read the records only after it.
+    if (this.#acksNeedFlush) this.#log.commit();
+    else this.#advance();
     this.fetches.replicas.onReadable(bytes);
   }
 
-  /** Whether an acknowledgement must wait for the disk (`flush.messages=1`). */
+  /** Whether only flushed records count for the high watermark, and so for `acks=all` and for consumers. */
   get acksNeedFlush(): boolean {
-    return this.log.mustFlushForAck;
+    return this.#acksNeedFlush;
+  }
+
+  /** Applies the rule in durability.ts. Called when the ISR, the leader or the settings may have changed. */
+  #updateFlushing(): void {
+    const { leader, isr } = this.#state;
+    const proposedIsr = this.#leading?.proposed?.map(({ brokerId }) => brokerId);
+    const isNeeded = mustFlush(this.#settings.flushing, { leader, isr, proposedIsr }, this.#context);
+    if (isNeeded === this.#acksNeedFlush) return;
+    this.#acksNeedFlush = isNeeded;
+    // Records that were committed by replication alone now depend on this machine too.
+    if (isNeeded) this.#log.commit();
+  }
+
+  /** Notes that a producer with `acks=0` or `acks=1` has stopped waiting for the records below `endOffset`. */
+  onAcknowledged(endOffset: number): void {
+    this.#acknowledgedTo = Math.max(this.#acknowledgedTo, endOffset);
+  }
+
+  /**
+   * Returns what a request for the end of the log must wait for, if anything. With a single replica, Kafka's clients
+   * expect that end to include each record that was acknowledged, also with `acks=1`.
+   */
+  untilAcknowledgedIsFlushed(): Promise<boolean> | null {
+    const endOffset = Math.min(this.#acknowledgedTo, this.#log.logEndOffset);
+    return this.#acksNeedFlush && endOffset > this.#log.flushedOffset ? this.flushed(endOffset) : null;
   }
 
   /** Whether the log has records that this replica may acknowledge only after a flush. */
@@ -342,7 +379,6 @@ export class Partition {
     const durable = await log.flushedTo(endOffset);
     // If the log moved to another directory during the flush, flushes the log in the new directory.
     if (!durable && log !== this.log) return await this.flushed(endOffset);
-    if (durable && this.isLeader) this.#advance();
     return durable;
   }
 
@@ -358,14 +394,8 @@ export class Partition {
   /** Like {@link replicated}, with a callback. It may be called before this method returns. */
   whenReplicated(waiter: OffsetWaiter): void {
     if (this.highWatermark >= waiter.offset) return waiter.settle(true);
-    if (!this.isLeader) return waiter.settle(false);
+    if (!this.isLeader || this.#acksNeedFlush && this.#log.offline !== null) return waiter.settle(false);
     this.#waiters.add(waiter);
-    // Starts a flush. The request waits for the high watermark, which advances only after the flush.
-    if (this.acksNeedFlush) void this.#flushForWaiters(waiter.offset);
-  }
-
-  async #flushForWaiters(endOffset: number): Promise<void> {
-    if (!await this.flushed(endOffset)) this.#waiters.onLost();
   }
 
   /** How long a producer must wait before it writes more, because the disk of a replica in sync is behind. */
@@ -430,6 +460,7 @@ export class Partition {
     const members = this.#leading === null
       ? this.#proposeAlone(brokerEpoch)
       : this.#leading.propose(this.#point, brokerEpoch, { hasNews });
+    this.#updateFlushing();
     return members === null ? null : { members, leaderEpoch, partitionEpoch, logStart };
   }
 
@@ -446,6 +477,7 @@ export class Partition {
   /** Cancels the proposed ISR change. Call it when the controller has definitely not applied that change. */
   withdrawIsr(): void {
     this.#leading?.withdraw();
+    this.#updateFlushing();
     if (this.isLeader) this.#advance();
   }
 
@@ -569,6 +601,7 @@ export class Partition {
       this.fetches.onLeader(this.log);
       this.#reportShortened();
     }
+    this.#updateFlushing();
     if (this.isLeader) this.#lead();
   }
 
@@ -600,9 +633,9 @@ export class Partition {
     this.#requestStartRecording();
     this.#confirmDeletions();
     this.#advance();
-    // A new leader flushes the records that it appended while it was a follower. With `flush.messages=1`, these records
-    // cannot be committed before a flush, and there may never be another append that triggers a flush.
-    if (this.acksNeedFlush && this.log.flushedOffset < at.endOffset) void this.flushed(at.endOffset);
+    // A new leader flushes the records that it appended while it was a follower, because there may never be another
+    // append that triggers a flush.
+    if (this.#acksNeedFlush) this.#log.commit();
   }
 
   /**
@@ -614,7 +647,7 @@ export class Partition {
     return [{ brokerId: this.#context.nodeId, brokerEpoch }];
   }
 
-  /** The end offset of this replica. With `flush.messages=1`, only flushed records count. */
+  /** The end offset of this replica. With {@link acksNeedFlush}, only flushed records count. */
   get localEndOffset(): number {
     return this.acksNeedFlush ? this.log.flushedOffset : this.log.logEndOffset;
   }

@@ -4,6 +4,7 @@ import type { Uuid } from "../../../common/core/ids.ts";
 import type { LogStart } from "../../../common/metadata/image.ts";
 import type { Clock, Timers } from "../../../common/platform/platform.ts";
 import type { BrokerCounters } from "../../../common/metrics/traffic.ts";
+import type { Flushing, LocalMachine } from "./durability.ts";
 import type { Partition } from "./partition.ts";
 import type { Admission } from "../produce/admission.ts";
 import type { IsrMember, LeaderContext } from "../replication/leader_state.ts";
@@ -20,6 +21,7 @@ export interface PartitionIdentity {
 /** The settings of a partition that come from its topic's configs. */
 export interface PartitionSettings {
   readonly minInSyncReplicas: number;
+  readonly flushing: Flushing;
   /** The steps, such as validation, that each produced batch must pass before it is appended. */
   readonly admission: Admission;
   /**
@@ -34,7 +36,7 @@ export interface PartitionSettings {
 }
 
 /** The services that all partitions of a broker share. */
-export interface PartitionContext extends LeaderContext {
+export interface PartitionContext extends LeaderContext, LocalMachine {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly counters: BrokerCounters;

@@ -38,6 +38,8 @@ import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import { neighboursOf } from "../../../common/metadata/machines.ts";
+import { flushingOf } from "./durability.ts";
 import { logConfigOf } from "./log_configs.ts";
 import { BrokerCounters } from "../../../common/metrics/traffic.ts";
 import { Partition } from "./partition.ts";
@@ -146,6 +148,8 @@ export class ReplicaManager {
   isClosed = false;
   /** When each follower last fetched. */
   readonly #heardMs = new Map<NodeId, number>();
+  /** The brokers on this machine, according to the image that is being applied. */
+  #neighbours: ReadonlySet<NodeId> = new Set();
   #reopenTimer: Timer | null = null;
   /**
    * True once the initial metadata is applied. Only then can the broker recognize stray logs, which are logs that the
@@ -173,6 +177,7 @@ export class ReplicaManager {
       maxLagMs: config.get("replica.lag.time.max.ms"),
       isEligible: (id, brokerEpoch, directory) => this.#isEligible(id, brokerEpoch, directory),
       isAlive: (id) => isAlive(parts.metadata.image, id),
+      isOnThisMachine: (id) => id === nodeId || this.#neighbours.has(id),
       heardMs: (id) => this.#heardMs.get(id) ?? -Infinity,
       brokerEpochOf: (id) => parts.metadata.image.brokers.get(id)?.epoch ?? -1,
       compactedElsewhere: parts.compactedElsewhere,
@@ -328,6 +333,7 @@ export class ReplicaManager {
     change: MetadataChange,
     keep: (topic: TopicChange) => string | undefined = () => undefined,
   ): Generator<void> {
+    if (change.brokers.size > 0) this.#findNeighbours(image);
     // One change may delete a topic and create it again under the same name, so old logs are removed first.
     for (const topic of change.topics.values()) {
       if (topic.after === null) yield* this.#drop(topic, keep(topic));
@@ -340,6 +346,14 @@ export class ReplicaManager {
     for (const { type, name } of change.configs) {
       if (type === ConfigResourceType.TOPIC) this.#refreshTopic(image, name);
     }
+  }
+
+  #findNeighbours(image: MetadataImage): void {
+    const { nodeId, config } = this.#parts;
+    const before = this.#neighbours;
+    this.#neighbours = neighboursOf(image, nodeId, config.get("inter.broker.listener.name"));
+    if (before.symmetricDifference(this.#neighbours).size === 0) return;
+    for (const name of this.#byName.keys()) this.#refreshTopic(image, name);
   }
 
   /**
@@ -712,6 +726,7 @@ export class ReplicaManager {
   #settingsOf({ config, admission, mirror }: HostedTopic, index: number): PartitionSettings {
     return {
       minInSyncReplicas: config["min.insync.replicas"],
+      flushing: flushingOf(config),
       admission: mirror === undefined ? admission : READ_ONLY_MIRROR,
       mirror,
       isRestoring: mirror === undefined && config["restore.running"],

@@ -248,7 +248,7 @@ export class ForwardLink implements SoonTask {
   }
 
   /**
-   * With `flush.messages=1`, acknowledges after each flush. Records keep coming meanwhile, and share the next flush.
+   * For a replica that must flush, acknowledges after each flush. Records keep coming meanwhile, and share the next flush.
    */
   async #flush(flow: Flow): Promise<void> {
     if (flow.isFlushing) return;

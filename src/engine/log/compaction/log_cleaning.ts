@@ -46,8 +46,8 @@ export class LogCleaning {
   /** Resolves when the closed segments and their indexes are durable, or the attempt has failed. */
   async settle(): Promise<void> {
     const { flusher, state } = this.#parts;
-    await flusher.flushedTo(state.logEndOffset);
-    await flusher.idle();
+    await flusher.syncedTo(state.logEndOffset);
+    await flusher.settle();
   }
 
   /** Queries the offset up to which all other replicas are compacted; -1 if one does not respond. */

@@ -374,7 +374,7 @@ const COPY_BYTES = 1024 * 1024;
  */
 async function settle(log: PartitionLog, segment: Segment): Promise<boolean> {
   if (segment === log.active) log.roll();
-  await log.flusher.idle();
+  await log.flusher.settle();
   return segment.sealed && segment.indexPins === 0;
 }
 

@@ -45,6 +45,8 @@ export const BOOTSTRAP_SNAPSHOT = "bootstrap.checkpoint";
 export const CLEAN_SHUTDOWN_MARKER = ".kafka_cleanshutdown";
 /** Contains the epoch of the broker that uses the directory, and the boot id of the operating system. */
 export const RUNNING_MARKER = ".sluice_running";
+/** A data directory's redo log for appends that are acknowledged, but not yet synced in their segments. */
+export const JOURNAL = ".sluice_journal";
 /** The file in a log's directory that lists the log's expected segments and its known corruption. */
 export const INVENTORY = ".sluice_inventory";
 /** The file in a log's directory that names the log's topic id and partition. */

@@ -3,7 +3,7 @@
  * them.
  *
  * This is the first step of log startup, and it changes the disk: it creates and optionally locks each data directory,
- * consumes the clean-shutdown marker, and removes `-delete` directories. A log that had records according to the
+ * consumes the clean-shutdown marker, removes `-delete` directories, and replays the journal. A log that had records according to the
  * checkpoints but has no directory is recorded as `vanished`.
  */
 
@@ -22,6 +22,7 @@ import {
   STRAY_DIRECTORY_SUFFIX,
   type TopicPartition,
 } from "../files/file_names.ts";
+import { replayJournal } from "../journal/journal_replay.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory, SavedOffsets } from "../log_directory.ts";
 import { partitionOfFuture } from "../moves/future_logs.ts";
@@ -142,6 +143,7 @@ export class LogSearch {
     }
     if (deleted.length > 0) yield directory.forgetRemoved();
     for (const name of deleted) disk.remove(join(directory.path, name));
+    yield* replayJournal(disk, directory.path, SHUTDOWNS[lastEnd]);
     return closedEpoch ?? killedEpoch ?? -1;
   }
 

@@ -261,6 +261,8 @@ export class OpenLogs {
     const partition = parsePartitionDirectoryName(log.name)!;
     const target = join(directory.path, markedName(partition, id, mark));
     log.abandon();
+    // All logs of a deleted topic are retired in one go, and share this checkpoint.
+    this.#scheduler.inBackground(this.#context.timers.yield().then(() => directory.journal.erase(log.name)));
     this.#forget(log);
     if (this.#byName.get(log.name) === log) this.#byName.delete(log.name);
     if (directory.logs.get(log.name) === log) directory.logs.delete(log.name);
@@ -332,6 +334,7 @@ export class OpenLogs {
     // During shutdown, an error does not take the other logs offline, so that they can still be closed cleanly.
     if (error.code !== "io" || this.#scheduler.stopped || this.failed.has(directory)) return;
     this.failed.add(directory);
+    directory.journal.stop();
     for (const log of directory.logs.values()) log.takeOffline(error);
     const count = directory.logs.size + directory.unopened.size;
     const message = `log directory ${directory.path} is offline with its ${count} logs: ${error.message}`;

@@ -40,10 +40,12 @@ export async function closeDirectories(
   const areTogether = await syncTogether(context, all, { endMs, atOnce: together });
   const atOnce = areTogether ? together : Math.min(CLOSED_AT_ONCE, together);
   for (const directory of all) {
-    const { isClean, late } = await closeAll(directory.logs.values(), {
-      atOnce,
-      isOver: () => clock.monotonicMs() >= endMs,
-    });
+    const isOver = () => {
+      // A log that is abandoned would otherwise still sync the segment that has entries.
+      if (clock.monotonicMs() >= endMs) directory.journal.stop();
+      return clock.monotonicMs() >= endMs;
+    };
+    const { isClean, late } = await closeAll(directory.logs.values(), { atOnce, isOver });
     if (late > 0) {
       const message = `${late} logs were not flushed within ${withinMs} ms`;
       report({ kind: "unflushed", log: directory.path, message });
@@ -51,6 +53,7 @@ export async function closeDirectories(
     const isComplete = isClean && directory.unopened.size === 0;
     if (isComplete) directory.adopt();
     try {
+      await directory.journal.close();
       await directory.writeCheckpoint("recoveryPoints");
       await directory.writeCheckpoint("logStartOffsets");
       await directory.writeCheckpoint("highWatermarks");

@@ -92,7 +92,10 @@ export function startUpkeep(
     await runSteps(checkLogs(), { loop: context, what: "log: upkeep" });
   });
   scheduler.every(FLUSH_CHECK_INTERVAL_MS, saveRecoveryPointsEarly);
-  scheduler.every(checkpointIntervalMs, () => flushOld(parts));
+  scheduler.every(checkpointIntervalMs, async () => {
+    await flushOld(parts);
+    for (const { journal } of directories) journal.checkpointInBackground();
+  });
   scheduler.every(producerIdCheckIntervalMs, expireProducers);
 }
 
@@ -115,7 +118,9 @@ function logChecker(
       if (log === undefined) continue;
       log.rollIfOld();
       log.removeEmptiedSegment();
-      if (unflushedMs(log, clock) >= log.config.flushMs) void log.flush();
+      if (log.flushedOffset < log.logEndOffset && unsyncedMs(log, clock) >= log.config.flushMs) {
+        void log.flush();
+      }
       if (idle.has(name) || checkedEnds.get(log) !== log.logEndOffset) log.checkFiles([log.active]);
       checkedEnds.set(log, log.logEndOffset);
       yield;
@@ -146,7 +151,7 @@ function* eachLog(logs: OpenLogs, task: (log: PartitionLog) => void): PlainSteps
 async function flushOld({ context, logs, scheduler }: UpkeepParts): Promise<void> {
   for (const log of logs.values()) {
     if (scheduler.stopped) return;
-    if (unflushedMs(log, context.clock) >= UNFLUSHED_MS) await log.flush();
+    if (unsyncedMs(log, context.clock) >= UNFLUSHED_MS) await log.flush();
     if (!log.isBusy && log.inventory.isUnsaved) await scheduler.forLog(log, () => log.inventory.save());
   }
 }
@@ -196,8 +201,8 @@ async function forEachDirectory(
   if (failure !== null) throw failure;
 }
 
-/** The time since the last flush of a log; -1 if the log has no unflushed records or is offline. */
-function unflushedMs(log: PartitionLog, clock: Clock): number {
-  if (log.offline !== null || log.flushedOffset >= log.logEndOffset) return -1;
-  return clock.monotonicMs() - log.flusher.lastFlushMs;
+/** The time since the last sync of a log; -1 if its segments have no unsynced records, or if it is offline. */
+function unsyncedMs(log: PartitionLog, clock: Clock): number {
+  if (log.offline !== null || log.flusher.syncedOffset >= log.logEndOffset) return -1;
+  return clock.monotonicMs() - log.flusher.lastSyncMs;
 }

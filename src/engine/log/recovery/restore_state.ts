@@ -89,6 +89,7 @@ export function* restoreState(
     opened.sparseTo <= (inventory === null ? firstDirtyOffset : compaction.replacementsEnd);
   const loaded = {
     topicId: saved.topicId,
+    savedTopicId: saved.storedTopicId,
     config,
     logStartOffset,
     logEndOffset,

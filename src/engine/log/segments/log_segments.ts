@@ -39,7 +39,7 @@ export type SegmentList = Omit<
 export class LogSegments {
   readonly directory: string;
   /** Called before the files of removed segments are deleted, to record the removal durably. Throws DiskError. */
-  beforeRemoval: () => Promise<void> = () => Promise.resolve();
+  beforeRemoval: (removed: readonly Segment[]) => Promise<void> = () => Promise.resolve();
   readonly #context: LogContext;
   #list: Segment[];
   #sizeBytes = 0;
@@ -252,7 +252,7 @@ export class LogSegments {
 
   async #tryPersistRemoval(segments: readonly Segment[]): Promise<boolean> {
     try {
-      await this.beforeRemoval();
+      await this.beforeRemoval(segments);
       // Makes the renames durable before any file is deleted. Otherwise a power cut could leave a partly deleted file
       // under its old name, and recovery would truncate the log at that file.
       if (segments.some(({ sizeBytes }) => sizeBytes > PIECE_BYTES)) {

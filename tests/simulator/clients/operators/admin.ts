@@ -87,6 +87,7 @@ export class Admin extends SessionClient {
       ...kind,
       partitions,
       isDurable: context.isDurable(kind),
+      flushes: kind.flushes || context.cluster.plan.flushes,
     });
     const response = await this.session.send(createTopics, {
       topics: [{

@@ -475,11 +475,11 @@ Deno.test("with the default config, the recovery point lags the log end by at mo
 Deno.test("with flush.messages=1, acknowledgements wait for an fsync, and concurrent appends share one fsync", async () => {
   const { create, disk } = await open({ config: { flushMessages: 1, segmentBytes: 1 << 20 } });
   const log = create("a");
-  assert.equal(log.mustFlushForAck, true);
   fill(log, 1);
   await log.flush();
   let syncs = 0;
-  disk.onOperation = (operation, path) => void (operation === "sync" && path.endsWith(".log") && syncs++);
+  disk.onOperation = (operation, path) =>
+    void (operation === "sync" && /(\.log|_journal)$/.test(path) && syncs++);
   const acks = [];
   for (let index = 1; index < 20; index++) {
     fill(log, 1);

@@ -31,6 +31,7 @@ function partitionOn(log: PartitionLog) {
     tier: null,
     settings: { admission: plainAdmission },
     traffic: new Traffic(),
+    onAcknowledged() {},
     append: (records: Uint8Array, options: AppendOptions) => log.append(records, { ...options, ...leader }),
     state: { replicas: [1] },
   };

@@ -41,7 +41,11 @@ function deleteBelow3({ partition, time }: TestReplica): Promise<DeleteRecordsRe
   const broker = {
     access: { allows: () => true },
     metadata: { image: emptyImage("c") },
-    replicas: { leaderOf: () => partition, saveLogStartOffsets: () => Promise.resolve(true) },
+    replicas: {
+      leaderOf: () => partition,
+      find: () => partition,
+      saveLogStartOffsets: () => Promise.resolve(true),
+    },
     platform: { timers: time },
   } as unknown as BrokerContext;
   const topics = [{ name: "t", partitions: [{ partitionIndex: 0, offset: 3 }] }];

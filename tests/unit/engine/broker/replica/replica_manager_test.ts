@@ -92,7 +92,11 @@ async function topicToOpen(
     events: { ...noEvents, ...events },
   });
   const made = { id, name: "t", before: null, after: topic, partitions: [0] };
-  const change = { topics: new Map([[id, made]]), configs: [] } as unknown as MetadataChange;
+  const change = {
+    topics: new Map([[id, made]]),
+    configs: [],
+    brokers: new Set(),
+  } as unknown as MetadataChange;
   return { time, replicas, steps: replicas.apply(metadata.image, change) };
 }
 
@@ -193,7 +197,12 @@ async function uncheckedTopic() {
       byName: image.topics.byName.with(after.name, after),
     };
     metadata.publish({ ...image, topics: named });
-    for (const _ of replicas.apply(metadata.image, { topics, configs: [] } as unknown as MetadataChange));
+    for (
+      const _ of replicas.apply(
+        metadata.image,
+        { topics, configs: [], brokers: new Set() } as unknown as MetadataChange,
+      )
+    );
   };
   const checked = async () => {
     held.resolve();
