@@ -42,7 +42,7 @@ const bugs: readonly Mutation[] = [
   {
     name: "do not replay the journal",
     in: "replayJournal",
-    find: "!shutdown.hasAllWrites",
+    find: "!shutdown.isClean",
     replace: "false",
   },
   {

@@ -2,7 +2,7 @@
 
 import { admissionOf } from "../../src/engine/broker/produce/admission.ts";
 import { BrokerConfig } from "../../src/common/config/broker_config.ts";
-import type { Flushing } from "../../src/engine/broker/replica/durability.ts";
+import type { Flushing } from "../../src/common/metadata/durability.ts";
 import { Partition } from "../../src/engine/broker/replica/partition.ts";
 import type { PartitionContext } from "../../src/engine/broker/replica/partition_context.ts";
 import { BrokerCounters } from "../../src/common/metrics/traffic.ts";

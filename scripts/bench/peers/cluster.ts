@@ -11,7 +11,7 @@ import { unlessGone } from "./process.ts";
 const START_TIMEOUT_MS = 120_000;
 
 /** Both peers get the same configs. */
-const CONFIGS: Configs = {
+export const CONFIGS: Configs = {
   "log.retention.check.interval.ms": `${RETENTION_CHECK_MS}`,
   "log.segment.delete.delay.ms": `${DELETE_DELAY_MS}`,
   "log.initial.task.delay.ms": "1000",
@@ -65,7 +65,7 @@ export async function startCluster(
 ): Promise<Cluster> {
   const directory = await Deno.makeTempDir({ dir: options.directory });
   const { authority, identity } = await writeCertificates(directory);
-  const single = { configs: CONFIGS, tls: { port: freePort(), identity } };
+  const single = { configs: CONFIGS, isUnsynced: true, tls: { port: freePort(), identity } };
   if (options.nodes === 1) await peer.prepare(`${directory}/1`, single);
   const processes = options.nodes === 1
     ? [peer.spawn(`${directory}/1`, single)]

@@ -16,6 +16,8 @@ const context = (label: string, unit: string): FigureKind => ({ label, unit, bet
 export const figureKinds = {
   produceMBps: more("produce", "MB/s"),
   backlogMBps: more("read from the backlog", "MB/s"),
+  recordsPerSecond: more("acknowledged", "records/s"),
+  cpuPerRecordUs: less("CPU time per record", "µs"),
   p50Ms: less("p50 end to end", "ms"),
   p99Ms: less("p99 end to end", "ms"),
   cpuPerGB: less("CPU time of all brokers per GB", "s"),

@@ -12,7 +12,8 @@
  *     --out DIR          the directory for RESULTS.md and results.json (default: dist/bench)
  *
  * It needs Linux with `ulimit -Hn` of at least 6,000, JDK 25 in `JAVA_HOME` or on the `PATH`, Maven, and
- * `confluent-kafka` for /usr/bin/python3 or for the interpreter in `SLUICE_BENCH_PYTHON`.
+ * `confluent-kafka` for /usr/bin/python3 or for the interpreter in `SLUICE_BENCH_PYTHON`. The workloads that start
+ * their own node use `TMPDIR`, which must be on a real disk.
  */
 
 import { existsSync } from "node:fs";
@@ -194,7 +195,7 @@ async function publish(): Promise<void> {
 console.log(`estimated duration: ${Math.ceil(estimatedSeconds() / 60)} min`);
 for (const problem of conditionProblems(results.conditions)) console.log(`trial only: ${problem}`);
 for (const { name, run } of schedule(lifeWorkloads)) {
-  await addPair(name, async (side) => ({ figures: await run(side, peers) }));
+  await addPair(name, async (side) => ({ figures: await run(side, peers, timing) }));
 }
 if (schedule(loadWorkloads).length > 0) {
   const clients = startLoadClients(tools.classPath);

@@ -21,6 +21,8 @@ export interface StartOptions {
   readonly tls?: TlsListener;
   /** Where Sluice serves HTTP; nowhere unless set. */
   readonly httpPort?: number;
+  /** Whether Sluice acknowledges without a sync, as Kafka does. The nodes of a cluster of three always do. */
+  readonly isUnsynced?: boolean;
   /** Further broker configs, for Sluice and Kafka. */
   readonly configs?: Readonly<Record<string, string>>;
 }

@@ -119,6 +119,7 @@ export function withPerformanceSection(
       rows.map(({ label, ours, theirs, ratio }) => [label, ours, theirs, ratio]),
     ),
     `Loads are measured in steady state. The throughput rows have one producer, 1 KB records and files on ${fileSystem}. ` +
+    "Neither system syncs in them, as with replicas on several machines; [a single node does](scripts/bench/README.md#durable-writes). " +
     "The last row is the least favourable of [the other throughput workloads](scripts/bench/peers/RESULTS.md). See also " +
     "[the method](scripts/bench/README.md) and [the sizing guide](src/manual/sizing.md).",
   ];

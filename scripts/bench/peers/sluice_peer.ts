@@ -7,6 +7,12 @@ import { type Peer, type PeerProcess, spawnPeer, type StartOptions, tlsConfigs }
 /** How Sluice is run. */
 export type SluiceForm = "executable" | "deno" | "bun";
 
+/**
+ * Starts a program without syncs, so that nodes on one machine behave like nodes on several. A release that does not
+ * know the config ignores its variable, but would refuse a flag.
+ */
+export const UNSYNCED = ["env", "KAFKA_LOG_FLUSH_BEFORE_ACK=false"];
+
 function program(form: SluiceForm, executable: string): string[] {
   switch (form) {
     case "executable":
@@ -38,7 +44,7 @@ export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
   const executable = options.executable ?? `${root}dist/sluice`;
   const start = program(options.form, executable);
   const spawn = (directory: string, started: StartOptions, words: readonly string[]) => {
-    const { port = freePort(), tls, httpPort, configs = {} } = started;
+    const { port = freePort(), tls, httpPort, configs = {}, isUnsynced } = started;
     const http = httpPort === undefined ? "off" : `127.0.0.1:${httpPort}`;
     const listen = tls === undefined
       ? ["--listen", `127.0.0.1:${port}`]
@@ -47,7 +53,7 @@ export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
       ) => ["--set", pair.join("=")]);
     const usual = ["broker", ...listen, "--data-dir", directory, "--http", http];
     const settings = Object.entries(configs).flatMap((pair) => ["--set", pair.join("=")]);
-    return spawnPeer([...start, ...usual, ...settings, ...words], {
+    return spawnPeer([...isUnsynced ? UNSYNCED : [], ...start, ...usual, ...settings, ...words], {
       port,
       logFile: `${directory}.log`,
     });
@@ -70,7 +76,7 @@ export async function sluicePeer(options: SluiceOptions): Promise<Peer> {
           ...["--set", "group.initial.rebalance.delay.ms=0"],
         ];
         await Deno.mkdir(`${directory}/${id}`, { recursive: true });
-        nodes.push(spawn(`${directory}/${id}`, { configs }, words));
+        nodes.push(spawn(`${directory}/${id}`, { configs, isUnsynced: true }, words));
       }
       return nodes;
     },

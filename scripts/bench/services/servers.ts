@@ -16,6 +16,7 @@ import { bunPath } from "../../runtimes.ts";
 import { freePort, untilListening } from "../../testing/free_ports.ts";
 import { kafkaTools } from "../../../tests/harness/kafka_tools.ts";
 import { startCluster, writeCertificates } from "../peers/cluster.ts";
+import { UNSYNCED } from "../peers/sluice_peer.ts";
 import { kafkaPeer } from "../peers/kafka_peer.ts";
 import { spawnPeer, tlsConfigs } from "../peers/peer.ts";
 import { untilBrokers } from "../peers/probe.ts";
@@ -113,7 +114,7 @@ export async function startSluice(program: readonly string[], setup: Setup): Pro
         pair,
       ) => ["--set", pair.join("=")]);
   const servers = await start((node, directory, { client, peer, metrics }) => [
-    ...[...program, "broker", "--node-id", String(node + 1), "--data-dir", directory],
+    ...[...UNSYNCED, ...program, "broker", "--node-id", String(node + 1), "--data-dir", directory],
     ...[...listenAt(`127.0.0.1:${client[node]}`), "--http", `127.0.0.1:${metrics[node]}`],
     ...["--controllers", peer.map((port, at) => `${at + 1}@127.0.0.1:${port}`).join(",")],
   ], (port) => untilBrokers(port, NODES.length, START_MS));

@@ -18,7 +18,9 @@ export interface Nodes {
 
 export async function startNodes(peer: Peer, count: 1 | 3): Promise<Nodes & AsyncDisposable> {
   const directory = await Deno.makeTempDir({ prefix: "sluice-replicas-" });
-  const processes = count === 3 ? await peer.spawnThree(directory) : [peer.spawn(`${directory}/1`)];
+  const processes = count === 3
+    ? await peer.spawnThree(directory)
+    : [peer.spawn(`${directory}/1`, { isUnsynced: true })];
   for (const { port } of processes) await untilBrokers(port, count, TIMEOUT_MS);
   return {
     processes,

@@ -380,11 +380,13 @@ Deno.test("a segment file restored after its loss was accepted is served, althou
   assert.deepEqual(await staged.read("t"), after);
 });
 
-for (const end of ["stop", "kill", "power cut", "snapshot", "kill and lost directory"]) {
-  const isWhole = end === "stop" || end === "kill";
+for (
+  const end of ["stop", "kill", "power cut", "power cut without syncs", "snapshot", "kill and lost directory"]
+) {
+  const isWhole = end === "stop" || end === "kill" || end === "power cut";
   Deno.test(`after a ${end}, the controller ${isWhole ? "does not warn" : "warns"} of partitions with one replica`, async () => {
     const staged = await twoReplicas({}, { lines: 100_000 });
-    await staged.createTopic("alone", [1]);
+    await staged.createTopic("alone", [1], { "flush.before.ack": String(!end.endsWith("without syncs")) });
     await staged.write("alone", [{ key: "k", value: "v" }]);
     await staged.wait(6000);
     const [node, snapshot] = [staged.node(1), staged.backUp(1)];

@@ -149,7 +149,7 @@ export class PowerClient {
     const topics = [{ name: topic.name, topicId: topic.id, partitions }];
     await this.#ask(this.#coordinator, async (to) => {
       await to.send(findCoordinator, { key: GROUP, coordinatorKeys: [GROUP] });
-      const response = await to.send(offsetCommit, { groupId: GROUP, topics });
+      const response = await to.send(offsetCommit, { groupId: GROUP, memberId: "", topics });
       return response.topics[0]!.partitions[0]!.errorCode === 0 || undefined;
     });
     this.#committed = { topic, offset };

@@ -5,6 +5,7 @@ import type { Peer } from "../peer.ts";
 import { untilProduced } from "../probe.ts";
 import { anonymousBytes, residentBytes, sleep } from "../process.ts";
 import type { Side } from "../results.ts";
+import type { Timing } from "../steady_load.ts";
 
 const START_TIMEOUT_MS = 120_000;
 
@@ -18,7 +19,7 @@ export interface LifeWorkload {
   readonly sides: Readonly<Record<Side, string>>;
   /** The approximate duration of a pair. */
   readonly pairSeconds: number;
-  run(side: Side, peers: Readonly<Record<Side, Peer>>): Promise<Figures>;
+  run(side: Side, peers: Readonly<Record<Side, Peer>>, timing: Timing): Promise<Figures>;
 }
 
 /** Runs `task` with a directory for one node, which does not exist yet. It is on disk, because startup syncs files. */

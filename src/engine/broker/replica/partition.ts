@@ -21,7 +21,7 @@ import { BatchCursor, setPartitionLeaderEpoch } from "../../../common/records/ba
 import type { PartitionTier } from "../../tier/partition_tier.ts";
 import { WaitingFetches } from "../fetch/waiting_fetches.ts";
 import { Traffic } from "../../../common/metrics/traffic.ts";
-import { mustFlush } from "./durability.ts";
+import { mustFlush } from "../../../common/metadata/durability.ts";
 import { type OffsetWaiter, OffsetWaiters } from "./offset_waiters.ts";
 import type {
   IsrProposal,

@@ -4,7 +4,7 @@ import type { Uuid } from "../../../common/core/ids.ts";
 import type { LogStart } from "../../../common/metadata/image.ts";
 import type { Clock, Timers } from "../../../common/platform/platform.ts";
 import type { BrokerCounters } from "../../../common/metrics/traffic.ts";
-import type { Flushing, LocalMachine } from "./durability.ts";
+import type { Flushing, LocalMachine } from "../../../common/metadata/durability.ts";
 import type { Partition } from "./partition.ts";
 import type { Admission } from "../produce/admission.ts";
 import type { IsrMember, LeaderContext } from "../replication/leader_state.ts";

@@ -39,7 +39,7 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import { neighboursOf } from "../../../common/metadata/machines.ts";
-import { flushingOf } from "./durability.ts";
+import { flushingOf } from "../../../common/metadata/durability.ts";
 import { logConfigOf } from "./log_configs.ts";
 import { BrokerCounters } from "../../../common/metrics/traffic.ts";
 import { Partition } from "./partition.ts";

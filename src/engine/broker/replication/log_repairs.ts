@@ -278,7 +278,7 @@ export class LogRepairs {
 
   /**
    * Pauses fetching of a partition until its log is flushed. The next fetch would acknowledge the records to the
-   * leader, and this follower must flush them first (replica/durability.ts).
+   * leader, and this follower must flush them first (metadata/durability.ts).
    */
   flush(followed: FollowedPartition): void {
     const { backoffMs, hold, resume } = this.#parts;

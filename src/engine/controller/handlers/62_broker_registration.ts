@@ -11,13 +11,19 @@
  * all its records. A decommissioned node is rejected, but a new node may take its id.
  */
 
+import { flushingOf } from "../../../common/metadata/durability.ts";
 import { assert } from "../../../common/core/assert.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { DETECTION } from "../../../common/core/failure_detection.ts";
 import type { NodeId, Uuid } from "../../../common/core/ids.ts";
 import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import { METADATA_VERSION, MetadataVersion } from "../../../common/metadata/features.ts";
-import type { BrokerImage, MetadataImage } from "../../../common/metadata/image.ts";
+import {
+  type BrokerImage,
+  type MetadataImage,
+  type PartitionImage,
+  topicConfigs,
+} from "../../../common/metadata/image.ts";
 import { peerEndpoint } from "../../../common/metadata/machines.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import { isRemoved, letIn } from "../../../common/metadata/removed_nodes.ts";
@@ -282,7 +288,8 @@ function registrationRecords(
     );
   }
   if (before !== undefined && !isSameProcess && !stoppedCleanly) {
-    warnOfOnlyReplicas(controller, image, before.id);
+    const isRebooted = before.machine !== request.machine || request.machine === "";
+    warnOfOnlyReplicas(controller, image, { id: before.id, mayBePowerCut: isRebooted && !isRestored });
   }
   // Updates the partitions for every new process, even if the broker is not currently registered. A partition may still
   // list an unregistered broker as an eligible leader, although that broker may have lost records since.
@@ -318,19 +325,37 @@ function registrationRecords(
 
 /**
  * Warns about the single-replica partitions of a broker that did not shut down cleanly. Without another replica, the
- * loss of their newest records cannot be detected.
+ * loss of their newest records cannot be detected. A power cut is no cause for alarm if they all flush before they
+ * acknowledge, but it looks the same as a restored snapshot of the running machine.
  */
-function warnOfOnlyReplicas({ logger }: ControllerContext, image: MetadataImage, id: NodeId): void {
-  const names = [...image.topics.byId.values()].flatMap(({ name, partitions }) =>
-    partitions.flatMap(({ replicas }, index) =>
-      replicas.length === 1 && replicas[0] === id ? [`${name}-${index}`] : []
-    )
+function warnOfOnlyReplicas(
+  { logger, config }: ControllerContext,
+  image: MetadataImage,
+  { id, mayBePowerCut }: { readonly id: NodeId; readonly mayBePowerCut: boolean },
+): void {
+  const topics = [...image.topics.byId.values()];
+  const isOnly = ({ replicas }: PartitionImage) => replicas.length === 1 && replicas[0] === id;
+  const names = topics.flatMap(({ name, partitions }) =>
+    partitions.flatMap((partition, index) => isOnly(partition) ? [`${name}-${index}`] : [])
   );
   if (names.length === 0) return;
+  const fields = {
+    broker: id,
+    partitions: names.length,
+    first: names.slice(0, MAX_NAMED_PARTITIONS).join(","),
+  };
+  const flushes = (name: string) => flushingOf(config.topic(topicConfigs(image, name))) !== "never";
+  if (mayBePowerCut && topics.every(({ name, partitions }) => !partitions.some(isOnly) || flushes(name))) {
+    return logger.info(
+      "a broker has restarted after a power failure; its partitions without another replica have all committed " +
+        "records, unless the disk was restored from a snapshot",
+      fields,
+    );
+  }
   logger.warn(
     "a broker has restarted after a power failure, a restore or a loss of files; its partitions without another " +
       "replica may lack their newest records, and reuse those offsets",
-    { broker: id, partitions: names.length, first: names.slice(0, MAX_NAMED_PARTITIONS).join(",") },
+    fields,
   );
 }
 

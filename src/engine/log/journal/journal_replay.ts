@@ -1,6 +1,6 @@
 /**
- * Empties the journal that an earlier process has left in a data directory, before any log is opened. After a power
- * cut, the entries are written back into their segments. The logs are then recovered as usual.
+ * Empties the journal that an earlier process has left in a data directory, before any log is opened. After any
+ * unclean stop, the entries are written back into their segments. The logs are then recovered as usual.
  */
 
 import { hexOfUuid } from "../../../common/core/bytes/uuid.ts";
@@ -40,7 +40,8 @@ export function* replayJournal(disk: Disk, directory: string, shutdown: Shutdown
     if (segmentPath === undefined) return;
     const file = disk.open(segmentPath);
     try {
-      if (!shutdown.hasAllWrites) redo(file, entries.sort((a, b) => a.position - b.position));
+      // Beside the marker of a clean stop, the journal is from before the run of another program.
+      if (!shutdown.isClean) redo(file, entries.sort((a, b) => a.position - b.position));
       await file.sync();
     } finally {
       file.close();

@@ -345,6 +345,7 @@ Deno.test("a throttled out-of-sync follower gets no records until the replicatio
   const { partition } = world.replicas[0]!;
   partition.settings = {
     minInSyncReplicas: 1,
+    flushing: "never",
     admission: plainAdmission,
     throttled: { leader: true, follower: false },
   };

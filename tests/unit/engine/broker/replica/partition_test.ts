@@ -224,6 +224,7 @@ Deno.test("appends that wait for a flush succeed if the log is moved to another 
   const [replicated, durable] = [partition.replicated(1), partition.flushed(1)];
   const { log: copy } = await replicaOn(1, stateOf({ replicas: [1] }), { config });
   copy.append(batchOf(["v"]), { leaderEpoch: 1 });
+  copy.takePlaceOf(log);
   partition.useLog(copy);
   // The old log is given up before its slow disk has answered.
   flushed.resolve(false);

@@ -1,11 +1,11 @@
 /** Which replicas flush before they acknowledge. */
 
 import assert from "node:assert/strict";
-import { BrokerConfig } from "../../../../../src/common/config/broker_config.ts";
-import { type NodeId, nodeId } from "../../../../../src/common/core/ids.ts";
-import type { BrokerImage, MetadataImage } from "../../../../../src/common/metadata/image.ts";
-import { neighboursOf } from "../../../../../src/common/metadata/machines.ts";
-import { flushingOf, mustFlush } from "../../../../../src/engine/broker/replica/durability.ts";
+import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { type NodeId, nodeId } from "../../../../src/common/core/ids.ts";
+import type { BrokerImage, MetadataImage } from "../../../../src/common/metadata/image.ts";
+import { neighboursOf } from "../../../../src/common/metadata/machines.ts";
+import { flushingOf, mustFlush } from "../../../../src/common/metadata/durability.ts";
 
 /** Broker 1 decides. Broker 2 shares its machine, and broker 3 does not. */
 const local = { nodeId: nodeId(1), isOnThisMachine: (id: NodeId) => id === 1 || id === 2 };

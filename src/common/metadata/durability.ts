@@ -4,8 +4,8 @@
  * otherwise by a flush.
  */
 
-import type { TopicConfig } from "../../../common/config/table.ts";
-import type { NodeId } from "../../../common/core/ids.ts";
+import type { TopicConfig } from "../config/table.ts";
+import type { NodeId } from "../core/ids.ts";
 
 /** When the replicas of a topic flush before they acknowledge. */
 export type Flushing = "always" | "on one machine" | "never";
