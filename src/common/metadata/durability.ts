@@ -4,13 +4,18 @@
  * otherwise by a flush.
  */
 
-import type { TopicConfig } from "../config/table.ts";
 import type { NodeId } from "../core/ids.ts";
 
 /** When the replicas of a topic flush before they acknowledge. */
 export type Flushing = "always" | "on one machine" | "never";
 
-export function flushingOf(topic: TopicConfig): Flushing {
+/** The topic configs that decide it. */
+interface FlushConfigs {
+  readonly "flush.messages": number;
+  readonly "flush.before.ack": boolean;
+}
+
+export function flushingOf(topic: FlushConfigs): Flushing {
   if (topic["flush.messages"] === 1) return "always";
   return topic["flush.before.ack"] ? "on one machine" : "never";
 }
