@@ -61,9 +61,14 @@ const epochs = [
   "/** Sluice extension: the latest leader epochs of the state's log (coordinator/share/state_shard.ts). */",
   'epochs: array("0+", { epoch: int32("0+"), startOffset: int64("0+") }, { tag: OWN_TAGS + 1 }),',
 ];
+const failureReason = [
+  "/** Why the last delivery of these unfinished records failed. */",
+  'reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS + 1 }),',
+];
 const retryAt = [
-  "/** Sluice extension: when a worker or an operator wants the next delivery, in Unix milliseconds; or -1. */",
+  "/** Sluice extension: the earliest time of the next delivery, in Unix milliseconds; or -1. */",
   'retryAtMs: int64("0+", { default: -1, tag: OWN_TAGS }),',
+  ...failureReason,
 ];
 const acknowledgement = [
   "/** Sluice extension: why the consumer releases or rejects these records; copied to dead letters. */",
@@ -185,6 +190,7 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     '    deliveryState: int8("0+"),',
     '    deliveryCount: int16("0+"),',
     '    retryAtMs: int64("0+"),',
+    ...failureReason,
     "  }),",
     '  checkpoint: struct("0+", {',
     '    endOffset: int64("0+"),',

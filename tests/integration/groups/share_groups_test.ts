@@ -237,7 +237,7 @@ test("the share coordinator merges written record states, and returns FENCED_STA
   const { startOffset, stateBatches } = await read(2);
   assert.deepEqual([
     startOffset,
-    ...stateBatches.map(({ retryAtMs: _, ...ofKafka }) => Object.values(ofKafka)),
+    ...stateBatches.map(({ retryAtMs: _, reason: __, ...ofKafka }) => Object.values(ofKafka)),
   ], [2, [2, 5, 2, 1], [6, 7, 0, 1], [
     8,
     8,

@@ -96,3 +96,18 @@ export function mergedLists<T>(lists: readonly (readonly T[])[]): T[][] {
     return [...groups.filter((other) => !isShared(other)), group];
   }, []);
 }
+
+/**
+ * Returns the highest limit for each of `sizes` at which they fit into `budget` together (max-min fairness).
+ * Returns Infinity if the sum of `sizes` already fits.
+ */
+export function fairCap(sizes: readonly number[], budget: number): number {
+  const ascending = [...sizes].sort((a, b) => a - b);
+  let left = budget;
+  for (const [index, size] of ascending.entries()) {
+    const share = left / (ascending.length - index);
+    if (size > share) return Math.max(0, Math.floor(share));
+    left -= size;
+  }
+  return Infinity;
+}

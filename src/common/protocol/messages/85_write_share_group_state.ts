@@ -36,8 +36,10 @@ export const writeShareGroupStateRequest = message("WriteShareGroupStateRequest"
           lastOffset: int64("0+"),
           deliveryState: int8("0+"),
           deliveryCount: int16("0+"),
-          /** Sluice extension: when a worker or an operator wants the next delivery, in Unix milliseconds; or -1. */
+          /** Sluice extension: the earliest time of the next delivery, in Unix milliseconds; or -1. */
           retryAtMs: int64("0+", { default: -1, tag: OWN_TAGS }),
+          /** Why the last delivery of these unfinished records failed. */
+          reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS + 1 }),
         }),
         /** Sluice extension: if set, state batches list only unfinished records (coordinator/share/types.ts). */
         checkpoint: struct("0+", {

@@ -37,6 +37,8 @@ export const alterShareGroupOffsetsRequest = message("AlterShareGroupOffsetsRequ
             deliveryState: int8("0+"),
             deliveryCount: int16("0+"),
             retryAtMs: int64("0+"),
+            /** Why the last delivery of these unfinished records failed. */
+            reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS + 1 }),
           }),
           checkpoint: struct("0+", {
             endOffset: int64("0+"),

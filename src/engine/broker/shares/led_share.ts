@@ -364,9 +364,8 @@ export class LedShare {
       : await this.#reset(stored);
     this.#isReading = false;
     if (typeof startOffset !== "number") return this.close(startOffset);
-    // Keeps the in-memory state if the stored state is unchanged. Rebuilding it would have three disadvantages:
+    // Keeps the in-memory state if the stored state is unchanged. Rebuilding it would have two disadvantages:
     // - The log would have to be searched for the delayed records again.
-    // - The retry back-offs would be lost, because they are not stored.
     // - The grouping of records for delivery would be lost. Records that have failed often would then be delivered one
     //   per fetch, unless their offsets are adjacent.
     const { config } = this;
@@ -375,7 +374,6 @@ export class LedShare {
       !this.isOutdated;
     if (!isSame) {
       const state = new SharePartition({ ...stored, startOffset }, config, this.now());
-      if (this.#state !== null && stored.stateEpoch === this.#stateEpoch) state.keepReasons(this.#state);
       const owner = {
         groupId: this.key.groupId,
         stateEpoch: stored.stateEpoch,
@@ -438,7 +436,7 @@ export class LedShare {
     await this.#parts.broker.platform.timers.yield(true);
     if (!this.#mayWrite()) return void (this.#writing = null);
     this.#lingerEndMs = this.#parts.broker.platform.clock.monotonicMs() + LINGER_MS;
-    const write = state.takeWrite()!;
+    const write = state.takeWrite(this.now())!;
     const waiting = this.#unsent.splice(0);
     const epochs = { stateEpoch: this.#stateEpoch, leaderEpoch: this.#leaderEpoch };
     const response = await this.#parts.broker.shares.states

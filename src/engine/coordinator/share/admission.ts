@@ -56,7 +56,7 @@ const MAX_WAITING = 20_000_000;
  * In a group whose records can wait, no record is admitted while the window has this many runs, because each request
  * visits all of them.
  */
-const MAX_RUNS = 10_000;
+export const MAX_RUNS = 10_000;
 /** Under the lock limit, a read admits at least this many records, so that small batches stay whole. */
 const MIN_ADMITTED = 1_000;
 /** The maximum number of records that a read admits for a group with Kafka's lock limit. */

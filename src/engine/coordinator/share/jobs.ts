@@ -26,7 +26,7 @@ export interface JobFacts {
   readonly member: string;
   /** The wall-clock time at which the record's delay or back-off ends; -1 for none. */
   readonly dueMs: number;
-  /** Why its last delivery failed, if this leader knows. */
+  /** Why its last delivery failed; null if none has, or the worker gave no reason. */
   readonly reason: string | null;
 }
 

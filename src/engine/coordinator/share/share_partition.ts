@@ -35,7 +35,7 @@ import {
   rangesOf,
 } from "./acknowledgements.ts";
 import { Acquisition, type Demand, nextOffset } from "./acquisition.ts";
-import { admitDue, type OfferedRecord } from "./admission.ts";
+import { admitDue, MAX_RUNS, type OfferedRecord } from "./admission.ts";
 import { Jobs } from "./jobs.ts";
 import { StateBatches } from "./state_batches.ts";
 import {
@@ -88,8 +88,8 @@ export class SharePartition {
   #nextDueMs = Infinity;
 
   /**
-   * Restores a share partition from `stored`, which must have a start offset. The group's back-offs are not
-   * stored, so they start again.
+   * Restores a share partition from `stored`, which must have a start offset. A back-off whose end is not
+   * stored, as in a state from Apache Kafka, starts again.
    */
   constructor(stored: StoredState, settings: ShareSettings, now: Moment) {
     this.settings = settings;
@@ -98,14 +98,6 @@ export class SharePartition {
     for (const run of this.#window.runs) {
       if (run.state === RecordState.ARCHIVING) run.isRejected = run.count < settings.deliveryLimit;
       else this.#backOff(run, now);
-    }
-  }
-
-  /** Copies the failure reasons from the instance that this one replaces, because they are not stored. */
-  keepReasons(former: SharePartition): void {
-    for (const { first, last, reason, isRejected } of former.#window.runs) {
-      if (reason === null) continue;
-      for (const run of this.#window.within(first, last)) Object.assign(run, { reason, isRejected });
     }
   }
 
@@ -283,14 +275,20 @@ export class SharePartition {
    * Returns the changes to store, or null if there are none. Also returns null until {@link onWritten} is called for
    * the previous write.
    */
-  takeWrite(): StateWrite | null {
+  takeWrite(now: Moment): StateWrite | null {
     if (!this.hasWrite) return null;
     this.#isWriting = true;
     this.#mustWrite = false;
     const window = this.#window;
     const { startOffset, endOffset, runs } = window;
     const changed = runs.filter(({ next }) => next !== NO_CHANGE);
-    for (const run of changed) run.isSent = true;
+    for (const run of changed) {
+      run.isSent = true;
+      // A time makes a range larger, and the stored state must fit into one record however the runs are divided.
+      if (run.next !== RecordState.AVAILABLE || run.retryAtMs >= 0 || runs.length > MAX_RUNS) continue;
+      const pauseMs = this.#backoffMsOf(run);
+      if (pauseMs > 0 && run.count > 0) run.retryAtMs = Math.ceil(now.wallMs + pauseMs);
+    }
     const unfinished = window.count(({ next }) => !isFinal(next)) + window.waitingCount;
     const deliveryCompleteCount = Math.min(endOffset - startOffset - unfinished, 0x7fffffff);
     const write = {
@@ -375,6 +373,7 @@ export class SharePartition {
     );
     const { deliveryLimit, hasDeadLetters } = this.settings;
     run.reason = reason;
+    run.retryAtMs = -1;
     run.hasFailed = type === AcknowledgeType.RELEASE || type === AcknowledgeType.REJECT;
     run.isRejected = type === AcknowledgeType.REJECT;
     if (type === AcknowledgeType.ACCEPT) run.next = RecordState.ACKNOWLEDGED;
@@ -396,11 +395,13 @@ export class SharePartition {
   }
 
   #backOff(run: Run, now: Moment): void {
-    const { backoffMs, maxBackoffMs } = this.settings;
-    const pauseMs = run.retryAtMs >= 0
-      ? run.retryAtMs - now.wallMs
-      : Math.min(backoffMs * 2 ** (run.count - 1), Math.max(backoffMs, maxBackoffMs));
+    const pauseMs = run.retryAtMs >= 0 ? run.retryAtMs - now.wallMs : this.#backoffMsOf(run);
     if (pauseMs > 0 && wasDelivered(run)) this.#setDue(run, now.monotonicMs + pauseMs);
+  }
+
+  #backoffMsOf({ count }: Run): number {
+    const { backoffMs, maxBackoffMs } = this.settings;
+    return Math.min(backoffMs * 2 ** (count - 1), Math.max(backoffMs, maxBackoffMs));
   }
 
   #setDue(run: Run, dueMs: number): void {
@@ -444,7 +445,7 @@ function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredState): 
     window.endOffset = Math.max(window.endOffset, end);
   };
   for (const batch of new StateBatches(stateBatches, startOffset).toArray()) {
-    const { firstOffset, lastOffset, deliveryState, deliveryCount, retryAtMs } = batch;
+    const { firstOffset, lastOffset, deliveryState, deliveryCount, retryAtMs, reason } = batch;
     addGap(firstOffset);
     window.endOffset = lastOffset + 1;
     const isEarly = deliveryCount === EARLY_COUNT || (deliveryCount === 0 && retryAtMs === 0);
@@ -452,7 +453,7 @@ function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredState): 
       window.early.set(offset, Infinity);
     }
     if (isFinal(deliveryState)) continue;
-    const run = { ...newRun(firstOffset, lastOffset, deliveryCount), retryAtMs };
+    const run = { ...newRun(firstOffset, lastOffset, deliveryCount), retryAtMs, reason };
     const isArchiving = deliveryState === RecordState.ARCHIVING;
     window.runs.push(isArchiving ? { ...run, state: deliveryState, unit: { size: 1 } } : run);
   }
@@ -464,7 +465,7 @@ function restoreWindow({ startOffset, stateBatches, checkpoint }: StoredState): 
  * Converts a range of records to its stored form. Locks are not stored, so acquired records are stored as available,
  * without counting the current delivery. A pending state (`next`) is stored in place of the current one.
  */
-function batchOf({ first, last, state, count, next, retryAtMs }: Run, { early }: Window): StateBatch {
+function batchOf({ first, last, state, count, next, retryAtMs, reason }: Run, { early }: Window): StateBatch {
   const isLocked = next === NO_CHANGE && state === RecordState.ACQUIRED;
   const deliveryState = isLocked ? RecordState.AVAILABLE : next === NO_CHANGE ? state : next;
   const isEarly = first === last && early.has(first);
@@ -479,6 +480,7 @@ function batchOf({ first, last, state, count, next, retryAtMs }: Run, { early }:
       : isEarly && deliveries === 0
       ? Math.max(0, retryAtMs)
       : retryAtMs,
+    reason: isFinal(deliveryState) ? null : reason,
   };
 }
 

@@ -25,7 +25,7 @@ import {
   type PendingAppend,
 } from "../in_flight.ts";
 import type { Moment, ShardAppend, ShardEffects, ShardReply } from "../shard.ts";
-import { StateBatches } from "./state_batches.ts";
+import { StateBatches, withFittingReasons } from "./state_batches.ts";
 import {
   checkStateRequest,
   type EpochStart,
@@ -268,7 +268,10 @@ export class StateShard {
     const before = isSnapshot && write.checkpoint === null ? state.batches.toArray() : [];
     const stateBatches = new StateBatches(before.concat(write.stateBatches), startOffset).toArray();
     const value = { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches };
-    if (!isSnapshot) return { type: "update", key, value: { ...value, snapshotEpoch } };
+    if (!isSnapshot) {
+      const update = { ...value, snapshotEpoch, stateBatches: withFittingReasons(stateBatches) };
+      return { type: "update", key, value: update };
+    }
     return this.#snapshotOf(state, { ...value, checkpoint: write.checkpoint ?? state.checkpoint });
   }
 
@@ -279,7 +282,7 @@ export class StateShard {
     const { checkpoint, startOffset } = value;
     const snapshot = {
       ...value,
-      stateBatches: [...value.stateBatches],
+      stateBatches: withFittingReasons([...value.stateBatches]),
       snapshotEpoch: snapshotEpoch + 1,
       stateEpoch,
       createTimestamp: this.#now.wallMs,
@@ -373,7 +376,8 @@ export class StateShard {
     for (const { key, batches, updates: _, ...state } of [...this.#states.values()]) {
       if (state.writeTimestamp > coldBeforeMs) continue;
       const snapshotEpoch = state.snapshotEpoch + 1;
-      const value = { ...state, snapshotEpoch, writeTimestamp: wallMs, stateBatches: batches.toArray() };
+      const stateBatches = withFittingReasons(batches.toArray());
+      const value = { ...state, snapshotEpoch, writeTimestamp: wallMs, stateBatches };
       this.#append({ type: "snapshot", key, value });
     }
   }

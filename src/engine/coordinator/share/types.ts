@@ -20,8 +20,10 @@ export interface StateBatch {
   readonly lastOffset: number;
   readonly deliveryState: number;
   readonly deliveryCount: number;
-  /** The wall-clock time that a worker or an operator has chosen for the next delivery; -1 for none. */
+  /** The wall-clock time of the next delivery, after a back-off or as a worker or an operator chose; -1 for none. */
   readonly retryAtMs: number;
+  /** Why the last delivery failed; null for finished records. */
+  readonly reason: string | null;
 }
 
 /**

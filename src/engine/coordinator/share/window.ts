@@ -64,7 +64,7 @@ export interface Run {
    */
   isRejected: boolean;
   reason: string | null;
-  /** The wall-clock time that a worker or an operator has chosen for the next delivery; -1 for none. */
+  /** The wall-clock time of the next delivery, after a back-off or as a worker or an operator chose; -1 for none. */
   retryAtMs: number;
   /**
    * The `Checkpoint` (a compact form of stored state) from which this range was restored, if any. Each record in such a

@@ -2,7 +2,13 @@
 
 import assert from "node:assert/strict";
 import { AcknowledgeType } from "../../../../../src/engine/coordinator/share/acknowledgements.ts";
-import { StateBatches } from "../../../../../src/engine/coordinator/share/state_batches.ts";
+import { ByteWriter } from "../../../../../src/common/core/bytes/bytes.ts";
+import { codecOf } from "../../../../../src/common/protocol/codec.ts";
+import { shareUpdateValue } from "../../../../../src/common/protocol/records/groups/share_state.ts";
+import {
+  StateBatches,
+  withFittingReasons,
+} from "../../../../../src/engine/coordinator/share/state_batches.ts";
 import type { StateBatch } from "../../../../../src/engine/coordinator/share/types.ts";
 import { Prng } from "../../../../simulator/prng.ts";
 import { plain, World } from "./share_world.ts";
@@ -303,6 +309,7 @@ Deno.test("overlapping state batches merge per offset: the higher delivery count
       deliveryState: prng.pick([0, 2]),
       deliveryCount: prng.below(2),
       retryAtMs: -1,
+      reason: null,
     }));
     const startOffset = prng.below(10);
     const merged = new StateBatches(batches, startOffset).toArray();
@@ -344,5 +351,56 @@ Deno.test("each unacknowledged record that compaction removes from a share parti
       [lost.length, world.endOffset - lost.length],
       `seed ${seed}`,
     );
+  }
+});
+
+Deno.test("a new leader keeps the end of a back-off and the reason of the failure", () => {
+  const world = new World({ ...plain, backoffMs: 300 });
+  world.append([{ key: null, dueMs: -1 }]);
+  world.fetch("a", 1, true);
+  world.acknowledge("a", 0, RELEASE, { reason: "the database is down" });
+  world.store();
+  const describe = () => world.leader.jobs(world.now).describe(world.records.get(0)!);
+  const before = describe();
+  assert.deepEqual([before?.dueMs, before?.reason], [301, "the database is down"]);
+  world.nowMs += 200;
+  world.failOver();
+  assert.deepEqual([describe(), world.fetch("a", 1, true)], [before, []]);
+  world.nowMs += 100;
+  assert.deepEqual(world.fetch("a", 1, true), [0]);
+});
+
+Deno.test("a back-off whose end an earlier release has not stored starts again", () => {
+  const world = new World({ ...plain, backoffMs: 300 });
+  world.append([{ key: null, dueMs: -1 }]);
+  const released = { firstOffset: 0, lastOffset: 0, deliveryState: 0, deliveryCount: 1 };
+  world.stored.batches.merge([{ ...released, retryAtMs: -1, reason: null }], 0);
+  world.failOver();
+  assert.equal(world.leader.jobs(world.now).describe(world.records.get(0)!)?.dueMs, 301);
+});
+
+Deno.test("the longest failure reasons are shortened until a state fits into one record", () => {
+  for (const count of [100, 10_000, 32_000]) {
+    const batches = Array.from({ length: count }, (_, offset) => ({
+      firstOffset: offset,
+      lastOffset: offset,
+      deliveryState: 0,
+      deliveryCount: 1,
+      retryAtMs: 1_800_000_000_000,
+      reason: offset === 0 ? "short" : "\u20ac".repeat(1_000),
+    }));
+    const stateBatches = withFittingReasons(batches);
+    const writer = new ByteWriter(1024);
+    codecOf(shareUpdateValue, 0).encode(writer, {
+      snapshotEpoch: 0,
+      leaderEpoch: 0,
+      startOffset: 0,
+      stateBatches,
+    });
+    assert.ok(writer.written.length < 1_001_000, `${writer.written.length} bytes`);
+    const [short, long] = stateBatches.map(({ reason }) => reason);
+    if (count === 100) assert.equal(stateBatches, batches);
+    else if (count === 10_000) assert.deepEqual([short, long], ["short", `${"\u20ac".repeat(20)}...`]);
+    else assert.equal(long, null);
   }
 });

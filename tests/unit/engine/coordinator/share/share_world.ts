@@ -165,7 +165,7 @@ export class World {
   }
 
   store(isStored = true): void {
-    const write = this.leader.takeWrite();
+    const write = this.leader.takeWrite(this.now);
     if (write === null) return;
     if (isStored) {
       const { stored } = this;

@@ -44,6 +44,7 @@ const accept = (offset: number): StateOperation => ({
     deliveryState: 2,
     deliveryCount: 1,
     retryAtMs: -1,
+    reason: null,
   }],
 });
 
