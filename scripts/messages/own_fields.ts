@@ -152,7 +152,19 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
   ],
   ConsumerGroupDescribeRequest: omitsRepeats,
   "ConsumerGroupDescribeResponse.groups.members": sameTopicsAs,
-  ShareGroupDescribeRequest: omitsRepeats,
+  ShareGroupDescribeRequest: [
+    ...omitsRepeats,
+    "/** Asks for `topicNames` instead of the members. */",
+    'wantsTopicNames: bool("1+", { tag: OWN_TAGS + 1 }),',
+  ],
+  "ShareGroupDescribeResponse.groups": [
+    "/** Sluice extension, on request: the topics that present or former members have subscribed to. */",
+    'topicNames: arrayOf(string, "1+", { optional: true, tag: OWN_TAGS }),',
+  ],
+  ShareGroupStatePartitionMetadataValue: [
+    "/** Sluice extension: the subscribed topics that have no state, because they do not exist or were recreated. */",
+    'otherTopicNames: arrayOf(string, "0+", { optional: true, tag: OWN_TAGS }),',
+  ],
   "ShareGroupDescribeResponse.groups.members": sameTopicsAs,
   MetadataRequest: [
     "/** Sluice extension: asks for `clockMs`. */",

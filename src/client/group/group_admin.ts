@@ -263,6 +263,12 @@ export class GroupAdmin {
     return resultsOf(errorCode, ({ topic }) => responses.find(({ topicName }) => topicName === topic));
   }
 
+  /** The topics that present or former members of a share group have subscribed to. Kafka reports none. */
+  async subscribedTopics(): Promise<readonly string[]> {
+    const request = { groupIds: [this.#groupId], includeAuthorizedOperations: false, wantsTopicNames: true };
+    return (await this.#coordinator.ask(shareGroupDescribe, request)).groups[0]?.topicNames ?? [];
+  }
+
   /** Deletes the group and its offsets; it must not have members. */
   async delete(): Promise<Outcome> {
     const { results } = await this.#coordinator.ask(deleteGroupsApi, { groupsNames: [this.#groupId] });

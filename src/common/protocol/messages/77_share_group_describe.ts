@@ -36,6 +36,8 @@ export const shareGroupDescribeRequest = message("ShareGroupDescribeRequest", {
     includeAuthorizedOperations: bool("0+"),
     /** Sluice extension: the client understands `sameTopicsAs`. */
     omitsRepeats: bool("0+", { tag: OWN_TAGS }),
+    /** Asks for `topicNames` instead of the members. */
+    wantsTopicNames: bool("1+", { tag: OWN_TAGS + 1 }),
   },
 });
 
@@ -64,6 +66,8 @@ export const shareGroupDescribeResponse = message("ShareGroupDescribeResponse", 
         sameTopicsAs: int32("0+", { tag: OWN_TAGS }),
       }),
       authorizedOperations: int32("0+", { default: -2147483648 }),
+      /** Sluice extension, on request: the topics that present or former members have subscribed to. */
+      topicNames: arrayOf(string, "1+", { optional: true, tag: OWN_TAGS }),
     }),
   },
 });

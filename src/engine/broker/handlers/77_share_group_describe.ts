@@ -29,9 +29,9 @@ export const shareGroupDescribeApi = brokerApi(shareGroupDescribe, {
   },
   serve: (broker) =>
     function* (request, context) {
-      const { groupIds, includeAuthorizedOperations, omitsRepeats } = request;
+      const { groupIds, includeAuthorizedOperations, omitsRepeats, wantsTopicNames } = request;
       const describeWithPermissions = async (groupId: string) => {
-        const found = await describe(broker, groupId, context);
+        const found = await describe(broker, { groupId, wantsTopicNames }, context);
         const group = omitsRepeats ? withoutRepeatedSubscriptions(found) : found;
         if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group;
         return {
@@ -45,7 +45,7 @@ export const shareGroupDescribeApi = brokerApi(shareGroupDescribe, {
 
 async function describe(
   { shares, access, groups }: BrokerContext,
-  groupId: string,
+  { groupId, wantsTopicNames }: { readonly groupId: string; readonly wantsTopicNames: boolean },
   context: RequestContext,
 ): Promise<DescribedShareGroup> {
   const refuse = (errorCode: number, errorMessage?: string) =>
@@ -55,7 +55,11 @@ async function describe(
     return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
   if (groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
-  const group = await groups.ask(groupId, { type: "describeShareGroup", groupId }, refuse);
+  const group = await groups.ask(groupId, { type: "describeShareGroup", groupId, wantsTopicNames }, refuse);
+  if (group.topicNames !== undefined) {
+    const isVisible = (name: string) => access.has(context, TopicPermission.DESCRIBE, name);
+    return { ...group, topicNames: group.topicNames.filter(isVisible) };
+  }
   const isHidden = group.members.some(({ assignment }) =>
     assignment.topicPartitions.some(({ topicName }) =>
       !access.has(context, TopicPermission.DESCRIBE, topicName)

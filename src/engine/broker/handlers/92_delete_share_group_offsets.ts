@@ -30,7 +30,7 @@ export const deleteShareGroupOffsetsApi = brokerApi(deleteShareGroupOffsets, {
     const checked = eachOnce(topics.map(({ topicName }) => topicName))
       .map((topicName) => ({ topicName, topic: topicToChange(broker, topicName, context) }));
     const topicIds = checked.flatMap(({ topic }) => "id" in topic ? [topic.id] : []);
-    const { errorCode, errorMessage, ...work } = await broker.shares.askGroup(groupId, {
+    const { errorCode, errorMessage, droppedNames, ...work } = await broker.shares.askGroup(groupId, {
       type: "delete",
       topicIds,
     });
@@ -39,7 +39,7 @@ export const deleteShareGroupOffsetsApi = brokerApi(deleteShareGroupOffsets, {
     const resultsOf = Map.groupBy(results, (_, index) => work.partitions[index]!.topicId);
     const responses = checked.map(({ topicName, topic }) => {
       if (!("id" in topic)) return { topicName, topicId: ZERO_UUID, ...topic };
-      const own = resultsOf.get(topic.id);
+      const own = resultsOf.get(topic.id) ?? (droppedNames?.has(topicName) ? [] : undefined);
       if (own === undefined) return { topicName, topicId: ZERO_UUID, ...NO_STATE };
       return {
         topicName,

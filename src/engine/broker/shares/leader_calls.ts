@@ -91,18 +91,28 @@ export class LeaderCalls {
 
   /** Whether a member of the group is assigned the partition. Null if the group's coordinator cannot respond now. */
   async isAssigned({ groupId, topicId, partition }: ShareKey): Promise<boolean | null> {
+    const group = await this.#describeGroup(groupId, { wantsTopicNames: false });
+    return group && group.members.flatMap(({ assignment }) => assignment.topicPartitions)
+      .some((one) => one.topicId === topicId && one.partitions.includes(partition));
+  }
+
+  /** Whether a present or former member of the group has subscribed to a topic name. Null as for {@link isAssigned}. */
+  async isSubscribed(groupId: string, topic: string): Promise<boolean | null> {
+    const group = await this.#describeGroup(groupId, { wantsTopicNames: true });
+    return group && group.topicNames.includes(topic);
+  }
+
+  async #describeGroup(groupId: string, { wantsTopicNames }: { readonly wantsTopicNames: boolean }) {
     const topic = this.#broker.metadata.topic(OFFSETS_TOPIC);
-    if (topic === undefined) return false;
+    if (topic === undefined) return { members: [], topicNames: [] as string[] };
     const response = await this.#send(
       { topic, index: partitionForName(groupId, topic.partitions.length) },
       { api: shareGroupDescribe, local: "describeGroup" },
-      { groupIds: [groupId], includeAuthorizedOperations: false, omitsRepeats: true },
+      { groupIds: [groupId], includeAuthorizedOperations: false, omitsRepeats: true, wantsTopicNames },
     );
     if (!("groups" in response)) return null;
-    const { errorCode, members } = response.groups[0]!;
-    if (errorInfo(errorCode).retriable) return null;
-    return members.flatMap(({ assignment }) => assignment.topicPartitions)
-      .some((one) => one.topicId === topicId && one.partitions.includes(partition));
+    const group = response.groups[0]!;
+    return errorInfo(group.errorCode).retriable ? null : group;
   }
 
   async #send<A extends Api>(

@@ -101,7 +101,7 @@ export function shareGroupRecords(
     {
       type: "sharePartitions",
       key,
-      value: { initializingTopics: [], initializedTopics, deletingTopics: [] },
+      value: { initializingTopics: [], initializedTopics, deletingTopics: [], otherTopicNames: [] },
     },
   ];
 }

@@ -379,7 +379,17 @@ export const deleteGroupOffsets = changeOperation({
       one.topic === topic && (partitions.length === 0 || partitions.includes(one.partition))
     ).sort(comparePlaces);
     const action = `delete the offsets of topic "${topic}" in group "${group}"`;
-    if (committed.length === 0) {
+    // A share group holds a topic that was created again, although it has no offsets of it yet.
+    const isOnlyHeld = committed.length === 0 && protocolType === SHARE_PROTOCOL &&
+      (await admin.subscribedTopics()).includes(topic);
+    const places = isOnlyHeld
+      ? (await cluster.topic(topic)).partitions.map(({ index }) => ({
+        topic,
+        partition: index,
+        offset: "none",
+      }))
+      : committed;
+    if (places.length === 0) {
       throw new BrokerError(`cannot ${action}`, ErrorCode.GROUP_ID_NOT_FOUND, "there are none");
     }
     const readers = members.filter(({ assigned }) => protocolType === SHARE_PROTOCOL || assigned?.has(topic));
@@ -390,7 +400,7 @@ export const deleteGroupOffsets = changeOperation({
         `it has ${membersInWords(readers)}; ${STOP_MEMBERS}`,
       );
     }
-    const changes = committed.map((one): Change => (
+    const changes = places.map((one): Change => (
       {
         action: "delete",
         kind: "offset",
@@ -400,7 +410,7 @@ export const deleteGroupOffsets = changeOperation({
       }
     ));
     const run = async () =>
-      (await admin.deleteOffsets(committed, protocolType)).map((one) => errorOf(action, one));
+      (await admin.deleteOffsets(places, protocolType)).map((one) => errorOf(action, one));
     return planOf(
       ...batch(changes, run, {
         needs: () => [[GroupPermission.DELETE, group], [TopicPermission.READ, topic]],

@@ -11,6 +11,7 @@ import {
   int8,
   long,
   message,
+  OWN_TAGS,
   string,
   uuid,
 } from "../../schema.ts";
@@ -151,6 +152,8 @@ export const shareGroupStatePartitionMetadataValue = message("ShareGroupStatePar
     initializingTopics: array("0+", topicPartitionsInfo),
     initializedTopics: array("0+", topicPartitionsInfo),
     deletingTopics: array("0+", topicInfo),
+    /** Sluice extension: the subscribed topics that have no state, because they do not exist or were recreated. */
+    otherTopicNames: arrayOf(string, "0+", { optional: true, tag: OWN_TAGS }),
   },
 });
 export type ShareGroupStatePartitionMetadataValue = Decoded<typeof shareGroupStatePartitionMetadataValue>;

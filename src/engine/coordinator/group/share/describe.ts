@@ -10,7 +10,7 @@ import type { DescribedShareGroup } from "./types.ts";
 
 export function stepDescribeShareGroup(
   shard: GroupShardState,
-  { token, groupId }: RequestOf<"describeShareGroup">,
+  { token, groupId, wantsTopicNames }: RequestOf<"describeShareGroup">,
 ): void {
   const group = findShareGroup(shard, groupId);
   if (isRefusal(group)) {
@@ -23,15 +23,19 @@ export function stepDescribeShareGroup(
     groupEpoch: group.epoch,
     assignmentEpoch: group.assignmentEpoch,
     assignorName: "simple",
-    members: Array.from(group.members.values(), ({ memberId, rackId, clientId, clientHost, ...member }) => ({
-      memberId,
-      rackId,
-      clientId,
-      clientHost,
-      memberEpoch: member.epoch,
-      subscribedTopicNames: member.topicNames,
-      assignment: named(member.assigned, shard.topics!),
-    })),
+    ...wantsTopicNames && { topicNames: [...group.topicNames] },
+    members: Array.from(
+      wantsTopicNames ? [] : group.members.values(),
+      ({ memberId, rackId, clientId, clientHost, ...member }) => ({
+        memberId,
+        rackId,
+        clientId,
+        clientHost,
+        memberEpoch: member.epoch,
+        subscribedTopicNames: member.topicNames,
+        assignment: named(member.assigned, shard.topics!),
+      }),
+    ),
   });
 }
 

@@ -198,13 +198,16 @@ function* planGroup(
     ? { assignmentEpoch: group.assignmentEpoch, targets: group.targets }
     : { assignmentEpoch: epoch, targets };
   const missing = missingPartitions(group, names, topics);
-  if (missing.length === 0 && plan.assignmentEpoch >= epoch) {
+  const hasNewNames = !names.isSubsetOf(group.topicNames);
+  if (missing.length === 0 && !hasNewNames && plan.assignmentEpoch >= epoch) {
     group.settledTopics = records.length === 0 ? topics : null;
   }
   const { monotonicMs } = shard.now;
   const partitions = missing.filter(({ topicId }) => (group.busyUntilMs.get(topicId) ?? 0) <= monotonicMs);
+  if (partitions.length > 0 || hasNewNames) {
+    records.push(startInitializing(group, partitions, { topics, subscribed: names }));
+  }
   if (partitions.length === 0) return plan;
-  records.push(startInitializing(group, partitions, topics));
   return { ...plan, initialize: { stateEpoch: epoch, partitions } };
 }
 

@@ -75,6 +75,11 @@ export class ShareGroup implements Group {
   /** The partitions that have state in the share coordinator; null if the group has never had a topic. */
   partitions: StatePartitions | null = null;
   /**
+   * The names of the topics that members have subscribed to, until the group's offsets of a topic are deleted. They
+   * outlast both the members and the topics, so that retention keeps the jobs of a topic that is created later.
+   */
+  topicNames: ReadonlySet<string> = new Set();
+  /**
    * The topic metadata at the last heartbeat that found no partitions to assign or initialize. Later heartbeats skip
    * that search while the metadata stays the same. Any change of the group resets this field to null, except
    * that a member takes over its target assignment.
@@ -171,6 +176,12 @@ export class ShareGroup implements Group {
           assigned: assignmentOf(value?.assignedPartitions),
         });
       case "sharePartitions":
+        this.topicNames = new Set(
+          value && [
+            ...value.otherTopicNames,
+            ...[...value.initializingTopics, ...value.initializedTopics].map(({ topicName }) => topicName),
+          ],
+        );
         this.partitions = value && {
           initializing: assignmentOf(value.initializingTopics),
           initialized: assignmentOf(value.initializedTopics),

@@ -20,6 +20,9 @@ import type { Assignment, RequestOf } from "../types.ts";
 import { listOf, ShareGroup, type StatePartitions } from "./share_group.ts";
 import type { StartingPartition, StateChange, StateChangeResponse, StatePartition } from "./types.ts";
 
+/** How many names of topics without a state a group remembers, in addition to those that its members subscribe to. */
+const MAX_OTHER_NAMES = 1_000;
+
 const NO_STATE: StatePartitions = {
   initializing: NO_PARTITIONS,
   initialized: NO_PARTITIONS,
@@ -54,6 +57,7 @@ interface Planned {
   readonly records: readonly ShareGroupRecord[];
   /** The partitions whose state in the share coordinator is about to be changed. */
   readonly busy: readonly StartingPartition[];
+  readonly droppedNames?: ReadonlySet<string>;
 }
 
 export function stepShareState(
@@ -74,7 +78,11 @@ export function stepShareState(
   if (isRefusal(planned)) {
     return shard.reply(token, stateChangeError(planned.errorCode, planned.errorMessage));
   }
-  const response = responseFor((group as ShareGroup).epoch + 1, planned.busy);
+  const { busy, droppedNames } = planned;
+  const response = {
+    ...responseFor((group as ShareGroup).epoch + 1, busy),
+    ...droppedNames && { droppedNames },
+  };
   writeChange(shard, groupId, {
     ...planned,
     onSettled: shard.replyWhenSettled(token, response, stateChangeError),
@@ -108,7 +116,7 @@ function plan(
   if ("done" in change) {
     for (const { topicId } of [...change.done, ...change.failed]) group.busyUntilMs.delete(topicId);
     const next = finished(group.partitions ?? NO_STATE, change);
-    return { records: change.done.length === 0 ? [] : [partitionsRecord(group, next, topics)], busy: [] };
+    return { records: change.done.length === 0 ? [] : [partitionsRecord(group, next, { topics })], busy: [] };
   }
   if (group.members.size > 0) return refuse(ErrorCode.NON_EMPTY_GROUP, "The group is not empty.");
   const known = group.stateTopics(topics);
@@ -119,8 +127,12 @@ function plan(
   if (busy.some(({ topicId }) => (group.busyUntilMs.get(topicId) ?? 0) > shard.now.monotonicMs)) {
     return refuse(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "Another change of these offsets is in progress.");
   }
-  if (busy.length === 0) return { records: [], busy };
-  if (change.type === "delete") return { records: [startDeleting(group, busy, topics)], busy };
+  const dropped = new Set([...chosen].flatMap((topicId) => topics.byId.get(topicId)?.name ?? []))
+    .intersection(group.topicNames);
+  if (busy.length === 0 && dropped.size === 0) return { records: [], busy };
+  if (change.type === "delete") {
+    return { records: [startDeleting(group, busy, { topics, dropped })], busy, droppedNames: dropped };
+  }
   // Increases the group epoch, which becomes the new state epoch. This fences partition leaders that still have the old
   // offsets in memory (KAFKA-20910).
   const key = { groupId: group.groupId };
@@ -128,7 +140,7 @@ function plan(
   const records: ShareGroupRecord[] = [
     { type: "shareGroup", key, value: { epoch, metadataHash: group.metadataHash } },
     { type: "shareTargets", key, value: { assignmentEpoch: epoch, assignmentTimestamp: 0 } },
-    startInitializing(group, busy, topics),
+    startInitializing(group, busy, { topics }),
   ];
   return { records, busy };
 }
@@ -159,24 +171,31 @@ const uninitialized = cachedByPair(({ initialized }: StatePartitions, topics: re
   })
 );
 
+/** The topics that exist, and the changes of {@link ShareGroup.topicNames}. */
+interface TopicNames {
+  readonly topics: TopicsImage;
+  readonly subscribed?: ReadonlySet<string>;
+  readonly dropped?: ReadonlySet<string>;
+}
+
 export function startInitializing(
   group: ShareGroup,
   partitions: readonly StatePartition[],
-  topics: TopicsImage,
+  names: TopicNames,
 ): ShareGroupRecord {
   const { initializing, initialized, deleting } = group.partitions ?? NO_STATE;
   const added = joined(initializing, partitions);
   const stillDeleting = new Set([...deleting].filter((topicId) => !added.has(topicId)));
-  return partitionsRecord(group, { initializing: added, initialized, deleting: stillDeleting }, topics);
+  return partitionsRecord(group, { initializing: added, initialized, deleting: stillDeleting }, names);
 }
 
-function startDeleting(group: ShareGroup, partitions: readonly StatePartition[], topics: TopicsImage) {
+function startDeleting(group: ShareGroup, partitions: readonly StatePartition[], names: TopicNames) {
   const { initializing, initialized, deleting } = group.partitions ?? NO_STATE;
   return partitionsRecord(group, {
     initializing: without(initializing, partitions),
     initialized: without(initialized, partitions),
     deleting: new Set([...deleting, ...partitions.map(({ topicId }) => topicId)]),
-  }, topics);
+  }, names);
 }
 
 /**
@@ -202,13 +221,13 @@ function finished(before: StatePartitions, change: Extract<StateChange, { done: 
 }
 
 /**
- * Builds the record of a group's partition lists. Omits deleted topics, because the share coordinator removes their
- * state itself.
+ * Builds the record of a group's partition lists. A deleted topic keeps only its name, because the share coordinator
+ * removes its state.
  */
 function partitionsRecord(
-  { groupId }: ShareGroup,
+  group: ShareGroup,
   lists: StatePartitions,
-  topics: TopicsImage,
+  { topics, subscribed = group.subscribed.of(group.members), dropped = new Set() }: TopicNames,
 ): ShareGroupRecord {
   const named = <T extends { readonly topicId: Uuid }>(list: readonly T[]) =>
     list.flatMap((one) => {
@@ -220,7 +239,12 @@ function partitionsRecord(
     initializedTopics: named(listOf(lists.initialized)),
     deletingTopics: named(Array.from(lists.deleting, (topicId) => ({ topicId }))),
   };
-  return { type: "sharePartitions", key: { groupId }, value };
+  const listed = new Set(
+    [...value.initializingTopics, ...value.initializedTopics].map((one) => one.topicName),
+  );
+  const former = [...group.topicNames.difference(listed).difference(subscribed).difference(dropped)];
+  const otherTopicNames = [...former.slice(-MAX_OTHER_NAMES), ...subscribed.difference(listed)];
+  return { type: "sharePartitions", key: { groupId: group.groupId }, value: { ...value, otherTopicNames } };
 }
 
 function partitionsOf(topics: Iterable<readonly [Uuid, Iterable<number>]>): StartingPartition[] {

@@ -50,6 +50,8 @@ export interface StateWork {
 }
 
 export interface StateChangeResponse extends StateWork {
+  /** For a deletion: the topic names that the group has stopped holding. */
+  readonly droppedNames?: ReadonlySet<string>;
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
@@ -58,7 +60,7 @@ export type ShareRequest =
   & { readonly token: Token; readonly groupId: string }
   & (
     | { type: "shareHeartbeat"; context: GroupRequestContext; request: ShareGroupHeartbeatRequest }
-    | { type: "describeShareGroup" }
+    | { type: "describeShareGroup"; wantsTopicNames?: boolean }
     | { type: "shareState"; change: StateChange }
   );
 
