@@ -6,8 +6,9 @@ const bugs: readonly Mutation[] = [
   {
     name: "tiers: give up on the disk what is not in the store",
     in: "removeOld",
-    find: "else if (end > log.logStartOffset) log.expireTieredTo(end);",
-    replace: "else log.expireTo(Math.min(log.active.baseOffset, log.highWatermark), fileDeleteDelayMs);",
+    find: "if (plan.offset > from) log.expireTieredTo(plan.offset);",
+    replace:
+      "log.expireTo(Math.min(log.active.baseOffset, log.highWatermark), log.config.fileDeleteDelayMs);",
   },
   {
     name: "tiers: remove one stored segment too many",

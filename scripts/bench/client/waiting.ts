@@ -5,7 +5,7 @@
 
 import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { connect } from "../../../src/package/client/client.ts";
-import { DELIVER_AT_HEADER } from "../../../src/common/protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER } from "../../../src/common/records/due_time.ts";
 import { BatchBuilder } from "../../../src/common/records/batch_builder.ts";
 import { produceTo } from "../../../tests/harness/requests.ts";
 import { WireClient } from "../../../tests/harness/wire.ts";

@@ -6,7 +6,7 @@
 
 import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { DELIVER_AT_HEADER, dueTimeOf } from "../../common/protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../common/records/due_time.ts";
 import type { Cluster } from "../cluster.ts";
 import type { ProducerRecord } from "../producer/options.ts";
 

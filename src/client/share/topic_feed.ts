@@ -9,7 +9,7 @@
 
 import { messageOf } from "../../common/core/errors.ts";
 import { WarningLimiter } from "../../common/core/warning_limiter.ts";
-import { DELIVER_AT_HEADER, dueTimeOf } from "../../common/protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../common/records/due_time.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isRetriable, topicDeleted } from "../errors.ts";
 import type { AssignedTopic } from "../group/heartbeats.ts";

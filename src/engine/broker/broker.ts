@@ -391,6 +391,7 @@ export class Broker {
       timers,
       logger,
       reservedBytes: () => config.get("log.reserved.disk.bytes"),
+      borrowedBytes: (directory) => replicas.logs.context.expiry.splits.borrowedIn(directory),
       onChange: () => this.#lifecycle?.tell(),
     }, replicas.directories.filter((path) => !replicas.logs.failedDirectories.includes(path)));
     const autoTopics = new AutoTopics({ config, channel, metadata, logger, timers, clock });
@@ -474,7 +475,7 @@ export class Broker {
       describeGroup: () => handlerOf(shareGroupDescribeApi, context),
     });
     const jobs = new UnfinishedJobs({ config, metadata, shares });
-    this.#options.logs.context.expiry.heldFrom = (log) => jobs.firstOffset(log);
+    this.#options.logs.context.expiry.firstUnfinishedJob = (log) => jobs.first(log);
     return context;
   }
 

@@ -6,6 +6,7 @@
 import { isCordoned, logConfigOf, percentOrNull } from "../broker/replica/log_configs.ts";
 import { isInternalTopic } from "../../common/core/topic_names.ts";
 import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { reserveOf } from "../../common/config/disk_reserve.ts";
 import type { CompactionRunnerSettings } from "../log/compaction/compaction_runner.ts";
 import type { LogManager, LogManagerOptions } from "../log/log_manager.ts";
 import type { Platform } from "../../common/platform/platform.ts";
@@ -47,6 +48,7 @@ export function logManagerOptions(
  * later config changes. Call it once every log has the configs of its topic.
  */
 export function startCleaning(logs: LogManager, config: BrokerConfig): void {
+  logs.context.expiry.splits.reserveOf = (total) => reserveOf(config.get("log.reserved.disk.bytes"), total);
   logs.startRetention({
     checkIntervalMs: config.get("log.retention.check.interval.ms"),
     firstCheckMs: config.get("log.initial.task.delay.ms"),

@@ -3,10 +3,12 @@
 import type { Disk } from "../../common/platform/disk.ts";
 import type { Clock, Platform, Random, Timers } from "../../common/platform/platform.ts";
 import { DiskLatency } from "./files/disk_latency.ts";
+import { baseName, join } from "./files/paths.ts";
 import type { WriteBack } from "./files/write_back.ts";
 import { TailCache } from "./read/tail_cache.ts";
 import { SegmentPool } from "./segments/segment_pool.ts";
 import type { Uuid } from "../../common/core/ids.ts";
+import { LimitedRuns } from "../../common/core/work/limited_runs.ts";
 
 /** An event for the operator's log. `message` is one line. */
 export type LogEvent =
@@ -93,12 +95,42 @@ export class LogActivity {
   readonly busyLogs = new Set<string>();
 }
 
+/** A job from which retention and compaction must keep a log. */
+export interface HeldJob {
+  readonly offset: number;
+  /** The share group that has not finished the job; null for a delayed job that no group holds. */
+  readonly groupId: string | null;
+  /** Whether any record from `offset` on may be such a job, as while the group's coordinator is unavailable. */
+  readonly isUnknown?: boolean;
+}
+
+/** The segment splits of a node. They run one at a time, because its data directories may share a disk. */
+export class Splits {
+  readonly runs = new LimitedRuns(1);
+  /** Returns the bytes that `log.reserved.disk.bytes` keeps free on a disk of this size. */
+  reserveOf: (totalBytes: number) => number = () => 0;
+  /** The log directory of the running split, and the space that it will give back before it ends. */
+  borrowed = { directory: "", bytes: 0 };
+
+  /** The space that the running split has borrowed in a data directory. */
+  borrowedIn(dataDirectory: string): number {
+    const { directory, bytes } = this.borrowed;
+    return directory === join(dataDirectory, baseName(directory)) ? bytes : 0;
+  }
+}
+
 /** The rules of expiry that are set after the logs are opened. Each log copies its context, but all share this object. */
 interface Expiry {
   /** `producer.id.expiration.ms`. */
   producerIdMs: number;
-  /** Returns the offset from which retention and compaction must keep a log's records, because they are unfinished jobs. */
-  heldFrom?: (log: { readonly name: string; readonly topicId: Uuid | null }) => Promise<number>;
+  /**
+   * Returns the first offset of a log that a share group has not finished, which may be the log's end. Returns null if
+   * no group holds the log.
+   */
+  firstUnfinishedJob?: (
+    log: { readonly name: string; readonly topicId: Uuid | null },
+  ) => Promise<HeldJob | null>;
+  readonly splits: Splits;
 }
 
 export interface LogContext {
@@ -148,7 +180,7 @@ export function createLogContext(options: LogContextOptions): LogContext {
     tailCache: new TailCache(options.tailCacheBytes ?? 32 * 1024 * 1024),
     activity: new LogActivity(),
     latency: new DiskLatency(clock),
-    expiry: { producerIdMs: options.producerIdExpirationMs ?? 24 * 3600 * 1000 },
+    expiry: { producerIdMs: options.producerIdExpirationMs ?? 24 * 3600 * 1000, splits: new Splits() },
     report: options.report ?? (() => {}),
   };
 }

@@ -55,6 +55,7 @@ import type { KnownProducers, VerificationGuard, VerificationOptions } from "./p
 import type { LogRead, ReadOptions } from "./read/log_read.ts";
 import { readLog } from "./read/log_reader.ts";
 import { LogTail, type RecentRecords } from "./read/tail_cache.ts";
+import { retentionRollBytes } from "./retention/segment_limits.ts";
 import type { SegmentList } from "./segments/log_segments.ts";
 import type { Segment } from "./segments/segment.ts";
 import type { LogConfig } from "./log_config.ts";
@@ -349,7 +350,11 @@ export class PartitionLog {
 
   /** The size at which the active segment rolls, if that comes before `segment.bytes`. */
   get earlyRollBytes(): number {
-    return Math.min(this.segmentBytesLimit, this.#isCoordinatorLog ? COORDINATOR_SEGMENT_BYTES : Infinity);
+    return Math.min(
+      this.segmentBytesLimit,
+      retentionRollBytes(this.#config, this.#parts.segments.count),
+      this.#isCoordinatorLog ? COORDINATOR_SEGMENT_BYTES : Infinity,
+    );
   }
 
   get stagedBytes(): number {

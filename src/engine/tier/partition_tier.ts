@@ -43,10 +43,10 @@ import { StoredSegments } from "./catalogue/stored_segments.ts";
 import { StretchLoader } from "./read/stretch_loader.ts";
 import { StoredSearch } from "./read/stored_search.ts";
 import type { StoreScheduler } from "./store_scheduler.ts";
-import { retainedFrom, sizeOf } from "./tier_retention.ts";
+import { retainedFrom, sizeOf, type TierPreview } from "./tier_retention.ts";
 import type { TierTimes } from "./tier_times.ts";
 import { TieredReads } from "./read/tiered_reads.ts";
-import { reportExpired } from "../log/retention/retention.ts";
+import { reportExpired, type RetentionPlan } from "../log/retention/retention.ts";
 
 /**
  * How often a partition's summary object (its list of segments) is rewritten while a backlog of segments is uploaded.
@@ -583,15 +583,16 @@ export class PartitionTier {
   async #expire(): Promise<void> {
     this.#updateSegments();
     if (!this.#isReconciled || this.#isClosed || !this.#owner.isLeader()) return;
-    const { offset, limit } = await retainedFrom(
-      this.#owner.log,
-      this.#inForce,
-      this.#context.retentionClock,
-    );
+    const { offset, limit } = await this.planRetention();
     const from = this.startOffset;
     if (offset > this.startOffset) await this.raiseStart(offset);
     this.#raiseLocalStart(offset);
     reportExpired(this.#owner.log, { from, to: Math.min(offset, this.startOffset) }, limit);
+  }
+
+  /** Decides which local and remote records go now, and changes nothing. Throws DiskError. */
+  planRetention(preview: TierPreview = {}): Promise<RetentionPlan> {
+    return retainedFrom(this.#owner.log, this.#inForce, { ...preview, clock: this.#context.retentionClock });
   }
 
   /**

@@ -5,18 +5,33 @@
 
 import { sum } from "../../common/core/collections/lists.ts";
 import type { PartitionLog } from "../log/partition_log.ts";
-import { limitsInForce, newestMs, type RetentionLimit } from "../log/retention/retention.ts";
+import type { ReadBudget } from "../log/retention/held_jobs.ts";
+import {
+  jobBefore,
+  limitsInForce,
+  lowestLimits,
+  newestMs,
+  type RetentionLimit,
+  type RetentionLimits,
+  type RetentionPlan,
+} from "../log/retention/retention.ts";
 import type { RetentionClock } from "../log/retention/retention_clock.ts";
 import type { SegmentInForce } from "./catalogue/segments_in_force.ts";
 
-/** Returns the offset before which retention deletes all records (0 for none), and the limit that requires it. */
+/** What a preview changes about {@link retainedFrom}: the limits that it lowers, and how much it may read. */
+export interface TierPreview {
+  readonly lowered?: RetentionLimits;
+  readonly budget?: ReadBudget | undefined;
+}
+
+/** Decides which records go now. Throws DiskError. */
 export async function retainedFrom(
   log: PartitionLog,
   stored: readonly SegmentInForce[],
-  clock: RetentionClock,
-): Promise<{ readonly offset: number; readonly limit: RetentionLimit }> {
+  { clock, lowered = {}, budget }: TierPreview & { readonly clock: RetentionClock },
+): Promise<RetentionPlan> {
   const { tier, restoredMs } = log.config;
-  const limits = tier ?? { retentionMs: -1, retentionBytes: -1 };
+  const limits = lowestLimits(tier ?? {}, lowered);
   const { retentionMs, retentionBytes } = limitsInForce(limits, { restoredMs, clock });
   const limitMs = retentionMs < 0 ? -Infinity : clock.limitMs(retentionMs);
   const pieces = [...segmentsOf(log, stored)];
@@ -29,10 +44,8 @@ export async function retainedFrom(
     offset = to;
     limit = surplusBytes < 0 ? { retentionMs } : { retentionBytes };
   }
-  return {
-    offset: offset > 0 ? Math.min(offset, await log.context.expiry.heldFrom?.(log) ?? Infinity) : 0,
-    limit,
-  };
+  const job = offset > 0 ? await jobBefore(log, clock, { end: offset, limit, budget }) : null;
+  return { offset: job?.offset ?? offset, limit, held: job && { ...job, limit } };
 }
 
 /** The partition's segments: those in the store, then those that are only on the disk. */

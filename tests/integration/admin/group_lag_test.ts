@@ -80,10 +80,10 @@ Deno.test("the CLI, REST and metrics report the same lag for a partition without
   );
 
   await t.step(
-    "a dry run that lowers retention.ms warns that a group would lose unread records",
+    "a dry run that lowers retention.ms warns of a group's unread records that share a batch with newer ones",
     async () => {
       const { stderr } = await sluice("topic alter t -c retention.ms=1h --dry-run");
-      assert.match(stderr, /group "g" would lose unread records/);
+      assert.match(stderr, /unread records of group "g" are beyond the limit, but do not go yet/);
     },
   );
 

@@ -111,7 +111,7 @@ Deno.test("lowering a topic's retention warns about exactly the groups that woul
     JSON.stringify({ value: "x", timestamp: Date.now() - hours * 3_600_000 })
   );
   await sluice("topic create aging -p 1");
-  await sluice("produce aging --format json", { input: ages.join("\n") });
+  for (const input of ages) await sluice("produce aging --format json", { input });
   const offsets = Object.entries({ slow: 1, close: 2, done: 3 })
     .map(([group, offset]) => JSON.stringify({ group, topic: "aging", partition: 0, offset }));
   await sluice("group import", { input: offsets.join("\n") });
@@ -129,7 +129,8 @@ Deno.test("lowering a topic's retention warns about exactly the groups that woul
   const ofAll = "config set log.retention.ms=1d --all-brokers --force";
   assert.equal(await losersOf(ofAll), 'group "slow"');
   assert.equal(await losersOf("topic alter aging -c retention.bytes=1MiB"), undefined);
-  assert.equal(await losersOf("topic alter aging -c retention.bytes=1"), 'groups "close", "slow"');
+  assert.equal(await losersOf("topic alter aging -c retention.bytes=1"), 'group "slow"');
+  assert.equal(await losersOf("topic alter aging -c retention.bytes=0"), 'groups "close", "slow"');
   // The old records stay, because the topic keeps them by itself.
   assert.equal((await sluice("topic alter aging -c retention.ms=4d")).stderr, "");
   await eventually(async () => assert.equal(await losersOf(ofAll), undefined));
@@ -141,11 +142,13 @@ Deno.test("lowering a topic's retention warns about exactly the groups that woul
 
 Deno.test("setting retention.bytes warns only about the groups whose lag in bytes exceeds the limit", async () => {
   await sluice("topic create heavy -p 1");
-  await sluice("produce heavy", { input: `${"x".repeat(1_000)}\n`.repeat(100) });
+  for (let batch = 0; batch < 10; batch++) {
+    await sluice("produce heavy", { input: `${"x".repeat(10_000)}\n`.repeat(10) });
+  }
   const offsets = Object.entries({ far: 40, near: 60 })
     .map(([group, offset]) => JSON.stringify({ group, topic: "heavy", partition: 0, offset }));
   await sluice("group import", { input: offsets.join("\n") });
-  const { stderr } = await sluice("topic alter heavy -c retention.bytes=50000 --dry-run");
+  const { stderr } = await sluice("topic alter heavy -c retention.bytes=500000 --dry-run");
   assert.match(stderr, /; group "far" would lose unread records/);
 });
 

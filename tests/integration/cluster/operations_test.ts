@@ -161,7 +161,12 @@ Deno.test(
     }
     const twoDays = /frees about 1(\.0)? MiB, from 2020-01-01T00:00:00.000Z to 2020-01-02T00:00:00.000Z/;
     assert.match(await output("topic trim clicks --before 2 --dry-run"), twoDays);
-    assert.match(await output("config set retention.bytes=600KiB --topic clicks --dry-run"), twoDays);
+    assert.match(await output("config set retention.bytes=500KiB --topic clicks --dry-run"), twoDays);
+    // A partition never shrinks below its limit.
+    assert.match(
+      await output("config set retention.bytes=600KiB --topic clicks --dry-run"),
+      /frees about 512 KiB/,
+    );
     assert.match(
       await output("config set log.retention.ms=1d --all-brokers --dry-run"),
       /1\.5 MiB, from 2020-01-01.* to 2020-01-03/,

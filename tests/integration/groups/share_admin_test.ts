@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { main } from "../../../src/cli/main.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import { currentPlatform } from "../../../src/common/platform/adapters/current.ts";
-import { DELIVER_AT_HEADER } from "../../../src/common/protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER } from "../../../src/common/records/due_time.ts";
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";

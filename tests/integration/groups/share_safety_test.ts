@@ -35,6 +35,20 @@ async function client(options: Parameters<typeof connect>[1] = {}) {
   return Object.assign(kafka, { warnings });
 }
 
+/** Runs a worker until its topic has no more jobs. */
+async function workOff(address: typeof shared.address, words: readonly string[]): Promise<void> {
+  const { code, stderr } = await runCommand([
+    "work",
+    ...words,
+    "-b",
+    bootstrapOf(address),
+    "--exit",
+    "--",
+    "true",
+  ]);
+  assert.equal(code, 0, stderr);
+}
+
 test("a share group created by a worker defaults to retry backoff, whole-record dead letters and read_committed", async (wire) => {
   const topic = freshTopic("safe");
   const group = `${topic}-workers`;
@@ -277,18 +291,100 @@ for (
         .includes("waits");
     };
     assert.equal(await isKept(), true);
-    if (!("retention.bytes" in configs)) {
-      const { stdout } = await runCommand(["doctor", "-b", bootstrapOf(shared.address)]);
-      assert.match(
-        stdout,
-        new RegExp(`jobs of ${group}.*unfinished jobs keep the records of ${topic}-0 from offset 0`),
-      );
-    }
+    const { stdout } = await runCommand(["doctor", "-b", bootstrapOf(shared.address)]);
+    assert.match(
+      stdout,
+      new RegExp(`jobs of ${group}.*unfinished jobs keep the records of ${topic}-0 from offset 0`),
+    );
     await kafka.admin.runJobNow({ group, topic, partition: 0, offset: 0 });
     await becomes(isKept, false);
     assert.deepEqual(ran, ["runs", "waits"]);
   });
+
+  test(`${Object.keys(configs)[0]} keeps a delayed job that was sent before the first worker`, async (wire) => {
+    const topic = freshTopic("early");
+    await createTopic(wire, topic, { configs });
+    await using kafka = await client();
+    await kafka.send(topic, [{ key: "a", value: "waits", delay: "30d" }, { key: "a", value: "later" }]);
+    await sleep(5);
+    const { warnings } = await kafka.admin.cleanTopic({ topic });
+    assert.match(
+      String(warnings),
+      /delayed jobs that no worker has received keep|job at offset 0 is not finished/,
+    );
+    assert.equal((await readData(wire, { topic })).length, 2);
+    const { stdout } = await runCommand(["doctor", "-b", bootstrapOf(shared.address)]);
+    assert.match(stdout, new RegExp(`jobs in ${topic}.*delayed jobs .* from offset 0.*start a worker`));
+  });
 }
+
+test("a dry run of a lower retention names the group that keeps the records, and promises no free space", async (wire) => {
+  const topic = freshTopic("stopped");
+  const group = `${topic}-workers`;
+  const sluice = (line: string) => commands(shared).run(line.split(" "));
+  await createTopic(wire, topic);
+  await send(wire, { topic }, [{ value: "done", timestamp: Date.now() }]);
+  await workOff(shared.address, [topic]);
+  await send(wire, { topic }, [{ value: "waits", timestamp: Date.now() }]);
+  await sleep(5);
+  const preview = async () => {
+    const { stdout, stderr } = await sluice(`config set retention.ms=1 --topic ${topic} --dry-run`);
+    return stdout + stderr;
+  };
+  const held = await preview();
+  assert.match(
+    held,
+    new RegExp(`unfinished jobs of group "${group}" keep records of "${topic}" beyond the limit`),
+  );
+  assert.doesNotMatch(held, /frees|unread/);
+  await sluice(`group delete ${group}`);
+  assert.match(await preview(), /frees about/);
+});
+
+Deno.test("a stopped group holds a topic that is created again, until its offsets of that topic are deleted", async () => {
+  await using broker = await startBroker({ configs: SHARE_CONFIGS });
+  const sluice = (line: string) => commands(broker).output(line);
+  await sluice("produce jobs --value old");
+  await workOff(broker.address, ["jobs"]);
+  await sluice("topic delete jobs --yes");
+  // Another topic rewrites the group's list of partitions.
+  await sluice("produce other --value x");
+  await workOff(broker.address, ["other", "-g", "jobs-workers"]);
+  await broker.restart();
+  await sluice("group describe jobs-workers");
+  await sluice("topic create jobs -c retention.ms=1");
+  await sluice("topic create unread -c retention.ms=1");
+  const leftIn = async (topic: string) => {
+    await sluice(`topic clean ${topic}`);
+    return await sluice(`consume ${topic} --exit`);
+  };
+  for (const topic of ["jobs", "unread"]) await sluice(`produce ${topic} --value new`);
+  await becomes(() => leftIn("unread"), "");
+  assert.equal(await leftIn("jobs"), "new\n");
+  await sluice("group delete jobs-workers --topic jobs");
+  assert.equal(await leftIn("jobs"), "");
+});
+
+Deno.test("a restart keeps the backoff and the last error of a job", async () => {
+  await using broker = await startBroker({ configs: SHARE_CONFIGS });
+  const retrying = async () => {
+    await using kafka = await connect(bootstrapOf(broker.address));
+    const { jobs: [job] } = await kafka.admin.listJobs({ group: "jobs-workers", state: ["retrying"] });
+    return { reason: job?.reason, dueMs: Date.parse(job?.due ?? "") };
+  };
+  {
+    await using kafka = await connect(bootstrapOf(broker.address), { onWarning() {} });
+    await kafka.send("jobs", { value: 1 });
+    kafka.work("jobs", { backoff: "1m" }, () => Promise.reject(new Error("the database is down")));
+    await eventually(async () => assert.equal((await retrying()).reason, "the database is down"));
+  }
+  const before = await retrying();
+  await broker.restart();
+  const after = await retrying();
+  assert.equal(after.reason, before.reason);
+  // The time is converted between two clocks.
+  assert.ok(Math.abs(after.dueMs - before.dueMs) < 20, `${after.dueMs - before.dueMs} ms later`);
+});
 
 Deno.test("retention keeps an unfinished job after a restart of the broker", async () => {
   await using broker = await startBroker({ configs: SHARE_CONFIGS });

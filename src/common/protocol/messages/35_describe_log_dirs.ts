@@ -38,14 +38,19 @@ export const describeLogDirsRequest = message("DescribeLogDirsRequest", {
     wantsFindings: bool("2+", { tag: OWN_TAGS + 10 }),
     /** The client can do without the response, so a refusal is not logged as a denial. */
     isOptional: bool("2+", { tag: OWN_TAGS + 12 }),
-    /** Asks for `deletion`, if these partitions lost the records before `offset` and beyond `keptBytes`. */
-    cuts: array("2+", {
+    /** Asks for `deletion`, if these partitions lost the records before `offset`. */
+    trims: array("2+", {
       topic: string("2+"),
       partition: int32("2+"),
       offset: int64("2+"),
-      keptBytes: int64("2+", { default: -1 }),
-    }, { optional: true, tag: OWN_TAGS + 13 }),
-    /** Asks for `deletion`, if a topic, or with an empty name the broker, were limited to a percentage of a disk. */
+    }, { optional: true, tag: OWN_TAGS + 15 }),
+    /** Asks for `deletion` by retention, if these topics also had these limits, where -1 is no limit. */
+    limits: array("2+", {
+      topic: string("2+"),
+      retentionMs: int64("2+"),
+      retentionBytes: int64("2+"),
+    }, { nullable: "2+", default: null, tag: OWN_TAGS + 16 }),
+    /** With `limits`: a planned percentage of a disk for a topic, or with an empty name for the broker. */
     diskLimit: struct("2+", {
       topic: string("2+"),
       percent: float64("2+"),
@@ -69,12 +74,22 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
           partitionSize: int64("0+"),
           offsetLag: int64("0+"),
           isFutureKey: bool("0+"),
-          /** The bytes and the time range that `cuts` or `diskLimit` of the request would delete. */
+          /** What `trims` or `limits` of the request would delete now: the records before `offset`. */
           deletion: struct("2+", {
+            offset: int64("2+"),
             sizeBytes: int64("2+"),
             firstMs: int64("2+"),
             newestMs: int64("2+"),
-          }, { nullable: "2+", default: null, tag: OWN_TAGS + 12 }),
+            /** Whether these records were too many to search for delayed jobs, which would stay. */
+            isUnsearched: bool("2+"),
+            /** The job that keeps records beyond the config `limit`. A delayed job may have no group. */
+            held: struct("2+", {
+              offset: int64("2+"),
+              groupId: string("2+", { nullable: "2+" }),
+              limit: string("2+"),
+              isUnknown: bool("2+"),
+            }, { nullable: "2+" }),
+          }, { nullable: "2+", default: null, tag: OWN_TAGS + 13 }),
           /** The number of segments, if the request sets `storage`. */
           segmentCount: int32("2+", { tag: OWN_TAGS, default: -1 }),
           /** The replica's log start offset, if the request sets `storage`. */

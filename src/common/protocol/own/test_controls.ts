@@ -153,6 +153,13 @@ const cleanLogsResponse = message("CleanLogsResponse", {
       compactedOffset: int64("0+"),
       /** Why compaction has stopped before `endOffset`. */
       obstacle: nullableString,
+      /** The job that keeps records beyond the config `limit`, as in the response to DescribeLogDirs. */
+      held: struct("0+", {
+        offset: int64("0+"),
+        groupId: nullableString,
+        limit: string("0+"),
+        isUnknown: bool("0+"),
+      }, { nullable: "0+", default: null, tag: 0 }),
     }, { optional: true }),
   },
 });

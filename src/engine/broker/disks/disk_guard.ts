@@ -15,6 +15,8 @@ export interface DiskGuardParts extends WarningLimiterParts {
   readonly timers: Timers;
   /** `log.reserved.disk.bytes`, read at each check because it can change; 0 turns the guard off. */
   readonly reservedBytes: () => number;
+  /** The space that a running segment split will give back. It counts as free, so that a split refuses no write. */
+  readonly borrowedBytes?: (directory: string) => number;
   /** Called when a disk becomes nearly full, and when it has free space again. */
   readonly onChange?: () => void;
 }
@@ -101,10 +103,11 @@ export class DiskGuard {
   }
 
   #checkFreeSpace(guarded: Guarded): void {
-    const { disk, logger, reservedBytes } = this.#parts;
+    const { disk, logger, reservedBytes, borrowedBytes } = this.#parts;
     const { directory } = guarded;
     try {
-      const { totalBytes, freeBytes } = disk.space(directory);
+      const { totalBytes, freeBytes: unusedBytes } = disk.space(directory);
+      const freeBytes = unusedBytes + (borrowedBytes?.(directory) ?? 0);
       const reserved = reserveOf(reservedBytes(), totalBytes);
       this.#warnings.clear({ key: directory });
       guarded.space = { totalBytes, roomBytes: Math.max(0, Math.floor(freeBytes - reserved)) };

@@ -8,9 +8,12 @@ import { Retries } from "../../../common/platform/time/retries.ts";
 import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import { cleanLogs } from "../../../common/protocol/own/test_controls.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
+import { heldFromCompaction } from "../../log/retention/held_jobs.ts";
 import { succeeded } from "../../server/access/audit_log.ts";
+import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import type { Partition } from "../replica/partition.ts";
+import { reportRetention } from "../replica/retention_report.ts";
 import { brokerApi } from "./declaration.ts";
 
 /** How long to wait until the records of a replica are below its high watermark. Followers learn it with a delay. */
@@ -29,7 +32,7 @@ export const cleanLogsApi = brokerApi(cleanLogs, {
     const refusal = refusalFor(broker, replicas);
     if (refusal !== null || validateOnly) return refusal ?? { errorCode: ErrorCode.NONE };
     try {
-      const results = await Promise.all(replicas.map((replica) => clean(broker, replica)));
+      const results = await Promise.all(replicas.map((replica) => clean(broker, replica, context)));
       return {
         errorCode: ErrorCode.NONE,
         partitions: results.filter((_, index) => replicas[index]!.isLeader),
@@ -53,7 +56,8 @@ function refusalFor({ config }: BrokerContext, replicas: readonly Partition[]): 
 }
 
 /** Throws DiskError. */
-async function clean({ replicas, platform }: BrokerContext, replica: Partition) {
+async function clean(broker: BrokerContext, replica: Partition, context: RequestContext) {
+  const { replicas, platform } = broker;
   const { log, index: partitionIndex } = replica;
   const endOffset = log.logEndOffset;
   const retries = new Retries(platform, { timeoutMs: REPLICATION_WAIT_MS, backoffMs: 2, maxBackoffMs: 50 });
@@ -62,13 +66,18 @@ async function clean({ replicas, platform }: BrokerContext, replica: Partition) 
   if (log.offline !== null) throw log.offline;
   const { logStartOffset: startOffset, config: { cleanupCompact } } = log;
   const compactedOffset = cleanupCompact ? Math.max(log.firstDirtyOffset, startOffset) : -1;
-  const obstacle = cleanupCompact && compactedOffset < endOffset ? obstacleOf(replica, endOffset) : null;
-  return { partitionIndex, startOffset, endOffset, compactedOffset, obstacle };
+  const obstacle = cleanupCompact && compactedOffset < endOffset
+    ? await obstacleOf(replica, endOffset)
+    : null;
+  const report = replica.isLeader && !log.isBusy ? await reportRetention(broker, replica, { context }) : null;
+  return { partitionIndex, startOffset, endOffset, compactedOffset, obstacle, held: report?.held ?? null };
 }
 
-function obstacleOf({ log }: Partition, endOffset: number): string {
+async function obstacleOf({ log }: Partition, endOffset: number): Promise<string> {
   if (log.highWatermark < endOffset) return "its newest records are not replicated yet";
   if (log.lastStableOffset < endOffset) return `a transaction is open from offset ${log.lastStableOffset}`;
+  const job = await heldFromCompaction(log);
+  if (job !== null && job.offset < endOffset) return `the job at offset ${job.offset} is not finished`;
   const { minCompactionLagMs } = log.config;
   return minCompactionLagMs > 0
     ? `later records are newer than min.compaction.lag.ms=${minCompactionLagMs}`

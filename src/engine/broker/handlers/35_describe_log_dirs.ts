@@ -10,7 +10,7 @@
 
 import { addTo } from "../../../common/core/collections/lists.ts";
 import { BUILD } from "../../../common/core/version.ts";
-import { mapSteps, outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
+import { mapSteps, outcomeOf, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { isMarked } from "../../log/files/directory_entries.ts";
 import { STRAY_DIRECTORY_SUFFIX } from "../../log/files/file_names.ts";
 import { type DeletionExtent, deletionExtent } from "../../log/retention/deletion_extent.ts";
@@ -32,6 +32,7 @@ import type { FutureReplica } from "../disks/log_moves.ts";
 import { reportedMissing } from "../repair/corrupt_replicas.ts";
 import { isCordoned } from "../replica/log_configs.ts";
 import type { Partition } from "../replica/partition.ts";
+import { type Hold, reportRetention } from "../replica/retention_report.ts";
 import { brokerApi } from "./declaration.ts";
 
 export const describeLogDirsApi = brokerApi(describeLogDirs, {
@@ -54,7 +55,7 @@ export const describeLogDirsApi = brokerApi(describeLogDirs, {
       // response is being built.
       const places = wantedPartitions(broker, request)
         .map((partition) => ({ partition, directory: broker.replicas.directoryOf(partition) }));
-      const deletionOf = plannedDeletions(broker, request);
+      const deletionOf = plannedDeletions(broker, request, context);
       for (const { partition, directory } of places) {
         const deletion = yield* deletionOf(partition);
         const one = request.storage
@@ -105,19 +106,38 @@ export const describeLogDirsApi = brokerApi(describeLogDirs, {
     },
 });
 
-/** Returns a function that measures what the request's `cuts` and `diskLimit` would delete from a replica. */
-function plannedDeletions({ replicas }: BrokerContext, { cuts, diskLimit }: DescribeLogDirsRequest) {
-  const byName = new Map(cuts.map((cut) => [`${cut.topic}-${cut.partition}`, cut]));
-  const shares = diskLimit && replicas.logs.retention.plannedShares(diskLimit);
-  return function* ({ topic, index, log }: Partition): Steps<DeletionExtent | null> {
-    const cut = byName.get(`${topic}-${index}`);
-    if (cut === undefined && shares === null || log.isBusy) return null;
-    const keptBytes = Math.min(
-      shares?.get(log) ?? Infinity,
-      cut && cut.keptBytes >= 0 ? cut.keptBytes : Infinity,
-    );
+/** The records that a preview may read in search of delayed jobs. Retention itself reads all that it deletes. */
+const PREVIEW_BYTES = 256 * 1024 * 1024;
+
+type Deletion = DeletionExtent & {
+  readonly offset: number;
+  readonly isUnsearched: boolean;
+  readonly held: Hold | null;
+};
+
+/** Returns a function that measures what the request's `trims`, or retention, would delete from a replica. */
+function plannedDeletions(
+  broker: BrokerContext,
+  { trims, limits, diskLimit }: DescribeLogDirsRequest,
+  context: RequestContext,
+) {
+  const trimmedTo = new Map(trims.map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]));
+  const byTopic = new Map(limits?.map((one) => [one.topic, one]));
+  const shares = limits && broker.replicas.logs.retention.plannedShares(diskLimit);
+  const budget = { bytes: PREVIEW_BYTES, shortfalls: 0 };
+  return function* (partition: Partition): Steps<Deletion | null> {
+    const { topic, log } = partition;
+    const offset = trimmedTo.get(log.name);
+    if (offset === undefined && shares === null || log.isBusy) return null;
+    const { shortfalls } = budget;
     try {
-      return yield* deletionExtent(log, { offset: cut?.offset ?? 0, keptBytes });
+      const lowered = { ...byTopic.get(topic), maxBytes: shares?.get(log) ?? -1 };
+      const report = offset === undefined
+        ? yield* waitFor(reportRetention(broker, partition, { context, lowered, budget }))
+        : { offset, held: null };
+      if (report === null) return null;
+      const isUnsearched = budget.shortfalls > shortfalls;
+      return { ...report, ...yield* deletionExtent(log, report.offset), isUnsearched };
     } catch (error) {
       // The extent is unknown if a segment was removed meanwhile, or cannot be read.
       if (error instanceof DiskError) return null;
@@ -151,7 +171,7 @@ function straysIn({ platform: { disk } }: BrokerContext, directory: string): str
   );
 }
 
-type Described = ReturnType<typeof describe> & { readonly deletion?: DeletionExtent };
+type Described = ReturnType<typeof describe> & { readonly deletion?: Deletion };
 
 function wantedPartitions(broker: BrokerContext, request: DescribeLogDirsRequest): Partition[] {
   if (request.topics === null) return [...broker.replicas.partitions()];

@@ -3,6 +3,7 @@
 import type { Timers } from "../../../common/platform/platform.ts";
 import { within } from "../../../common/platform/time/within.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { requestSplit } from "../../log/retention/segment_split.ts";
 import type { PartitionTier } from "../../tier/partition_tier.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import type { Partition } from "./partition.ts";
@@ -21,7 +22,9 @@ export async function trimPartition(partition: Partition, trim: Trim): Promise<n
   const { offset } = trim;
   const { tier } = partition;
   if (tier !== null && !await raiseRemoteStart(tier, offset)) return ErrorCode.KAFKA_STORAGE_ERROR;
+  const from = partition.log.logStartOffset;
   partition.raiseLogStart(offset);
+  if (offset >= from) requestSplit(partition.log);
   // If the log start offset is still below the target, a disk error occurred while segments were being removed.
   if (partition.log.logStartOffset < offset) return ErrorCode.KAFKA_STORAGE_ERROR;
   const outcome = await whenDeleted(partition, trim);

@@ -8,7 +8,7 @@ import { encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import type { Work } from "../../../common/core/work/runner.ts";
 import { outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
-import { DELIVER_AT_HEADER, dueTimeOf } from "../../../common/protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../../common/records/due_time.ts";
 import type { BatchView } from "../../../common/records/batch.ts";
 import { BatchBuilder, headerOf } from "../../../common/records/batch_builder.ts";
 import { crc32c } from "../../../common/records/checksums/crc32c.ts";

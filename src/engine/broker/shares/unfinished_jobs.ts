@@ -1,14 +1,15 @@
 /**
- * Tells retention and compaction which records are unfinished jobs. Each replica queries the share coordinators before
- * it deletes records, so the rule survives restarts and leader changes without any stored state of its own.
+ * Tells retention and compaction which records are unfinished jobs. Each replica queries the coordinators before it
+ * deletes records, so the rule survives restarts and leader changes without any stored state of its own.
  */
 
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
-import type { StateResponse } from "../../coordinator/share/state_requests.ts";
+import { stateError } from "../../coordinator/share/state_requests.ts";
 import { holdsUnfinishedJobs } from "../../../common/core/dead_letters.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
-import { isInternalTopic, SHARE_STATE_TOPIC } from "../../../common/core/topic_names.ts";
-import { parsePartitionDirectoryName } from "../../log/files/file_names.ts";
+import { SHARE_STATE_TOPIC } from "../../../common/core/topic_names.ts";
+import { parsePartitionDirectoryName, type TopicPartition } from "../../log/files/file_names.ts";
+import type { HeldJob } from "../../log/log_context.ts";
 import {
   ConfigResourceType,
   type MetadataImage,
@@ -23,7 +24,7 @@ import { isUnavailable } from "./state_client.ts";
 interface UnfinishedJobsParts {
   readonly config: BrokerConfig;
   readonly metadata: MetadataCache;
-  readonly shares: Pick<Shares, "states" | "warn">;
+  readonly shares: Pick<Shares, "states" | "leaders" | "warn">;
 }
 
 interface HoldingGroup {
@@ -40,37 +41,45 @@ export class UnfinishedJobs {
     this.#parts = parts;
   }
 
-  /** Returns the offset of the log's first unfinished job; Infinity if no group holds records of the log. */
-  async firstOffset(log: { readonly name: string; readonly topicId: Uuid | null }): Promise<number> {
-    const { topicId } = log;
-    const place = parsePartitionDirectoryName(log.name);
-    if (topicId === null || place === null || isInternalTopic(place.topic)) return Infinity;
-    if (this.#parts.metadata.topic(SHARE_STATE_TOPIC) === undefined) return Infinity;
-    const offsets = await Promise.all(
-      this.#groups().map((one) => this.#heldBy(one, topicId, place.partition)),
+  /** Returns the log's first unfinished job, which may be its end; null if no group holds the log. */
+  async first(
+    { name, topicId }: { readonly name: string; readonly topicId: Uuid | null },
+  ): Promise<HeldJob | null> {
+    const place = parsePartitionDirectoryName(name);
+    if (topicId === null || place === null) return null;
+    const jobs = await Promise.all(
+      this.#groups().map((group) => this.#firstOf(group, { ...place, topicId })),
     );
-    return offsets.reduce((lowest, offset) => Math.min(lowest, offset), Infinity);
+    return jobs.reduce(
+      (first, job) => job !== null && job.offset < (first?.offset ?? Infinity) ? job : first,
+      null,
+    );
   }
 
-  async #heldBy({ groupId, readsBacklog }: HoldingGroup, topicId: Uuid, partition: number): Promise<number> {
-    const { shares } = this.#parts;
+  async #firstOf(
+    { groupId, readsBacklog }: HoldingGroup,
+    { topic, topicId, partition }: TopicPartition & { readonly topicId: Uuid },
+  ): Promise<HeldJob | null> {
+    const { shares, metadata } = this.#parts;
+    const unknown = { groupId, offset: 0, isUnknown: true };
     // The next retention check is the retry, so that one unavailable coordinator does not delay all other logs.
-    const summaryOf = (partition: number): Promise<StateResponse> =>
-      shares.states.ask({ groupId, topicId, partition }, { type: "summary" }, () => false);
-    let state = await summaryOf(partition);
-    if (state.errorCode === ErrorCode.NONE && state.startOffset >= 0) return state.startOffset;
-    // A partition that was added while the workers were stopped has no state yet. The topic's first partition has.
-    if (state.errorCode === ErrorCode.NONE && state.stateEpoch <= 0 && partition > 0) {
-      state = await summaryOf(0);
+    const state = metadata.topic(SHARE_STATE_TOPIC) === undefined
+      ? stateError(ErrorCode.NONE)
+      : await shares.states.ask({ groupId, topicId, partition }, { type: "summary" }, () => false);
+    if (state.errorCode !== ErrorCode.NONE) {
+      // A coordinator that moves is no problem, and one that stays away is reported as an offline partition.
+      if (isUnavailable(state.errorCode)) return unknown;
+      shares.warn("retention and compaction wait, because the unfinished jobs of a group are unknown", {
+        group: groupId,
+        reason: state.errorMessage ?? errorInfo(state.errorCode).name,
+      });
+      return unknown;
     }
-    if (state.errorCode === ErrorCode.NONE) return state.stateEpoch > 0 && readsBacklog ? 0 : Infinity;
-    // A coordinator that moves is no problem, and one that stays away is reported as an offline partition.
-    if (isUnavailable(state.errorCode)) return 0;
-    shares.warn("retention and compaction wait, because the unfinished jobs of a group are unknown", {
-      group: groupId,
-      reason: state.errorMessage ?? errorInfo(state.errorCode).name,
-    });
-    return 0;
+    if (state.startOffset >= 0) return { groupId, offset: state.startOffset };
+    if (!readsBacklog) return null;
+    // A topic or a partition that was created while the workers were stopped has no state yet.
+    const isSubscribed = state.stateEpoch > 0 || await shares.leaders.isSubscribed(groupId, topic);
+    return isSubscribed === null ? unknown : isSubscribed ? { groupId, offset: 0 } : null;
   }
 
   #groups(): readonly HoldingGroup[] {

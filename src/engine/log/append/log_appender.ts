@@ -261,7 +261,7 @@ export class LogAppender {
     const indexEntries = this.#staged.parts.length + 1;
     if (active.sizeBytes > 0 && active.sizeBytes + bytes > earlyRollBytes) return true;
     return mustRoll(active, config, { bytes, lastOffset, indexEntries }) ||
-      this.#rollClock.isDue(active, maxTimestamp);
+      this.#rollClock.isDue(active, maxTimestamp, this.#parts.segments.count);
   }
 
   rollIfOld(): void {

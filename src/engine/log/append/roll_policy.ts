@@ -10,6 +10,7 @@ import {
 } from "../../../common/records/batch.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { LogContext } from "../log_context.ts";
+import { retentionRollMs } from "../retention/segment_limits.ts";
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_BYTES } from "../segments/offset_index.ts";
 import type { Segment } from "../segments/segment.ts";
 import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
@@ -30,7 +31,7 @@ export function mustRoll(
 
 /**
  * Detects when a segment has reached its maximum age. That age is `segment.ms` minus a random part of
- * `segment.jitter.ms`.
+ * `segment.jitter.ms`, or about an eighth of `retention.ms` if that is less.
  */
 export class RollClock {
   readonly #context: LogContext;
@@ -58,11 +59,18 @@ export class RollClock {
    * Returns true if `active` must roll because of its age. The age is the time from the segment's first batch to
    * `timestampMs`. Record timestamps are used if present, so that all replicas roll at the same offset.
    */
-  isDue(active: Segment, timestampMs: Long): boolean {
+  isDue(active: Segment, timestampMs: Long, segmentCount: number): boolean {
     if (active.sizeBytes === 0) return false;
     const firstMs = firstTimestampOf(active);
-    if (firstMs < 0 || timestampMs < 0) return this.isOld(active);
-    return toNumber(timestampMs) - toNumber(firstMs) > this.#limitMs;
+    const { clock } = this.#context;
+    const rollMs = retentionRollMs(this.#config, segmentCount);
+    if (firstMs < 0 || timestampMs < 0) {
+      return this.isOld(active) || clock.monotonicMs() - active.createdMs > rollMs;
+    }
+    const spanMs = toNumber(timestampMs) - toNumber(firstMs);
+    // Batches that have expired already, as in a backfill, go together at the next retention check.
+    return spanMs > this.#limitMs ||
+      spanMs > rollMs && toNumber(timestampMs) >= clock.wallMs() - this.#config.retentionMs;
   }
 
   /**

@@ -7,6 +7,7 @@ import { firstTimestampOf } from "../append/roll_policy.ts";
 import type { LogConfig } from "../log_config.ts";
 import type { PartitionLog } from "../partition_log.ts";
 import { newestMs } from "../retention/retention.ts";
+import { retentionRollBytes, retentionRollMs } from "../retention/segment_limits.ts";
 import { MAX_RELATIVE_OFFSET } from "../segments/offset_index.ts";
 import { type Segment, totalBytes } from "../segments/segment.ts";
 import { TIME_INDEX_ENTRY_BYTES } from "../segments/time_index.ts";
@@ -140,7 +141,16 @@ function mayMerge(log: PartitionLog, [first, last]: readonly [Segment, Segment],
   const bytesOfFullIndex = segmentIndexBytes / TIME_INDEX_ENTRY_BYTES * Math.max(indexIntervalBytes, 61);
   const range = { from: first.baseOffset, to: log.endOf(last) };
   // A segment with a reported loss keeps its name and its range, so that an operator can put it back.
-  return bytes <= Math.min(log.segmentBytesLimit, bytesOfFullIndex) &&
+  return bytes <= Math.min(log.segmentBytesLimit, retentionRollBytes(log.config), bytesOfFullIndex) &&
+    expireTogether(log, [first, last]) &&
     range.to - 1 - range.from <= MAX_RELATIVE_OFFSET &&
     log.integrity.within(range, "lost").length === 0;
+}
+
+/** Whether retention can delete the records from `first` to `last` as one segment, without a split. */
+function expireTogether({ config }: PartitionLog, [first, last]: readonly [Segment, Segment]): boolean {
+  const rollMs = retentionRollMs(config);
+  if (rollMs === Infinity || first.sizeBytes === 0 || last.sizeBytes === 0) return true;
+  const lastMs = Math.max(Number(firstTimestampOf(last)), Number(last.maxTimestamp) || -1);
+  return lastMs - Number(firstTimestampOf(first)) <= rollMs;
 }

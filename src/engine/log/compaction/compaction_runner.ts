@@ -13,6 +13,7 @@ import { DiskError } from "../../../common/platform/disk.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
+import { heldFromCompaction } from "../retention/held_jobs.ts";
 import { isAboutRemoved } from "../segments/segment.ts";
 import { type CompactionResult, compactLog } from "./compaction.ts";
 import { type CompactionPlan, dirtyRatio, isDue, planCompaction } from "./compaction_plan.ts";
@@ -210,8 +211,14 @@ export class CompactionRunner {
   }
 
   async #runPass({ log, directory }: LogInDirectory, choose: ChoosePass): Promise<boolean> {
-    const heldFrom = this.#mayRun ? await log.context.expiry.heldFrom?.(log) : 0;
     if (!this.#mayRun || !this.#mayBeCompacted(log)) return false;
+    // A segment that is closed meanwhile has not been searched for jobs.
+    const { baseOffset } = log.active;
+    const heldFrom = await this.#attempt(
+      log,
+      async () => (await heldFromCompaction(log))?.offset ?? baseOffset,
+    );
+    if (heldFrom === null || !this.#mayRun || !this.#mayBeCompacted(log)) return false;
     const before = log.firstDirtyOffset;
     const { repairs } = log.integrity;
     const startedMs = this.#context.clock.monotonicMs();

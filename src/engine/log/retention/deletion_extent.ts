@@ -18,25 +18,21 @@ export interface DeletionExtent {
 /** A batch that decompresses to more than this counts with the timestamps in its header. */
 const MAX_DECODED_BYTES = 4 * 1024 * 1024;
 
-/**
- * Measures the deletion of the records before `offset`, and of as many more as the log needs to fit into `keptBytes`.
- * It reads only the ends of that range. Throws DiskError.
- */
+/** Measures the deletion of the records before `offset`. It reads only the ends of that range. Throws DiskError. */
 export function* deletionExtent(
   log: PartitionLog,
-  { offset, keptBytes }: { readonly offset: number; readonly keptBytes: number },
+  offset: number,
 ): Steps<DeletionExtent> {
   const extent = { sizeBytes: 0, firstMs: -1, newestMs: -1 };
   const { logStartOffset, config: { indexIntervalBytes } } = log;
-  let excessBytes = log.sizeBytes - keptBytes;
   const note = (timestampMs: number) => {
     if (extent.firstMs < 0) extent.firstMs = timestampMs;
     extent.newestMs = Math.max(extent.newestMs, timestampMs);
   };
   for (const segment of log.segments.list) {
-    if (segment.baseOffset >= offset && excessBytes <= 0) break;
+    if (segment.baseOffset >= offset) break;
     const { sizeBytes } = segment;
-    const isWhole = log.endOf(segment) <= offset || sizeBytes <= excessBytes;
+    const isWhole = log.endOf(segment) <= offset;
     if (isWhole && extent.firstMs >= 0) {
       note(Number(yield* waitFor(largestTimestamp(log, segment))));
       extent.sizeBytes += sizeBytes;
@@ -49,7 +45,7 @@ export function* deletionExtent(
           checkCrc: true,
           onBatch(batch, position, isDecodable) {
             if (batch.nextOffset <= logStartOffset) return true;
-            const goesWhole = batch.nextOffset <= offset || position < excessBytes;
+            const goesWhole = batch.nextOffset <= offset;
             if (startAt < 0) startAt = endAt = position;
             if (goesWhole) endAt = position + batch.sizeBytes;
             const range = { from: logStartOffset, to: goesWhole ? Infinity : offset };
@@ -58,7 +54,7 @@ export function* deletionExtent(
           },
         });
       yield* scan(offsets.positionFor(logStartOffset), true);
-      const entry = Math.max(offsets.floor(offset - 1), offsets.floorPosition(excessBytes - 1));
+      const entry = offsets.floor(offset - 1);
       if (entry >= 0 && offsets.positionAt(entry) > endAt) {
         for (let at = times.count - 1; at >= 0; at--) {
           if (times.offsetAt(at) > offsets.offsetAt(entry)) continue;
@@ -69,7 +65,6 @@ export function* deletionExtent(
       if (endAt > startAt) yield* scan(Math.max(endAt, entry < 0 ? 0 : offsets.positionAt(entry)), false);
       extent.sizeBytes += endAt - startAt;
     }
-    excessBytes -= sizeBytes;
   }
   return extent;
 }

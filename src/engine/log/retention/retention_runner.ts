@@ -4,6 +4,7 @@
  * `log.retention.disk.percent` and the topic's `retention.disk.percent`.
  */
 
+import { fairCap } from "../../../common/core/collections/lists.ts";
 import { humanBytes } from "../../../common/core/text/amounts.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
@@ -15,13 +16,13 @@ import type { PartitionLog } from "../partition_log.ts";
 import { readLastUse, SuspectJumpFiles } from "./last_use.ts";
 import { enforceRetention } from "./retention.ts";
 import { RetentionClock } from "./retention_clock.ts";
+import { segmentBytesUnder } from "./segment_limits.ts";
 
 /**
- * The segment size is reduced so that at least this many segments fit into a log's disk space limit. Retention can then
- * remove whole segments, and need not copy any.
+ * Logs that have reached a limit stay just below it, where none has a share. So from this part of the limit on, their
+ * segments are as small as under their shares.
  */
-const SEGMENTS_PER_SHARE = 8;
-const MIN_SEGMENT_BYTES = 64 * 1024;
+const NEAR_LIMIT = 0.75;
 
 export class RetentionRunner {
   /** Returns the current `log.retention.disk.percent`, or null if there is no limit. */
@@ -75,18 +76,22 @@ export class RetentionRunner {
   }
 
   /**
-   * Returns the bytes that each log could keep if a percentage were changed: that of `topic`, or with "" that of the
-   * node.
+   * Returns the bytes that each log with a share may keep. `change` is a planned percentage: that of `topic`, or with ""
+   * that of the node.
    */
   plannedShares(
-    { topic, percent }: { readonly topic: string; readonly percent: number },
+    change: { readonly topic: string; readonly percent: number } | null,
   ): Map<PartitionLog, number> {
-    const nodePercent = topic === "" ? percent : this.diskPercent();
+    const isOfNode = change?.topic === "";
+    const nodePercent = isOfNode ? change.percent : this.diskPercent();
     return new Map(this.#directories.flatMap((directory) => {
       const logs = sharingLogs(directory);
       const percents = logs.map((log) =>
-        topicOf(log) === topic ? percent : this.#ownPercent(log, topic === "")
+        topicOf(log) === change?.topic
+          ? change.percent
+          : this.#ownPercent(log, isOfNode || log.config.keepsDeadLetters)
       );
+      if (nodePercent === null && percents.every((percent) => percent === null)) return [];
       const { shares } = this.#sharesOf(directory, { logs, percents, nodePercent });
       return logs.map((log, index) => [log, shares[index]!] as const);
     }));
@@ -99,7 +104,7 @@ export class RetentionRunner {
       : config.retentionDiskPercent;
   }
 
-  #sharesOf({ path }: LogDirectory, { logs, percents, nodePercent }: DiskLimits) {
+  #sharesOf({ path }: LogDirectory, { logs, percents, nodePercent }: DiskLimits, part = 1) {
     const { totalBytes } = this.#context.disk.space(path);
     const shares = diskShares(
       logs.map((log, index) => ({
@@ -108,7 +113,7 @@ export class RetentionRunner {
         topicPercent: percents[index]!,
         isExempt: log.config.keepsDeadLetters,
       })),
-      { totalBytes, percent: nodePercent },
+      { totalBytes: totalBytes * part, percent: nodePercent },
     );
     return { totalBytes, shares };
   }
@@ -123,12 +128,13 @@ export class RetentionRunner {
     }
     this.#unlimitedAt = null;
     const { totalBytes, shares } = this.#sharesOf(directory, { logs, percents, nodePercent });
+    const { shares: nearShares } = this.#sharesOf(directory, { logs, percents, nodePercent }, NEAR_LIMIT);
     for (const [index, log] of logs.entries()) {
       const maxBytes = shares[index]!;
       const ofNode = log.config.keepsDeadLetters ? null : nodePercent;
       const percent = Math.min(ofNode ?? 100, percents[index] ?? 100);
-      const shareBytes = Math.min(maxBytes, totalBytes * percent / 100);
-      log.segmentBytesLimit = Math.max(MIN_SEGMENT_BYTES, Math.floor(shareBytes / SEGMENTS_PER_SHARE));
+      const shareBytes = Math.min(maxBytes, nearShares[index]! / NEAR_LIMIT, totalBytes * percent / 100);
+      log.segmentBytesLimit = segmentBytesUnder(shareBytes);
       if (log.sizeBytes <= maxBytes) continue;
       const from = log.logStartOffset;
       await enforceRetention(log, this.clock, { maxBytes });
@@ -173,21 +179,6 @@ function describeJump(byMs: number): string {
 // Divides a percentage of a disk among the logs on that disk (`retention.disk.percent`). Each log gets an equal share.
 // The space that small logs do not use goes to the larger logs. When a partition is added, only the largest logs have
 // to shrink.
-
-/**
- * Returns a size limit that applies to every log. It is the highest limit at which all logs together fit into `budget`
- * (max-min fairness). Returns Infinity if the sum of `sizes` already fits.
- */
-export function fairCap(sizes: readonly number[], budget: number): number {
-  const ascending = [...sizes].sort((a, b) => a - b);
-  let left = budget;
-  for (const [index, size] of ascending.entries()) {
-    const share = left / (ascending.length - index);
-    if (size > share) return Math.max(0, Math.floor(share));
-    left -= size;
-  }
-  return Infinity;
-}
 
 /** A log that shares the space of one disk with other logs. */
 interface SharedLog {

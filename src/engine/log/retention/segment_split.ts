@@ -2,12 +2,13 @@
  * Removes deleted records from the disk when the log starts inside a segment. A file cannot lose its beginning, so the
  * kept batches are copied into new segments, and the old one is removed as any other.
  *
- * The disk may be nearly full. So the batches move in pieces, from the last to the first, and the old file shrinks after
- * each piece. Until it is removed, that file may overlap the next segment: a marker file says so, and
+ * A split must not make the disk fuller. A node runs one at a time, and deletes the old file before the next begins.
+ * The batches move in pieces that fit beside the disk's reserve, from the last to the first, and the old file shrinks
+ * after each piece. Until it is removed, that file may overlap the next segment: a marker file says so, and
  * {@link finishSplit} cuts the overlap when the log is opened.
  */
 
-import { runSteps } from "../../../common/core/work/runner.ts";
+import { runSteps, type Work } from "../../../common/core/work/runner.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { OrderedBatches } from "../compaction/ordered_batches.ts";
@@ -24,62 +25,100 @@ import { Segment } from "../segments/segment.ts";
 import { TimeIndex } from "../segments/time_index.ts";
 import { TxnIndex } from "../segments/txn_index.ts";
 import { PIECE_BYTES } from "./gradual_removal.ts";
+import { retentionRollBytes, retentionRollMs, SEGMENTS_PER_LIMIT } from "./segment_limits.ts";
 
 /** A copy of this size is made at once, however little it frees. */
 const SMALL_COPY_BYTES = 64 * 1024 * 1024;
-/**
- * Any other copy waits this long unless it frees much. A follower's segments begin at other offsets than its leader's,
- * so in a busy log its start is always inside a segment, which soon goes as a whole.
- */
+/** Any other copy waits this long unless it frees much. */
 const MAX_WAIT_MS = 3_600_000;
 const BUFFER_BYTES = 1024 * 1024;
+/** How long the responses that are being sent from the old file may delay its removal. Their clients then retry. */
+const READERS_WAIT_MS = 1_000;
+const READERS_CHECK_MS = 10;
 
 /** When the start of its log was first found inside a segment, on the monotonic clock. */
 const waitingSinceMs = new WeakMap<Segment, number>();
+/** The log start offset at the last call of {@link requestSplit}. */
+const requestedTo = new WeakMap<PartitionLog, number>();
 
 /** Whether `bytes` are enough of a log to justify copying the rest of their segment. */
 export function isWorthSplitting(log: PartitionLog, bytes: number): boolean {
-  return bytes >= Math.max(BUFFER_BYTES, log.sizeBytes / 8);
+  return bytes >= Math.max(BUFFER_BYTES, log.sizeBytes / SEGMENTS_PER_LIMIT);
+}
+
+/** Makes the records before the log start offset leave the disk without waiting for the rest of their segment. */
+export function requestSplit(log: PartitionLog): void {
+  requestedTo.set(log, log.logStartOffset);
 }
 
 interface SplitOptions {
   /** Whether the log exceeds its share of the disk. */
   readonly isUrgent: boolean;
   readonly deleteDelayMs: number;
+  /** Whether retention soon deletes all of a segment in which the log starts at `start`. */
+  readonly goesWhole: (segment: Segment, start: Boundary) => Steps<boolean>;
 }
 
 /** Frees the space of the batches below the log start offset in the first segment, if that is due. Throws DiskError. */
-export async function splitAtStart(
-  log: PartitionLog,
-  { isUrgent, deleteDelayMs }: SplitOptions,
-): Promise<void> {
-  const { context: { disk, clock }, segments, directory } = log;
-  const work = { loop: log.context, what: "log: split a segment" };
+export async function splitAtStart(log: PartitionLog, options: SplitOptions): Promise<void> {
+  const { context: { expiry: { splits } }, segments } = log;
   if (log.logStartOffset <= segments.list[segments.indexOf(log.logStartOffset)]!.baseOffset) return;
   await log.rewrite(async () => {
-    await log.removeDeletedSegments(deleteDelayMs);
+    await log.removeDeletedSegments(options.deleteDelayMs);
     const { first } = segments;
-    const start = maySplit(log) ? await runSteps(startIn(log, first), work) : null;
+    const { truncations } = log;
+    const start = maySplit(log) ? await runSteps(dueStart(log, first, options), workOf(log)) : null;
     if (start === null) return;
-    if (!waitingSinceMs.has(first)) waitingSinceMs.set(first, clock.monotonicMs());
-    const isDue = isUrgent || first.sizeBytes - start.position <= SMALL_COPY_BYTES ||
-      isWorthSplitting(log, start.position) ||
-      clock.monotonicMs() - waitingSinceMs.get(first)! >= MAX_WAIT_MS;
-    if (!isDue || !maySplit(log) || first === log.active && !log.tryRoll()) return;
-    await log.cleaning.settle();
-    if (
-      !maySplit(log) || first.deleted || log.endOf(first) > Math.min(log.highWatermark, log.recoveryPoint)
-    ) return;
-    if (start.position < first.sizeBytes) {
-      disk.open(join(directory, SPLIT_MARKER), { create: true }).close();
-      await disk.syncDirectory(directory);
-      if (!await runSteps(moveBatches(log, first, start), work)) return;
-    }
-    await log.removeDeletedSegments(deleteDelayMs);
-    if (log.isBusy || segments.first.baseOffset === first.baseOffset) return;
-    await disk.syncDirectory(directory);
-    if (!log.closed) disk.remove(join(directory, SPLIT_MARKER));
+    await splits.runs.run(async () => {
+      if (log.truncations !== truncations) return;
+      splits.borrowed = { directory: log.directory, bytes: 0 };
+      try {
+        await split(log, first, start);
+      } finally {
+        splits.borrowed.bytes = 0;
+      }
+    });
   });
+}
+
+function workOf(log: PartitionLog): Work {
+  return { loop: log.context, what: "log: split a segment" };
+}
+
+/** Returns where `first` is to be split now, or null. */
+function* dueStart(log: PartitionLog, first: Segment, options: SplitOptions): Steps<Boundary | null> {
+  const { clock, disk } = log.context;
+  const start = yield* startIn(log, first);
+  if (start === null || start.position === first.sizeBytes) return start;
+  // A file that has another name, such as an operator's hard-linked backup, keeps its bytes, so a copy frees nothing.
+  if (first.deleted || disk.hasOtherName?.(first.path(LOG_SUFFIX)) === true) return null;
+  const isRequested = (requestedTo.get(log) ?? 0) > first.baseOffset;
+  if (!isRequested && (yield* options.goesWhole(first, start))) return null;
+  if (!waitingSinceMs.has(first)) waitingSinceMs.set(first, clock.monotonicMs());
+  const isDue = options.isUrgent || first.sizeBytes - start.position <= SMALL_COPY_BYTES ||
+    isWorthSplitting(log, start.position) ||
+    clock.monotonicMs() - waitingSinceMs.get(first)! >= MAX_WAIT_MS;
+  return isDue ? start : null;
+}
+
+async function split(log: PartitionLog, first: Segment, start: Boundary): Promise<void> {
+  const { context: { disk }, segments, directory } = log;
+  if (!maySplit(log) || first === log.active && !log.tryRoll()) return;
+  await log.cleaning.settle();
+  if (
+    !maySplit(log) || first.deleted || log.endOf(first) > Math.min(log.highWatermark, log.recoveryPoint)
+  ) return;
+  if (start.position < first.sizeBytes) {
+    disk.open(join(directory, SPLIT_MARKER), { create: true }).close();
+    await disk.syncDirectory(directory);
+    if (!await runSteps(moveBatches(log, first, start), workOf(log))) return;
+  }
+  await log.removeDeletedSegments();
+  if (log.isBusy || segments.first.baseOffset === first.baseOffset) return;
+  await disk.syncDirectory(directory);
+  if (log.closed) return;
+  disk.remove(join(directory, SPLIT_MARKER));
+  await segments.deleteNow(first.baseOffset);
 }
 
 /** Other work owns the segments of a log that is tiered, corrupt, or moving to another disk. */
@@ -99,24 +138,47 @@ function* startIn(log: PartitionLog, segment: Segment): Steps<Boundary | null> {
 
 /** Moves the batches from `start` on into new segments. Returns false if it had to stop before that was done. */
 function* moveBatches(log: PartitionLog, whole: Segment, start: Boundary): Steps<boolean> {
-  const { context: { disk }, directory } = log;
+  const { disk, timers, expiry: { splits: { borrowed } } } = log.context;
   for (let segment = whole;;) {
-    const pieceBytes = Math.min(disk.space(directory).freeBytes / 4, log.segmentBytesLimit);
-    const target = segment.sizeBytes - pieceBytes;
+    const target = segment.sizeBytes - pieceBytesOf(log);
     const found = target <= start.position ? start : yield* boundaryNear(log, segment, target);
     const boundary = found !== null && found.position > start.position ? found : start;
     const head = yield* movePiece(log, segment, boundary);
     if (head === null) return false;
+    for (let ms = 0; segment.pins > 0 && ms < READERS_WAIT_MS; ms += READERS_CHECK_MS) {
+      yield timers.sleep(READERS_CHECK_MS);
+    }
     if (boundary === start) return true;
     segment = head;
-    // A file that has another name, such as an operator's hard-linked backup, keeps its bytes.
     if (disk.hasOtherName?.(head.path(LOG_SUFFIX)) === true) continue;
     const fileBytes = Math.ceil(head.sizeBytes / PIECE_BYTES) * PIECE_BYTES;
     yield log.cleaning.holdOffCuts(async () => {
       if (log.isBusy || head.deleted || head === log.active || head.file().size <= fileBytes) return;
       await head.withFile((file) => file.shrink(fileBytes));
+      borrowed.bytes = fileBytes - head.sizeBytes;
     });
   }
+}
+
+/**
+ * The size of the next piece. It takes at most half of the free space beyond the reserve. Only a disk that has reached
+ * its reserve lends a part of it, because a trim is how such a disk gets free space again.
+ */
+function pieceBytesOf(log: PartitionLog): number {
+  const { context: { disk, expiry: { splits } }, config } = log;
+  const { totalBytes, freeBytes } = disk.space(log.directory);
+  const roomBytes = freeBytes - splits.reserveOf(totalBytes);
+  // Retention can later delete the pieces one by one, and need not copy their batches again.
+  const expiringBytes = retentionRollMs(config) === Infinity
+    ? Infinity
+    : Math.max(BUFFER_BYTES, log.sizeBytes / SEGMENTS_PER_LIMIT);
+  return Math.min(
+    freeBytes / 4,
+    roomBytes < PIECE_BYTES ? Infinity : roomBytes / 2,
+    Math.max(BUFFER_BYTES, retentionRollBytes(config)),
+    log.segmentBytesLimit,
+    expiringBytes,
+  );
 }
 
 /** The last boundary at or before the file position `target`. */
@@ -142,7 +204,10 @@ function* movePiece(log: PartitionLog, segment: Segment, boundary: Boundary): St
     const batches = new OrderedBatches(log, segment, { from: boundary.position, windowBytes: BUFFER_BYTES });
     while (!batches.isLast && batches.fault === null && (yield* waitFor(batches.fill()))) {
       if (isOutdated()) return null;
-      while (batches.next()) writer.add(batches.batch);
+      while (batches.next()) {
+        log.context.expiry.splits.borrowed.bytes += batches.batch.sizeBytes;
+        writer.add(batches.batch);
+      }
       yield writer.room();
     }
     if (isOutdated()) return null;

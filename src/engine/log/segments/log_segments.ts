@@ -227,6 +227,13 @@ export class LogSegments {
     this.#removalTimers.add(timer);
   }
 
+  /** Deletes the files of the removed segment at `baseOffset` without the rest of their delay. */
+  deleteNow(baseOffset: number): Promise<void> {
+    const segment = this.#lastRemoved.get(baseOffset);
+    if (segment !== undefined) this.#removal = this.#removal.then(() => this.#removeFiles([segment]));
+    return this.#removal;
+  }
+
   async #removeFiles(segments: readonly Segment[]): Promise<void> {
     if (!await this.#tryPersistRemoval(segments)) return;
     for (const segment of segments) {

@@ -8,7 +8,7 @@ import { DiskLatency } from "../../log/files/disk_latency.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import { METADATA_TOPIC_ID } from "../../../common/core/bytes/uuid.ts";
 import { defaultLogConfig, type LogConfig, UNLIMITED } from "../../log/log_config.ts";
-import { LogActivity } from "../../log/log_context.ts";
+import { LogActivity, Splits } from "../../log/log_context.ts";
 import { openLog } from "../../log/recovery/log_loader.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import { SegmentPool } from "../../log/segments/segment_pool.ts";
@@ -73,7 +73,7 @@ export class MetadataLog {
       activity: new LogActivity(),
       latency: new DiskLatency(machine.clock),
       tailCache: new TailCache(TAIL_BYTES),
-      expiry: { producerIdMs: UNLIMITED },
+      expiry: { producerIdMs: UNLIMITED, splits: new Splits() },
       report: (event) => {
         // Every start verifies the log, so a recovery that removed nothing is logged only at debug level.
         if (event.kind === "recovered" && event.cutBytes === 0) options.logger.debug(event.message);

@@ -14,7 +14,6 @@ import {
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../../client/errors.ts";
-import { keyOf } from "../../../client/group/topic_partitions.ts";
 import {
   type ConfigEdit,
   decidesLoss,
@@ -33,9 +32,9 @@ import { type Change, DETAIL_WORDS } from "../change.ts";
 import { OperationError } from "../errors.ts";
 import { letterRanges } from "../groups/letters.ts";
 import { type Step, step } from "../plan.ts";
-import { type Cut, deletionExtents, extentDetails } from "../topics/deletion_preview.ts";
+import { deletionExtents, extentDetails, holdWarnings } from "../topics/deletion_preview.ts";
 import { guardOwnState, inheritanceWarning, OWN_STATE_TOPICS } from "../topics/own_state.ts";
-import { type KeptOffsets, keptOffsets, overtakenGroups } from "../topics/readers.ts";
+import { keptOffsets, overtakenGroups } from "../topics/readers.ts";
 import { configsOn, type KnownConfigs, knownConfigs } from "./known_configs.ts";
 import { sentValue, tableOf } from "./values.ts";
 
@@ -133,7 +132,7 @@ export async function configStep(
   const warnings = [
     ...stranded,
     ...unexpected,
-    effects?.overtaken ?? null,
+    ...effects?.warnings ?? [],
     unchecked,
     ...internalTopicWarnings,
     ...overrides,
@@ -357,8 +356,8 @@ interface RetentionEffects {
    * existing record. Always false for broker defaults.
    */
   readonly isHarmless: boolean;
-  /** The warning about groups that lose unread records; null if none is known. */
-  readonly overtaken: string | null;
+  /** The warnings about groups that lose unread records, and about jobs that keep records. */
+  readonly warnings: readonly string[];
   /** How many bytes and which time range are deleted, if that is known. */
   readonly details: readonly string[];
 }
@@ -382,41 +381,44 @@ async function retentionEffects(
   };
   const names = isTopic ? [resource.name] : (await listTopics(cluster)).map(({ name }) => name);
   const limits = await mapConcurrently(names, limitsOf);
-  const kept = new Map<string, KeptOffsets>();
-  const cuts = await mapConcurrently([...names.entries()], async ([at, topic]): Promise<Cut[]> => {
-    const lowered = limits[at];
-    if (!lowered) return [];
-    const offsets = await keptOffsets(cluster, topic, lowered);
-    kept.set(topic, offsets);
-    // The offsets for a size limit are estimates, so the brokers get the limit itself.
-    const byTime = lowered.bytes === Infinity
-      ? offsets
-      : await keptOffsets(cluster, topic, { ...lowered, bytes: Infinity });
-    const keptBytes = lowered.bytes === Infinity ? -1 : lowered.bytes;
-    return (cluster.known(topic)?.partitions ?? []).map(({ index: partition }) => (
-      { topic, partition, offset: byTime.get(keyOf({ topic, partition })) ?? 0, keptBytes }
-    ));
-  });
+  const lowered = names.flatMap((topic, at) => limits[at] ? [{ topic, ...limits[at] }] : []);
+  const kept = new Map(
+    await mapConcurrently(
+      lowered,
+      async (one) => [one.topic, await keptOffsets(cluster, one.topic, one)] as const,
+    ),
+  );
   const percent = Number(
     edit.changes.find(({ name }) => name.endsWith("retention.disk.percent"))?.value ?? -1,
   );
+  const finite = (limit: number) => limit === Infinity ? -1 : limit;
   const extents = await deletionExtents(cluster, {
-    cuts: cuts.flat(),
+    limits: lowered.map(({ topic, ms, bytes }) => ({
+      topic,
+      retentionMs: finite(ms),
+      retentionBytes: finite(bytes),
+    })),
     diskLimit: percent >= 0 ? { topic: isTopic ? resource.name : "", percent } : null,
+    partitions: (percent >= 0 ? names : [...kept.keys()]).flatMap((topic) =>
+      (cluster.known(topic)?.partitions ?? []).map(({ index: partition }) => ({ topic, partition }))
+    ),
     brokerId: isTopic || resource.name === "" ? undefined : Number(resource.name),
   });
-  const deletesRecords = [...kept.values()].some(({ size }) => size > 0);
+  const replicas = [...extents.values()].flat();
+  const deletesRecords = [...kept.values()].some(({ size }) => size > 0) ||
+    replicas.some(({ firstMs }) => firstMs >= 0);
   const unknown = [...kept.values()].flatMap((offsets) => [...offsets.values()]).filter((one) =>
     one === null
   );
   const retentionMs = isTopic ? limits[0]?.ms ?? Infinity : Infinity;
   return {
     isHarmless: !deletesRecords && retentionMs >= PLAUSIBLE_MS && retentionMs < Infinity,
-    overtaken: deletesRecords
-      ? await overtakenGroups(cluster, (name) => Promise.resolve(kept.get(name) ?? null))
-      : null,
+    warnings: [
+      ...deletesRecords ? await overtakenGroups(cluster, { kept, extents }) : [],
+      ...holdWarnings(replicas),
+    ],
     details: [
-      ...extentDetails([...extents.values()].flat()),
+      ...extentDetails(replicas),
       ...unknown.length === 0
         ? []
         : [`an unknown amount goes from ${counted(unknown.length, "unavailable partition")}`],

@@ -27,7 +27,7 @@ import { DeadLetterConfig } from "../../../common/core/dead_letters.ts";
 import { asError, messageOf } from "../../../common/core/errors.ts";
 import { counted, firstOf } from "../../../common/core/text/amounts.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { DELIVER_AT_HEADER, dueTimeOf } from "../../../common/protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER, dueTimeOf } from "../../../common/records/due_time.ts";
 import {
   GroupPermission,
   TopicPermission,

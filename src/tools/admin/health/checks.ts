@@ -13,7 +13,6 @@ import {
 } from "../../../client/admin/single_replicas.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
-import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { BackupConfig, isOverdue, RestoreConfig } from "../../../common/core/backups.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { messageOf } from "../../../common/core/errors.ts";
@@ -28,7 +27,7 @@ import { listPrograms } from "../applications.ts";
 import { queryMirrors } from "../mirrors/requests.ts";
 import { type MirrorStatus, statusOf } from "../mirrors/status.ts";
 import { brokerFindings } from "./broker_checks.ts";
-import { deadLetterFindings, groupFindings } from "./group_checks.ts";
+import { deadLetterFindings, groupFindings, heldRecordFindings } from "./group_checks.ts";
 import { type Finding, MAX_NAMED_PARTITIONS, notRun, shortened } from "./finding.ts";
 import { storageFindings } from "./storage_checks.ts";
 
@@ -52,8 +51,6 @@ export async function findingsOf(
   const reachable = overview.brokers.filter(({ id }) => !unreachable.includes(id));
   const topics = await listTopics(cluster);
   const dirs = ofTopics(await describeLogDirs(cluster, null, { storage: true, strays: true }), topics);
-  const replicas = dirs.flatMap(({ replicas }) => replicas).sort((a, b) => a.sizeBytes - b.sizeBytes);
-  const sizes = new Map(replicas.map((replica) => [keyOf(replica), replica.sizeBytes]));
   return [
     ...await brokerFindings(cluster, overview, unreachable),
     ...controllers(overview),
@@ -65,10 +62,8 @@ export async function findingsOf(
     ...unreachable.flatMap((id) => ["health", "disk"].map((part) => notRun(`${part} of broker ${id}`, [id]))),
     ...busyTopicFindings(dirs, topics),
     ...await ifAllReachable("stream programs", applicationFindings),
-    ...await ifAllReachable(
-      "dead letters",
-      () => deadLetterFindings(cluster, (place) => sizes.get(keyOf(place)) ?? 0),
-    ),
+    ...await ifAllReachable("dead letters", deadLetterFindings),
+    ...unreachable.length === 0 ? await heldRecordFindings(cluster) : [],
     ...await ifAllReachable("groups", groupFindings),
     ...await ifAllReachable("connections", connectionFindings),
     ...await ifAllReachable("mirrors", mirrorFindings),

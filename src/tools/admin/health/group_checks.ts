@@ -3,18 +3,14 @@
 import { describeConfigs, groupsWithConfigs, ResourceType } from "../../../client/admin/configs.ts";
 import type { ClusterOverview } from "../../../client/admin/overview.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { startingPoints } from "../../../client/consumer/positions.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { activitiesOf } from "../../../client/group/activity.ts";
-import { CoordinatorClient } from "../../../client/group/coordinator_client.ts";
 import { describeGroups, listGroups } from "../../../client/group/group_admin.ts";
-import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
 import { lagsOf } from "../../../client/group/lag.ts";
-import { fetchStartOffsets, SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
+import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
-import type { TopicPartition } from "../../../client/leaders.ts";
 import { letterTopicProblem } from "../../../client/share/letter_topic.ts";
-import { DeadLetterConfig, holdsUnfinishedJobs } from "../../../common/core/dead_letters.ts";
+import { DeadLetterConfig } from "../../../common/core/dead_letters.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
@@ -22,6 +18,7 @@ import { diagnose } from "../groups/diagnosis/diagnose.ts";
 import { RECENT_MS } from "../groups/diagnosis/facts.ts";
 import { departuresWithoutCommit } from "../groups/diagnosis/members.ts";
 import { listJobs } from "../groups/jobs.ts";
+import { deletionExtents, type Extent, holderText } from "../topics/deletion_preview.ts";
 import { type Finding, shortened } from "./finding.ts";
 
 // The check of `sluice doctor` for groups whose consumers may receive no records. The findings are notes, because the
@@ -75,7 +72,7 @@ async function checkGroups(cluster: Cluster): Promise<Finding[]> {
 /** How long the write of a dead letter may take before it is reported. */
 const WRITE_MS = 1_000;
 
-export async function deadLetterFindings(cluster: Cluster, sizeOf: SizeOf): Promise<Finding[]> {
+export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
   const findings: Finding[] = [];
   try {
     await mapConcurrently(await groupsWithConfigs(cluster) ?? [], async (group) => {
@@ -84,7 +81,6 @@ export async function deadLetterFindings(cluster: Cluster, sizeOf: SizeOf): Prom
       const topic = valueOf(DeadLetterConfig.topic);
       const check = `dead letters of ${group}`;
       try {
-        if (holdsUnfinishedJobs(valueOf)) findings.push(...await heldRecordFindings(cluster, group, sizeOf));
         if (topic === "") return;
         const detail = await letterTopicProblem(cluster, topic) ??
           (valueOf(DeadLetterConfig.whole).toLowerCase() === "true"
@@ -130,59 +126,31 @@ async function failedJobs(cluster: Cluster, group: string): Promise<string[]> {
   }
 }
 
-// The check of `sluice doctor` for share groups whose unfinished jobs keep retention or compaction from a topic.
-
-/** Returns the size of a partition's largest replica, in bytes. */
-export type SizeOf = (place: TopicPartition) => number;
-
-/** Returns a finding for each topic in which the group's unfinished jobs are beyond a limit of the topic. */
-async function heldRecordFindings(
-  cluster: Cluster,
-  group: string,
-  sizeOf: SizeOf,
-): Promise<Finding[]> {
-  const coordinator = new CoordinatorClient(cluster, group, { shared: true });
-  const offsets = await fetchStartOffsets(coordinator, group).catch((error) => {
-    if (error instanceof BrokerError && error.code === ErrorCode.GROUP_ID_NOT_FOUND) return [];
-    throw error;
-  });
-  const findings: Finding[] = [];
-  for (const [topic, places] of Map.groupBy(offsets.filter(({ lag }) => lag !== 0), ({ topic }) => topic)) {
-    const held = await heldLimit(cluster, places, sizeOf);
-    if (held === null) continue;
-    findings.push({
-      status: "note",
-      check: `jobs of ${group}`,
-      detail:
-        `unfinished jobs keep the records of ${keyOf(held.place)} from offset ${held.place.offset} on, ` +
-        `beyond the ${held.limit} of topic "${topic}"; run or cancel the jobs, or delete the group`,
-    });
+/** The check of `sluice doctor` for jobs that keep retention or compaction from a topic: one finding per group and topic. */
+export async function heldRecordFindings(cluster: Cluster): Promise<Finding[]> {
+  try {
+    return holdFindings([...(await deletionExtents(cluster, { limits: [] })).values()].flat());
+  } catch (error) {
+    return [note("held jobs", `cannot be checked: ${messageOf(error)}`)];
   }
-  return findings;
 }
 
-async function heldLimit(
-  cluster: Cluster,
-  places: readonly CommittedOffset[],
-  sizeOf: SizeOf,
-): Promise<{ readonly place: CommittedOffset; readonly limit: string } | null> {
-  const configs = await describeConfigs(cluster, { type: ResourceType.TOPIC, name: places[0]!.topic });
-  const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)?.value ?? "";
-  const policy = valueOf("cleanup.policy");
-  // Compaction reaches a record once its segment is closed.
-  const ageLimits = [
-    ...policy.includes("delete") ? ["retention.ms"] : [],
-    ...policy.includes("compact") ? ["segment.ms"] : [],
-  ];
-  for (const name of ageLimits.filter((name) => Number(valueOf(name)) >= 0)) {
-    const points = await startingPoints(cluster, places, { at: "ago", ms: Number(valueOf(name)) });
-    const place = places.find(({ offset }, index) => offset < points[index]!.offset);
-    if (place !== undefined) return { place, limit: `${name}=${valueOf(name)}` };
-  }
-  const maxBytes = policy.includes("delete") ? Number(valueOf("retention.bytes")) : -1;
-  if (maxBytes < 0) return null;
-  // Retention has stopped at the group if its first unfinished job is the partition's oldest record.
-  const starts = await startingPoints(cluster, places, { at: "start" });
-  const place = places.find((one, index) => one.offset <= starts[index]!.offset && sizeOf(one) > maxBytes);
-  return place === undefined ? null : { place, limit: `retention.bytes=${maxBytes}` };
+function holdFindings(replicas: readonly Extent[]): Finding[] {
+  const extents = replicas
+    .flatMap(({ held, ...place }) => held === null ? [] : [{ ...place, ...held }])
+    .sort((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition);
+  return Array.from(
+    Map.groupBy(extents, ({ groupId, topic }) => `${groupId} ${topic}`).values(),
+    ([first]) => {
+      const { groupId, topic, offset, limit, isUnknown } = first!;
+      const check = groupId ? `jobs of ${groupId}` : `jobs in ${topic}`;
+      const kept = `keep the records of ${
+        keyOf(first!)
+      } from offset ${offset} on, beyond the ${limit} of topic "${topic}"`;
+      if (isUnknown) return note(check, `jobs whose state is unavailable ${kept}`);
+      return groupId === null
+        ? note(check, `${holderText(first!)} ${kept}; start a worker, or trim the topic`)
+        : note(check, `unfinished jobs ${kept}; run or cancel the jobs, or delete the group`);
+    },
+  );
 }

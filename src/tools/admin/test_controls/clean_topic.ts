@@ -10,6 +10,7 @@ import { partitionIndex, topicName, warnings, warningsOf } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
 import { step } from "../plan.ts";
 import { integer, list, nullable, struct } from "../schema.ts";
+import { holderText } from "../topics/deletion_preview.ts";
 import { askEachBroker, TEST_CONTROLS } from "./each_broker.ts";
 
 /** A broker responds when it has compacted all its replicas of the topic. */
@@ -75,10 +76,15 @@ function outputOf(cleaned: readonly Cleaned[]) {
       compactedOffset: compactedOffset < 0 ? null : compactedOffset,
     })),
     ...warningsOf(
-      cleaned.map(({ partitionIndex, compactedOffset, obstacle }) =>
-        obstacle === null
+      cleaned.map(({ partitionIndex, compactedOffset, obstacle, held }) =>
+        obstacle !== null
+          ? `partition ${partitionIndex} is compacted only up to offset ${compactedOffset}: ${obstacle}`
+          : held === null
           ? undefined
-          : `partition ${partitionIndex} is compacted only up to offset ${compactedOffset}: ${obstacle}`
+          : `${
+            holderText(held)
+          } keep the records of partition ${partitionIndex} from offset ${held.offset} on, ` +
+            `beyond ${held.limit}`
       ),
     ),
   };

@@ -287,7 +287,7 @@ export const trimTopic = changeOperation({
         : { details: [DETAIL_WORDS.noRecords] },
     }));
     const extents = await deletionExtents(cluster, {
-      cuts: limits.filter((one) => one.offset > one.startOffset),
+      trims: limits.filter((one) => one.offset > one.startOffset),
     });
     const changes = pinnedChanges.map((change) => ({
       ...change,

@@ -1,31 +1,52 @@
-/** Asks the brokers how many bytes and which time range a trim or a lower retention would delete. */
+/** Asks the brokers what a trim or retention would delete now, and which jobs keep records from retention. */
 
 import type { Cluster } from "../../../client/cluster.ts";
 import { isConnectionError } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { partitionsByTopic, type TopicPartition } from "../../../client/leaders.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
-import { humanBytes } from "../../../common/core/text/amounts.ts";
+import { firstOf, humanBytes } from "../../../common/core/text/amounts.ts";
 import { describeLogDirs } from "../../../common/protocol/messages/35_describe_log_dirs.ts";
 
-/** The records before `offset` go, and as many more as a replica needs to fit into `keptBytes`. */
-export interface Cut extends TopicPartition {
+const MAX_NAMED_TOPICS = 5;
+
+/** A job that keeps the records from `offset` on, although the config `limit` would delete some of them. */
+export interface Hold {
   readonly offset: number;
-  readonly keptBytes?: number;
+  /** Null for a delayed job that no group holds, and empty if the user may not describe the group. */
+  readonly groupId: string | null;
+  readonly limit: string;
+  readonly isUnknown: boolean;
 }
 
-interface Extent {
+/** What one replica loses: the records before `offset`. */
+export interface Extent extends TopicPartition {
+  readonly offset: number;
   readonly sizeBytes: number;
+  /** -1 if no record goes. */
   readonly firstMs: number;
   readonly newestMs: number;
+  readonly isUnsearched: boolean;
+  readonly held: Hold | null;
 }
 
-interface PlannedDeletion {
-  readonly cuts: readonly Cut[];
+interface PlannedRetention {
+  /** The lowered limits of topics, where -1 is no limit. Without any, the present configs apply. */
+  readonly limits: readonly {
+    readonly topic: string;
+    readonly retentionMs: number;
+    readonly retentionBytes: number;
+  }[];
   /** A new percentage of the disk for a topic, or with an empty name for the brokers. */
   readonly diskLimit?: { readonly topic: string; readonly percent: number } | null;
+  /** The partitions to report on; all by default. */
+  readonly partitions?: readonly TopicPartition[] | undefined;
   /** The only broker that the change affects. */
   readonly brokerId?: number | undefined;
+}
+
+interface PlannedTrim {
+  readonly trims: readonly (TopicPartition & { readonly offset: number })[];
 }
 
 /**
@@ -34,15 +55,13 @@ interface PlannedDeletion {
  */
 export async function deletionExtents(
   cluster: Cluster,
-  { cuts, diskLimit = null, brokerId }: PlannedDeletion,
+  planned: PlannedRetention | PlannedTrim,
 ): Promise<Map<string, Extent[]>> {
-  if (cuts.length === 0 && diskLimit === null) return new Map();
-  const request = {
-    topics: diskLimit === null ? partitionsByTopic(cuts) : null,
-    cuts,
-    diskLimit,
-    isOptional: true,
-  };
+  const { partitions, brokerId } = "trims" in planned
+    ? { partitions: planned.trims, brokerId: undefined }
+    : planned;
+  if (partitions?.length === 0) return new Map();
+  const request = { ...planned, topics: partitions ? partitionsByTopic(partitions) : null, isOptional: true };
   const ids = [...cluster.brokers.keys()].filter((id) => (brokerId ?? id) === id);
   const results = await Promise.all(
     ids.map((id) =>
@@ -54,23 +73,43 @@ export async function deletionExtents(
   );
   const extents = results.flat().flatMap(({ topics }) => topics).flatMap(({ name: topic, partitions }) =>
     partitions.flatMap(({ partitionIndex: partition, deletion }) => {
-      if (deletion === null || deletion.firstMs < 0) return [];
-      const extent = { key: keyOf({ topic, partition }), ...deletion };
+      if (deletion === null) return [];
+      const extent = { topic, partition, ...deletion };
       // Followers delete what their leader deletes, although their own configs stay.
       const state = cluster.known(topic)?.partitions[partition];
       return state !== undefined && state.leaderId === brokerId ? state.isr.map(() => extent) : [extent];
     })
   );
-  return Map.groupBy(extents, ({ key }) => key);
+  return Map.groupBy(extents, keyOf);
+}
+
+/** Names the jobs that keep records, as the subject of a sentence. */
+export function holderText({ groupId, isUnknown }: Hold): string {
+  if (groupId === null) return "delayed jobs that no worker has received";
+  const group = groupId === "" ? "a share group" : `group "${groupId}"`;
+  return isUnknown ? `the jobs of ${group}, whose state is unavailable,` : `unfinished jobs of ${group}`;
 }
 
 /** Describes the extents of some replicas as a detail of a change; none if they are unknown or empty. */
-export function extentDetails(extents: readonly Extent[] = []): string[] {
+export function extentDetails(replicas: readonly Extent[] = []): string[] {
+  const extents = replicas.filter(({ firstMs }) => firstMs >= 0);
   if (extents.length === 0) return [];
   const timeOf = (ms: number) => new Date(Math.min(ms, 8.64e15)).toISOString();
   const firstMs = extents.reduce((least, one) => Math.min(least, one.firstMs), Infinity);
   const newestMs = extents.reduce((most, one) => Math.max(most, one.newestMs), 0);
   const bytes = humanBytes(sum(extents.map(({ sizeBytes }) => sizeBytes)));
   const where = extents.length > 1 ? ` in ${extents.length} replicas` : "";
-  return [`frees about ${bytes}${where}, from ${timeOf(firstMs)} to ${timeOf(newestMs)}`];
+  const caveat = extents.some((one) => one.isUnsearched)
+    ? ", unless delayed jobs are among these records"
+    : "";
+  return [`frees about ${bytes}${where}, from ${timeOf(firstMs)} to ${timeOf(newestMs)}${caveat}`];
+}
+
+/** Warns of the jobs that keep records beyond a planned limit. The texts have no offsets, so that a plan stays the same. */
+export function holdWarnings(extents: readonly Extent[]): string[] {
+  const byHolder = Map.groupBy(extents.filter(({ held }) => held !== null), ({ held }) => holderText(held!));
+  return Array.from(byHolder, ([holder, held]) => {
+    const topics = [...new Set(held.map(({ topic }) => `"${topic}"`))].sort();
+    return `${holder} keep records of ${firstOf(topics, MAX_NAMED_TOPICS)} beyond the limit`;
+  }).sort();
 }

@@ -16,6 +16,7 @@ import { APPLICATION_ENTRY, readEntries } from "../../../client/stream_applicati
 import type { RetentionLimits } from "../../../common/config/changes/losses.ts";
 import { firstOf } from "../../../common/core/text/amounts.ts";
 import { applicationOf, applicationsAmong } from "../../../common/core/topic_names.ts";
+import type { Extent } from "./deletion_preview.ts";
 import { listProducers } from "./describe.ts";
 
 const MAX_NAMED = 5;
@@ -125,7 +126,7 @@ export async function usesOf(cluster: Cluster): Promise<(topic: string) => Promi
 /** The first retained offset of each partition that loses records, by `keyOf`; null if its offsets are unknown. */
 export type KeptOffsets = ReadonlyMap<string, number | null>;
 
-/** Finds which records of a topic are beyond `limits` now. The caller has fetched the topic's metadata. */
+/** Estimates which records of a topic are beyond `limits`, also on Kafka. The caller has fetched its metadata. */
 export async function keptOffsets(
   cluster: Cluster,
   topic: string,
@@ -184,18 +185,31 @@ export function unreadDetails(partitions: readonly { readonly groupId: string }[
 }
 
 /**
- * Warns of the groups that have not read the records which a change deletes; null if there is none. The text has no
- * counts, so that the plan stays the same while the groups read on.
+ * Warns of the groups that have not read the records which a lower retention deletes. `kept` has the records beyond the
+ * limits by topic, and `extents` says which of them go now, where the brokers tell. The texts have no counts, so that
+ * the plan stays the same while the groups read on.
  */
 export async function overtakenGroups(
   cluster: Cluster,
-  keptOf: (topic: string) => Promise<KeptOffsets | null>,
-): Promise<string | null> {
-  const overtaken = await Promise.all(
-    [...Map.groupBy(await unreadPartitions(cluster), ({ topic }) => topic)].map(async ([topic, all]) => {
-      const kept = await keptOf(topic);
-      return all.filter((one) => (one.committedOffset ?? 0) < (kept?.get(keyOf(one)) ?? 0));
-    }),
-  );
-  return unreadDetails(overtaken.flat())[0] ?? null;
+  { kept, extents }: {
+    readonly kept: ReadonlyMap<string, KeptOffsets>;
+    readonly extents: ReadonlyMap<string, readonly Extent[]>;
+  },
+): Promise<string[]> {
+  const byFate = Map.groupBy(await unreadPartitions(cluster), (one) => {
+    const next = one.committedOffset ?? 0;
+    const isBeyond = next < (kept.get(one.topic)?.get(keyOf(one)) ?? 0);
+    const replicas = extents.get(keyOf(one));
+    if (replicas === undefined ? isBeyond : replicas.some(({ offset }) => next < offset)) return "lost";
+    return isBeyond && replicas!.every(({ held }) => next < (held?.offset ?? Infinity)) ? "beyond" : "kept";
+  });
+  const lost = byFate.get("lost") ?? [];
+  const losers = new Set(lost.map(({ groupId }) => groupId));
+  const later = [...new Set(byFate.get("beyond")?.map(({ groupId }) => groupId)).difference(losers)].sort();
+  return [
+    ...unreadDetails(lost),
+    ...later.length === 0
+      ? []
+      : [`unread records of ${named("group", later)} are beyond the limit, but do not go yet`],
+  ];
 }

@@ -3,7 +3,7 @@
 import type { Cluster } from "../../../../src/client/cluster.ts";
 import { Producer } from "../../../../src/client/producer/producer.ts";
 import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
-import { DELIVER_AT_HEADER } from "../../../../src/common/protocol/records/queue_headers.ts";
+import { DELIVER_AT_HEADER } from "../../../../src/common/records/due_time.ts";
 import type { Boot } from "../../machine.ts";
 import type { Job } from "../../model/jobs.ts";
 import { Client } from "../client.ts";

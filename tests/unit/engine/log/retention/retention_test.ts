@@ -5,7 +5,8 @@ import * as fc from "fast-check";
 import { offsetForTimestamp } from "../../../../../src/engine/log/read/list_offsets.ts";
 import type { Uuid } from "../../../../../src/common/core/ids.ts";
 import { Prng } from "../../../../simulator/prng.ts";
-import { diskShares, fairCap } from "../../../../../src/engine/log/retention/retention_runner.ts";
+import { fairCap } from "../../../../../src/common/core/collections/lists.ts";
+import { diskShares } from "../../../../../src/engine/log/retention/retention_runner.ts";
 import type { LogConfig } from "../../../../../src/engine/log/log_config.ts";
 import { LogManager } from "../../../../../src/engine/log/log_manager.ts";
 import type { PartitionLog } from "../../../../../src/engine/log/partition_log.ts";
@@ -217,11 +218,11 @@ Deno.test("with retention.disk.percent, large logs shrink to an equal share of t
       log.highWatermark = log.logEndOffset;
       if (written % 500_000 === 0) {
         time.advance(5000);
-        for (let turn = 0; turn < 300; turn++) await Promise.resolve();
+        await new Promise((resolve) => setTimeout(resolve));
       }
     }
     time.advance(5000);
-    for (let turn = 0; turn < 300; turn++) await Promise.resolve();
+    await new Promise((resolve) => setTimeout(resolve));
     return log;
   };
   const first = await fill("first", 6_000_000);

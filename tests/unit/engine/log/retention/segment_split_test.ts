@@ -10,6 +10,8 @@ import { LogManager } from "../../../../../src/engine/log/log_manager.ts";
 import type { PartitionLog } from "../../../../../src/engine/log/partition_log.ts";
 import { deletionExtent } from "../../../../../src/engine/log/retention/deletion_extent.ts";
 import { enforceRetention } from "../../../../../src/engine/log/retention/retention.ts";
+import { requestSplit } from "../../../../../src/engine/log/retention/segment_split.ts";
+import { SPLIT_MARKER } from "../../../../../src/engine/log/files/file_names.ts";
 import { DiskError } from "../../../../../src/common/platform/disk.ts";
 import { txnMarkerBatch } from "../../../../../src/common/records/txn_marker.ts";
 import { CrashDisk } from "../../../../harness/crash_disk.ts";
@@ -27,7 +29,7 @@ import { Prng } from "../../../../simulator/prng.ts";
 const MIB = 1024 * 1024;
 const VALUE = "v".repeat(32 * 1024);
 const BATCH_BYTES = batchOf([VALUE]).length;
-const CLOCK = retentionAt(10_000);
+const CLOCK = retentionAt(1_000_000);
 /** Where a log starts after the trim that a crash interrupts. */
 const START = 30;
 
@@ -49,12 +51,12 @@ async function open(disk: CrashDisk, limits: Partial<LogConfig> = {}) {
   return { time, manager, log: manager.getOrCreate("t", 0, { topicId: ZERO_UUID, config }) };
 }
 
-/** Appends batches of one record, whose timestamp is their offset. With `abortsEvery`, some are aborted transactions. */
+/** Appends batches of one record, whose timestamp is their offset in seconds. With `abortsEvery`, some are aborted transactions. */
 async function fill(log: PartitionLog, count: number, abortsEvery = Infinity): Promise<void> {
   while (log.logEndOffset < count) {
-    const timestamp = log.logEndOffset;
-    const producer = { producerId: timestamp, producerEpoch: 0 };
-    const isAborted = timestamp % abortsEvery === abortsEvery - 1;
+    const timestamp = log.logEndOffset * 1_000;
+    const producer = { producerId: log.logEndOffset, producerEpoch: 0 };
+    const isAborted = log.logEndOffset % abortsEvery === abortsEvery - 1;
     const transaction = isAborted && { ...producer, baseSequence: 0, isTransactional: true };
     const options = { leaderEpoch: 0, origin: "coordinator" } as const;
     appended(log.append(batchOf([VALUE], { timestamp, ...transaction }), options));
@@ -86,27 +88,22 @@ async function damageIn(disk: CrashDisk): Promise<Finding[]> {
   return findings.filter(({ severity }) => severity === "damage");
 }
 
-async function deleteFiles(time: RestlessTime): Promise<void> {
-  time.advance(1_000);
-  await new Promise((resolve) => setTimeout(resolve));
-}
-
 for (
   const [limit, config, maxBytes, start] of [
-    ["retention.ms", { retentionMs: 9_900 }, Infinity, 100],
-    ["retention.bytes", { retentionBytes: 200 * BATCH_BYTES }, Infinity, 100],
+    ["a lower retention.ms", { retentionMs: 850_000 }, Infinity, 150],
+    ["a lower retention.bytes", { retentionBytes: 200 * BATCH_BYTES }, Infinity, 100],
     ["a share of the disk", {}, 290 * BATCH_BYTES, 10],
   ] as const
 ) {
   Deno.test(`${limit} deletes only the oldest records of a single segment, on a nearly full disk`, async () => {
     const disk = new CrashDisk();
-    const { log, time } = await open(disk, config);
+    const { log } = await open(disk);
     await fill(log, 300);
+    log.config = { ...log.config, ...config, fileDeleteDelayMs: 60_000 };
     const expected = await contentOf(log, start);
     log.segmentBytesLimit = maxBytes / 8;
     disk.freeBytes = 3 * MIB;
     await enforceRetention(log, CLOCK, { maxBytes });
-    await deleteFiles(time);
     assert.equal(log.logStartOffset, start);
     assert.equal(log.sizeBytes, (300 - start) * BATCH_BYTES);
     assert.deepEqual(await contentOf(log, start), expected);
@@ -115,13 +112,13 @@ for (
   });
 }
 
-Deno.test("retention copies no segment to free less than an eighth of its log, or records that are not replicated", async () => {
-  const { log } = await open(new CrashDisk(), { retentionMs: 9_965 });
+Deno.test("retention copies no segment for records that are overdue by less than an eighth of its limit, nor for records that are not replicated", async () => {
+  const { log } = await open(new CrashDisk(), { retentionMs: 900_000 });
   await fill(log, 300);
-  await enforceRetention(log, CLOCK);
+  await enforceRetention(log, retentionAt(1_010_000));
   assert.deepEqual([log.logStartOffset, log.segments.count], [0, 1]);
   log.highWatermark = 150;
-  await enforceRetention(log, retentionAt(20_000));
+  await enforceRetention(log, retentionAt(2_000_000));
   assert.equal(log.logStartOffset, 150);
 });
 
@@ -134,6 +131,52 @@ Deno.test("a trim that would copy much to free little leaves the disk after an h
   time.advance(3_600_000);
   await enforceRetention(log, CLOCK);
   assert.equal(log.segments.first.baseOffset, 3);
+});
+
+Deno.test("splits run one at a time, stay out of the reserve, and leave the disk guard's view unchanged", async () => {
+  const disk = new CrashDisk();
+  const { log, manager } = await open(disk, { fileDeleteDelayMs: 60_000 });
+  const others = [1, 2, 3].map((index) =>
+    manager.getOrCreate("t", index, { topicId: ZERO_UUID, config: log.config })
+  );
+  const logs = [log, ...others];
+  for (const one of logs) {
+    await fill(one, 300);
+    one.raiseLogStartOffset(START);
+  }
+  const { splits } = manager.context.expiry;
+  const [reserveBytes, freeBytes] = [20 * MIB, 24 * MIB];
+  splits.reserveOf = () => reserveBytes;
+  disk.freeBytes = freeBytes;
+  let [leastBytes, leastCountedBytes, mostSplits] = [Infinity, Infinity, 0];
+  const splitting = new Set<string>();
+  disk.onOperation = (operation, path) => {
+    leastBytes = Math.min(leastBytes, disk.freeBytes);
+    leastCountedBytes = Math.min(leastCountedBytes, disk.freeBytes + splits.borrowedIn("/data"));
+    if (!path.endsWith(SPLIT_MARKER)) return;
+    if (operation === "remove") splitting.delete(path);
+    else mostSplits = Math.max(mostSplits, splitting.add(path).size);
+  };
+  await Promise.all(logs.map((one) => enforceRetention(one, CLOCK)));
+  assert.equal(mostSplits, 1);
+  assert(leastBytes >= reserveBytes, `${leastBytes} bytes were free`);
+  // Indexes, snapshots and markers take a few kilobytes.
+  assert(leastCountedBytes >= freeBytes - 64 * 1024, `${leastCountedBytes} bytes counted as free`);
+  assert(
+    disk.freeBytes > freeBytes + logs.length * (START - 1) * BATCH_BYTES,
+    `${disk.freeBytes} bytes are free`,
+  );
+});
+
+Deno.test("a trim leaves the disk also if retention would soon delete its whole segment", async () => {
+  const { log } = await open(new CrashDisk(), { retentionMs: 990_000 });
+  await fill(log, 100);
+  log.raiseLogStartOffset(5);
+  await enforceRetention(log, CLOCK);
+  assert.equal(log.segments.first.baseOffset, 0, "a follower waits for the whole segment");
+  requestSplit(log);
+  await enforceRetention(log, CLOCK);
+  assert.equal(log.segments.first.baseOffset, 5);
 });
 
 Deno.test("a crash at any point of a split loses no kept record and no aborted transaction, and the split is finished later", async () => {
@@ -173,10 +216,11 @@ Deno.test("the preview of a deletion has the bytes and the time range of the rec
     await log.removeDeletedSegments();
     const from = log.logStartOffset;
     const to = from + 1 + prng.below(120 - from);
-    const cut = prng.chance(0.5)
-      ? { offset: to, keptBytes: Infinity }
-      : { offset: 0, keptBytes: (120 - to) * BATCH_BYTES };
-    const extent = await runSteps(deletionExtent(log, cut), { loop: log.context, what: "test" });
-    assert.deepEqual(extent, { sizeBytes: (to - from) * BATCH_BYTES, firstMs: from, newestMs: to - 1 });
+    const extent = await runSteps(deletionExtent(log, to), { loop: log.context, what: "test" });
+    assert.deepEqual(extent, {
+      sizeBytes: (to - from) * BATCH_BYTES,
+      firstMs: from * 1_000,
+      newestMs: (to - 1) * 1_000,
+    });
   }
 });
