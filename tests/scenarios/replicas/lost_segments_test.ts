@@ -42,7 +42,8 @@ Deno.test("a single node reports records as lost if their partition directory wa
 Deno.test("after a kill, records missing from a log's end are reported as lost, although another log of the broker was offline", async () => {
   const staged = new StagedCluster([BOTH]);
   await staged.start();
-  for (const topic of ["t", "other"]) await staged.createTopic(topic, [1]);
+  // The journal would have another copy of the records.
+  for (const topic of ["t", "other"]) await staged.createTopic(topic, [1], { "flush.before.ack": "false" });
   await fill(staged, 10);
   staged.node(1).machine.wasCorrupt = true;
   (await staged.leaderOf("other")).log.fail(new DiskError("not-found", "/data/other-0", "a file is missing"));
@@ -53,6 +54,19 @@ Deno.test("after a kill, records missing from a log's end are reported as lost, 
   const leader = await staged.leaderOf("t");
   await staged.wait(1000);
   assert.deepEqual(reportedMissing(leader), [{ from: 3, to: 10, isLost: true }]);
+});
+
+Deno.test("after a kill, records missing from a log's end come back from the journal", async () => {
+  const staged = new StagedCluster([BOTH]);
+  await staged.start();
+  await staged.createTopic("t", [1]);
+  await fill(staged, 10);
+  const before = await staged.read("t");
+  staged.node(1).crash("process");
+  harmRunning(staged, 1, 0, true);
+  await staged.start();
+  assert.deepEqual(await staged.read("t"), before);
+  assert.deepEqual(reportedMissing(await staged.leaderOf("t")), []);
 });
 
 Deno.test("an empty batch with timestamp 0 left by Kafka's compaction is not reported as a loss", async () => {
@@ -380,11 +394,19 @@ Deno.test("a segment file restored after its loss was accepted is served, althou
   assert.deepEqual(await staged.read("t"), after);
 });
 
-for (
-  const end of ["stop", "kill", "power cut", "power cut without syncs", "snapshot", "kill and lost directory"]
-) {
-  const isWhole = end === "stop" || end === "kill" || end === "power cut";
-  Deno.test(`after a ${end}, the controller ${isWhole ? "does not warn" : "warns"} of partitions with one replica`, async () => {
+/** What the controller logs of partitions with one replica. A snapshot of a running machine looks like a power cut. */
+const NOTICES = {
+  "stop": undefined,
+  "kill": undefined,
+  "power cut": "info",
+  "snapshot": "info",
+  "power cut without syncs": "warn",
+  "snapshot without syncs": "warn",
+  "kill and lost directory": "warn",
+};
+
+for (const [end, level] of Object.entries(NOTICES)) {
+  Deno.test(`after a ${end}, partitions with one replica get ${level ?? "no"} log line`, async () => {
     const staged = await twoReplicas({}, { lines: 100_000 });
     await staged.createTopic("alone", [1], { "flush.before.ack": String(!end.endsWith("without syncs")) });
     await staged.write("alone", [{ key: "k", value: "v" }]);
@@ -392,18 +414,18 @@ for (
     const [node, snapshot] = [staged.node(1), staged.backUp(1)];
     if (end === "stop") await staged.stop(1);
     else node.crash(end.startsWith("kill") ? "process" : "power");
-    if (end === "snapshot") staged.restore(1, snapshot);
+    if (end.startsWith("snapshot")) staged.restore(1, snapshot);
     if (end === "kill and lost directory") {
       node.machine.wasCorrupt = true;
       place(node.machine.medium.root.get("data") as Directory, "alone-0", null);
     }
     await staged.start(1);
-    const warnings = staged.transcript.lines().join("\n").match(
-      /may lack their newest records.*\s+broker=.*/g,
+    const notices = staged.transcript.lines().join("\n").matchAll(
+      /(\w+) a broker has restarted after a power failure.*\s+broker=(.*)/g,
     );
     assert.deepEqual(
-      warnings?.map((one) => one.replace(/.*broker=/s, "")),
-      isWhole ? undefined : ["1 partitions=1 first=alone-0"],
+      Array.from(notices, ([, level, fields]) => `${level} ${fields}`),
+      level === undefined ? [] : [`${level} 1 partitions=1 first=alone-0`],
     );
   });
 }
