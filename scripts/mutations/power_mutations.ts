@@ -46,6 +46,17 @@ const bugs: readonly Mutation[] = [
     replace: "false",
   },
   {
+    name: "replay the entries of a deleted topic into its namesake",
+    in: "findSegment",
+    find: "isOfTopic(disk, path, segment)",
+    replace: "true",
+    and: [
+      { in: "OpenLogs.#retire", find: "directory.journal.erase(log.name)", replace: "undefined" },
+      { in: "follows", find: "return found.length", replace: "return true || found.length" },
+      { in: "redo", find: "!replacesOtherBatch(file, entry)", replace: "true" },
+    ],
+  },
+  {
     name: "journal the appends to a segment whose name is not durable",
     in: "LogFlusher.pendingAppends",
     find: "const end = this.#durableEnd;",

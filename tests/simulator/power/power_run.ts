@@ -16,6 +16,7 @@ import { World } from "../world.ts";
 import { Interrupted, PowerClient, type PromisedTopic } from "./power_client.ts";
 
 const TIMEOUT_US = 120e6;
+const RETURN_US = 15e6;
 const CHECKPOINT_MS = 10_000;
 
 /** Each layout lists the machine of each node. */
@@ -142,7 +143,8 @@ export async function runPowerCut(host: Host, cut: PowerCut): Promise<PowerCutRe
     cutPower();
   }
   await world.runFor(1e6);
-  for (const node of victims) node.start();
+  if (victims.length > 1 && cut.seed % 2 === 1) await returnOneByOne(world, victims);
+  else for (const node of victims) node.start();
   await reach(
     "the cluster recovers",
     () => cluster.areUp && victims.every((one) => cluster.hasRecovered(one)),
@@ -150,6 +152,21 @@ export async function runPowerCut(host: Host, cut: PowerCut): Promise<PowerCutRe
   client.isInterrupted = false;
   await perform("the cluster serves", () => client.check());
   return { finding: world.findings.first, isPastEnd, virtualUs: world.scheduler.nowUs };
+}
+
+/** The last node to return is elected, and the former leader is not there to give it the records that it lacks. */
+async function returnOneByOne(world: World, [first, second, last]: readonly SimNode[]): Promise<void> {
+  const steps = [
+    () => first!.start(),
+    () => second!.start(),
+    () => first!.crash("process"),
+    () => last!.start(),
+  ];
+  for (const step of steps) {
+    step();
+    await world.runFor(RETURN_US);
+  }
+  first!.start();
 }
 
 /** Leaves records that are durable only in the journal. */
