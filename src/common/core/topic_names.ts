@@ -13,6 +13,9 @@ export const SHARE_STATE_TOPIC = "__share_group_state";
 /** The schemas of the registry. Kafka does not mark it as internal. */
 export const SCHEMAS_TOPIC = "_schemas";
 
+/** The topic that stores the deployed stream applications and their status on each broker. */
+export const APPLICATIONS_TOPIC = "__sluice_streams";
+
 export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
   OFFSETS_TOPIC,
   TRANSACTIONS_TOPIC,

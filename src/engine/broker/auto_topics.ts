@@ -4,6 +4,7 @@
  * example by `auto.create.topics.enable`.
  */
 
+import { STATE_TOPICS } from "../../common/config/changes/state_topics.ts";
 import type { BrokerConfig } from "../../common/config/broker_config.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import type { MetadataChange } from "../../common/metadata/change.ts";
@@ -143,7 +144,14 @@ export class AutoTopics {
    */
   async createForClient(names: readonly string[], ask: AskController): Promise<ReadonlyMap<string, number>> {
     const partitions = this.#parts.config.get("num.partitions");
-    this.#begin(names.map((name) => ({ name, partitions, replicationFactor: -1 })), ask);
+    this.#begin(
+      names.map((name) => ({
+        name,
+        partitions: STATE_TOPICS.includes(name) ? 1 : partitions,
+        replicationFactor: -1,
+      })),
+      ask,
+    );
     const gone = names.filter((name) => this.#takeRecentDeletion(name));
     const told = new Set(gone);
     const codes = await this.#awaitErrorCodes(names.filter((name) => !told.has(name)));

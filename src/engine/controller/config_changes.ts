@@ -17,6 +17,7 @@ import {
   validateTopicSettings,
 } from "../../common/config/changes/alter.ts";
 import { isSensitiveBrokerConfig } from "../../common/config/changes/describe.ts";
+import { STATE_TOPICS, stateTopicProblem, withStateKept } from "../../common/config/changes/state_topics.ts";
 import { policiesProblem } from "../../common/config/changes/topic_policy.ts";
 import { epochAfterRestore, RestoreConfig } from "../../common/core/backups.ts";
 import { fitsString, MAX_STRING_BYTES } from "../../common/core/bytes/bytes.ts";
@@ -262,6 +263,19 @@ export function topicSettingRecords(
   ];
 }
 
+/** Returns the records that correct the state topics that Kafka or an earlier release has left to retention. */
+export function stateTopicRecords(view: ClusterView): MetadataRecordDraft[] {
+  return STATE_TOPICS.filter((name) => view.image.topics.byName.has(name)).flatMap((name) => {
+    const before = topicConfigs(view.image, name);
+    return settingRecords(
+      { type: ConfigResourceType.TOPIC, name },
+      before,
+      withStateKept(name, before),
+      view,
+    );
+  });
+}
+
 interface RequestedResource {
   readonly resourceType: number;
   readonly resourceName: string;
@@ -330,7 +344,9 @@ function settingsProblem(
   const isCluster = kind === "broker" && resource.resourceName === "";
   const scope = isCluster ? "cluster" : "broker";
   const validationError = {
-    "topic": () => validateTopicSettings(after) ?? view.tieringProblem(after, before),
+    "topic": () =>
+      validateTopicSettings(after) ?? view.tieringProblem(after, before) ??
+        stateTopicProblem(resource.resourceName, after),
     "broker": () =>
       validateBrokerSettings(after, scope, bound) ?? policiesProblem(before, after, scope) ??
         (isCluster ? null : clusterOnlyProblem(before, after)),

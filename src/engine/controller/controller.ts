@@ -19,7 +19,8 @@ import { handlerOf } from "../server/declaration.ts";
 import type { Handler } from "../server/handlers.ts";
 import { bootstrapRecords } from "./bootstrap.ts";
 import type { GossipEvidence } from "./brokers/failure_detector.ts";
-import { ControllerContext, NOTHING } from "./context.ts";
+import { stateTopicRecords } from "./config_changes.ts";
+import { ControllerContext } from "./context.ts";
 import { ControllerRegistrar } from "./controller_registrar.ts";
 import { firstUserRecords, tellLateUsers } from "./first_users.ts";
 import { envelopeHandler } from "./handlers/58_envelope.ts";
@@ -141,10 +142,10 @@ export class Controller {
         result: null,
       }));
     }
-    void this.#context.write(({ image }) => {
+    void this.#context.write(({ image, view }) => {
       if (image.features.has(METADATA_VERSION)) {
         tellLateUsers(config, image, { ...platform, logger });
-        return NOTHING;
+        return { records: stateTopicRecords(view), result: null };
       }
       const first = [
         ...bootstrapRecords(platform.disk, directory, config),

@@ -1,6 +1,7 @@
 /** Chooses the point of a restore, and the configs of what it restores. */
 
 import { validateTopicSettings } from "../../common/config/changes/alter.ts";
+import { withStateKept } from "../../common/config/changes/state_topics.ts";
 import { RestoreConfig } from "../../common/core/backups.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import type { Point, SavedTopic } from "./point.ts";
@@ -35,5 +36,5 @@ export function restoredConfigs(
     if (problem !== null) warn(`the config ${name} of topic "${topic}" is not restored: ${problem}`);
     return problem === null;
   });
-  return new Map([...accepted, [RestoreConfig.timeMs, String(nowMs)]]);
+  return withStateKept(topic, [...accepted, [RestoreConfig.timeMs, String(nowMs)]]);
 }

@@ -61,28 +61,42 @@ Deno.test("group clone with an empty target name fails identically with and with
   assert.deepEqual(await sluice("group clone original --to "), dryRun);
 });
 
-Deno.test("creating the internal topic _schemas warns that retention may delete schemas, unless cleanup.policy is compact", async () => {
-  assert.equal((await sluice("topic create _schemas -c cleanup.policy=compact --dry-run")).stderr, "");
-  await warns(
-    "topic create _schemas",
-    "topic _schemas: it is internal, and will hold all schemas, which its retention may delete",
-  );
-  await sluice("topic delete _schemas --force --yes");
+Deno.test("_schemas is compacted if it is created by a command or by a producer", async () => {
+  for (const creation of ["topic create _schemas", "produce _schemas --key k --value v"]) {
+    assert.doesNotMatch((await sluice(creation)).stderr, /retention/);
+    assert.match((await sluice("config list --topic _schemas")).stdout, /cleanup\.policy\s+compact\s/);
+    await sluice("topic delete _schemas --force --yes");
+  }
 });
 
-Deno.test("a config change that would make _schemas inherit a record-deleting broker default is refused without --force", async () => {
-  await sluice("topic create _schemas -c cleanup.policy=compact");
+Deno.test("creating the internal topic __remote_log_metadata warns that retention may delete its records, unless cleanup.policy is compact", async () => {
+  assert.equal(
+    (await sluice("topic create __remote_log_metadata -c cleanup.policy=compact --dry-run")).stderr,
+    "",
+  );
+  await warns(
+    "topic create __remote_log_metadata",
+    "topic __remote_log_metadata: it is internal, and will hold the list of all segments in remote storage, which its retention may delete",
+  );
+  await sluice("topic delete __remote_log_metadata --force --yes");
+});
+
+Deno.test("a config change that would make __remote_log_metadata inherit a record-deleting broker default is refused without --force", async () => {
+  await sluice("topic create __remote_log_metadata -c cleanup.policy=compact");
   await sluice("config set log.cleanup.policy=compact --all-brokers");
   await warns(
-    "config set cleanup.policy --topic _schemas",
-    "topic _schemas: it is internal, and holds all schemas; " +
+    "config set cleanup.policy --topic __remote_log_metadata",
+    "topic __remote_log_metadata: it is internal, and holds the list of all segments in remote storage; " +
       "without its own cleanup.policy, a change of the brokers' defaults may delete them",
   );
   await using kafka = await connect(bootstrapOf(shared.address));
   const [{ id }] = JSON.parse((await sluice("cluster status -o json")).stdout).brokers;
   for (const change of ["=delete --all-brokers", " --all-brokers", `=delete --broker ${id}`]) {
     const { code, stderr } = await sluice(`config set log.cleanup.policy${change}`);
-    assert.deepEqual([code, /topic "_schemas": it is internal[^]*--force/.test(stderr)], [1, true], stderr);
+    assert.deepEqual([code, /topic "__remote_log_metadata": it is internal[^]*--force/.test(stderr)], [
+      1,
+      true,
+    ], stderr);
   }
   assert.match((await sluice("apply -", "configs: {log.cleanup.policy: delete}")).stderr, /it is internal/);
   assert.equal((await sluice("config set log.cleanup.policy --all-brokers --force")).code, 0);
@@ -90,8 +104,8 @@ Deno.test("a config change that would make _schemas inherit a record-deleting br
   const { changes } = await kafka.admin.plan("alterClusterConfigs", {
     configs: { "log.retention.bytes": "9" },
   });
-  assert.match(changes[0]!.warning!, /also applies to the internal topic "_schemas"/);
-  await sluice("topic delete _schemas --force --yes");
+  assert.match(changes[0]!.warning!, /also applies to the internal topic "__remote_log_metadata"/);
+  await sluice("topic delete __remote_log_metadata --force --yes");
 });
 
 Deno.test("an imported or cloned offset outside its partition gets a warning, and is committed", async () => {

@@ -1,7 +1,6 @@
 /** The topics of deployed stream applications. */
 
-/** The topic that stores the deployed stream applications and their status on each broker. */
-export const APPLICATIONS_TOPIC = "__sluice_streams";
+export { APPLICATIONS_TOPIC } from "../../core/topic_names.ts";
 /**
  * The topic for the applications' log output. The key is the application's name, and the header "broker" says where it
  * ran.

@@ -6,6 +6,11 @@
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { validateTopicSettings } from "../../../common/config/changes/alter.ts";
 import { describeTopic } from "../../../common/config/changes/describe.ts";
+import {
+  STATE_TOPICS,
+  stateTopicProblem,
+  withStateDefaults,
+} from "../../../common/config/changes/state_topics.ts";
 import { assert } from "../../../common/core/assert.ts";
 import { uuidFromRandom } from "../../../common/core/bytes/uuid.ts";
 import type { LeaderEpoch, NodeId, Uuid } from "../../../common/core/ids.ts";
@@ -92,8 +97,9 @@ export class TopicCreations {
     const problem = this.#nameProblem(topic.name);
     if (problem !== null) return problem;
     const { view, policies, randomBytes } = this.#context;
-    const settings = new Map(topic.configs.map(({ name, value }) => [name, value]));
-    const configError = validateTopicSettings(settings) ?? view.tieringProblem(settings, null);
+    const settings = withStateDefaults(topic.name, topic.configs.map(({ name, value }) => [name, value]));
+    const configError = validateTopicSettings(settings) ?? view.tieringProblem(settings, null) ??
+      stateTopicProblem(topic.name, settings);
     if (configError !== null) return refuse(ErrorCode.INVALID_CONFIG, configError);
     const replicas = this.#replicas(topic);
     if (isRefusal(replicas)) return replicas;
@@ -203,7 +209,8 @@ export class TopicCreations {
       );
     }
     const { config, view, random } = this.#context;
-    const count = numPartitions === -1 ? config.get("num.partitions") : numPartitions;
+    const defaultCount = STATE_TOPICS.includes(topic.name) ? 1 : config.get("num.partitions");
+    const count = numPartitions === -1 ? defaultCount : numPartitions;
     const factor = replicationFactor === -1 ? this.#defaultFactor() : replicationFactor;
     return this.#partitionLimitProblem(count) ?? place(view, { count, replicationFactor: factor }, random);
   }

@@ -1,5 +1,6 @@
 /** The operations that create and change topics. */
 
+import { withStateDefaults } from "../../../common/config/changes/state_topics.ts";
 import * as client from "../../../client/admin/topics.ts";
 import { describeConfigs, ResourceType, topicsWithAutomaticFactor } from "../../../client/admin/configs.ts";
 import { balanceFacts } from "../../../client/admin/moves/balance_input.ts";
@@ -81,7 +82,7 @@ export async function planCreation(
   const counts = { partitions: partitions ?? -1, replicationFactor: replicationFactor ?? -1 };
   let accepted: Infer<typeof createdTopic>[] = [];
   const send = async (validateOnly: boolean) => {
-    const topics = names.map((name) => ({ name, ...counts, configs }));
+    const topics = names.map((name) => ({ name, ...counts, configs: [...withStateDefaults(name, configs)] }));
     const outcomes = await client.createTopics(cluster, topics, { validateOnly });
     accepted = outcomes.filter(({ errorCode }) => errorCode === ErrorCode.NONE)
       .map(({ name, partitions, replicationFactor }) => ({ name, partitions, replicationFactor }));
@@ -92,7 +93,9 @@ export async function planCreation(
     );
   };
   const changes = names.map((name): Change => {
-    const text = [warning ?? [], expiryWarning(name, new Map(configs)) ?? []].flat().join("; ");
+    const text = [warning ?? [], expiryWarning(name, withStateDefaults(name, configs)) ?? []].flat().join(
+      "; ",
+    );
     return { action: "create", kind: "topic", name, details, ...text !== "" && { warning: text } };
   });
   return {
