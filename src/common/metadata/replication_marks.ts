@@ -27,6 +27,8 @@ const CLUSTER_MARKS = {
   formedAutomatic: "replication.formed.automatic",
   /** A user has set the cluster-wide `min.insync.replicas`, which always has a value. */
   namedMinIsr: "replication.named.min.isr",
+  /** The ids of the controllers that have logged their feature levels and users after the cluster was formed. */
+  lateBootstraps: "bootstrap.logged.late",
 } as const;
 
 const TOPIC_MARKS = {

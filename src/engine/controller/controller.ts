@@ -17,7 +17,7 @@ import type { QuorumOptions } from "../quorum/options.ts";
 import { AuditLog } from "../server/access/audit_log.ts";
 import { handlerOf } from "../server/declaration.ts";
 import type { Handler } from "../server/handlers.ts";
-import { bootstrapRecords } from "./bootstrap.ts";
+import { bootstrapRecords, lateBootstrapRecords } from "./bootstrap.ts";
 import type { GossipEvidence } from "./brokers/failure_detector.ts";
 import { stateTopicRecords } from "./config_changes.ts";
 import { ControllerContext } from "./context.ts";
@@ -145,7 +145,8 @@ export class Controller {
     void this.#context.write(({ image, view }) => {
       if (image.features.has(METADATA_VERSION)) {
         tellLateUsers(config, image, { ...platform, logger });
-        return { records: stateTopicRecords(view), result: null };
+        const late = lateBootstrapRecords(image, this.quorum, this.#options);
+        return { records: [...late, ...stateTopicRecords(view)], result: null };
       }
       const first = [
         ...bootstrapRecords(platform.disk, directory, config),

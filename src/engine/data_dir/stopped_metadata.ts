@@ -7,7 +7,7 @@ import type { MetadataImage } from "../../common/metadata/image.ts";
 import type { Platform } from "../../common/platform/platform.ts";
 import { readMetaProperties } from "../quorum/files/meta_properties.ts";
 import { METADATA_LOG, MetadataLog } from "../quorum/files/metadata_log.ts";
-import { loadNewestImage } from "../quorum/snapshots/snapshot_image.ts";
+import { startImageOf } from "../quorum/snapshots/snapshot_image.ts";
 import { imageOfLog } from "../quorum/commit_log.ts";
 
 export type Machine = Pick<Platform, "disk" | "clock" | "timers" | "random">;
@@ -45,6 +45,15 @@ export function readStoppedImage(machine: Machine, directories: readonly string[
   return withMetadataLog(
     machine,
     { directory, logger: silentLogger },
-    (log) => imageOfLog(log, loadNewestImage(meta.clusterId, log).image, machine),
+    async (log) => {
+      const snapshot = log.loadNewestSnapshot();
+      const latestSnapshot = log.newestSnapshot;
+      // The records before a snapshot are not read, because they may be corrupt without harm.
+      const { firstBatch } = latestSnapshot?.offset === 0
+        ? await log.summarize(snapshot)
+        : { firstBatch: null };
+      const { image } = startImageOf(meta.clusterId, { latestSnapshot, firstBatch }, snapshot);
+      return await imageOfLog(log, image, machine);
+    },
   );
 }

@@ -30,7 +30,7 @@ import { PeerRequests } from "./peers/peer_requests.ts";
 import { QuorumStateFile } from "./files/quorum_state_file.ts";
 import { raftConfigOf } from "./raft_config.ts";
 import { type SnapshotContent, SnapshotDownload } from "./snapshots/snapshot_files.ts";
-import { imageOfSnapshot, loadNewestImage } from "./snapshots/snapshot_image.ts";
+import { imageOfSnapshot, type StartImage, startImageOf } from "./snapshots/snapshot_image.ts";
 import { Snapshotter } from "./snapshots/snapshotter.ts";
 
 /** Receives every committed metadata image, in order, together with the changes since the previous image. */
@@ -70,6 +70,8 @@ interface Waiter {
 export class MetadataQuorum {
   /** The pauses of this process. They do not count toward the timeouts for other nodes. */
   readonly pauses: PauseClock;
+  /** See {@link StartImage}. */
+  readonly hasUnloggedBootstrap: boolean;
   readonly #options: QuorumOptions;
   readonly #log: MetadataLog;
   readonly #peers: PeerRequests;
@@ -101,13 +103,14 @@ export class MetadataQuorum {
   private constructor(options: QuorumOptions, parts: QuorumParts) {
     this.#options = options;
     this.pauses = new PauseClock(options.platform);
+    this.hasUnloggedBootstrap = parts.hasUnloggedBootstrap;
     this.#log = parts.log;
     this.#peers = parts.peers;
     this.#mark = parts.mark;
     this.#loader = new ImageLoader(parts.image);
     this.#applied = parts.image;
     this.#highWatermark = (parts.image.offset + 1) as Offset;
-    this.#snapshotter = new Snapshotter({ ...options, log: parts.log });
+    this.#snapshotter = new Snapshotter({ ...options, log: parts.log }, parts.image);
     if (parts.snapshot !== null) this.#snapshotter.onCommitted(0, parts.snapshot.control);
     this.#commits = new CommitLog({
       log: parts.log,
@@ -144,18 +147,19 @@ export class MetadataQuorum {
     const log = await openRepaired(options);
     const mark = new CommitMark({ ...platform, directory, log, logger });
     checkCommitted(log, mark, options);
-    const { snapshot, image } = loadNewestImage(meta.clusterId, log);
+    const snapshot = log.loadNewestSnapshot();
     const stateFile = new QuorumStateFile(platform.disk, log.directory);
     const download = new SnapshotDownload(platform.disk, log.directory);
     download.removeLeftovers();
     const peers = new PeerRequests(options);
     const summary = { ...await summarizeRepaired(log, snapshot, options), committed: mark.found };
+    const start = startImageOf(meta.clusterId, summary, snapshot);
     const saved = await savedQuorumState(stateFile, summary, options);
     const quorum: MetadataQuorum = new MetadataQuorum(options, {
       log,
       peers,
       mark,
-      image,
+      ...start,
       snapshot,
       driver: {
         platform,
@@ -452,11 +456,10 @@ export class MetadataQuorum {
   }
 }
 
-interface QuorumParts {
+interface QuorumParts extends StartImage {
   readonly log: MetadataLog;
   readonly peers: PeerRequests;
   readonly mark: CommitMark;
-  readonly image: MetadataImage;
   readonly snapshot: SnapshotContent | null;
   readonly driver: Omit<DriverOptions, "listener" | "pausedMs">;
 }

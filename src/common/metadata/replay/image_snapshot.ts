@@ -39,7 +39,8 @@ export function* snapshotRecords(image: MetadataImage): Generator<MetadataRecord
   for (const data of image.delegationTokens.values()) yield { type: "DelegationTokenRecord", data };
 }
 
-function* featureRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
+/** The feature levels, with metadata.version first. */
+export function* featureRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
   const level = image.features.get(METADATA_VERSION);
   if (level !== undefined) {
     yield { type: "FeatureLevelRecord", data: { name: METADATA_VERSION, featureLevel: level } };

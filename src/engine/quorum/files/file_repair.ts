@@ -19,7 +19,7 @@ import {
   snapshotName,
 } from "../snapshots/snapshot_files.ts";
 import { readCommitMark } from "./commit_mark.ts";
-import { METADATA_LOG, MetadataLog } from "./metadata_log.ts";
+import { METADATA_LOG, MetadataLog, type MetadataLogSummary } from "./metadata_log.ts";
 import type { QuorumStateFile } from "./quorum_state_file.ts";
 
 /**
@@ -73,7 +73,7 @@ export async function summarizeRepaired(
   log: MetadataLog,
   snapshot: SnapshotContent | null,
   options: QuorumOptions,
-): Promise<LogSummary> {
+): Promise<MetadataLogSummary> {
   try {
     return await log.summarize(snapshot);
   } catch (error) {

@@ -39,6 +39,11 @@ export interface FetchedBatches extends ControlSummary {
   readonly epochStarts: EpochStart[];
 }
 
+export interface MetadataLogSummary extends LogSummary {
+  /** The cluster's first batch of metadata records; null if there is none yet, or if the log no longer starts at 0. */
+  readonly firstBatch: BatchView | null;
+}
+
 export class MetadataLog {
   readonly directory: string;
   readonly #log: PartitionLog;
@@ -138,9 +143,10 @@ export class MetadataLog {
   }
 
   /** Summarizes the log for raft; reads all of it once. Throws `DecodeError` when a batch is corrupt or missing. */
-  async summarize(snapshot: SnapshotContent | null): Promise<LogSummary> {
+  async summarize(snapshot: SnapshotContent | null): Promise<MetadataLogSummary> {
     const control = emptyControlSummary();
     const epochStarts: EpochStart[] = [];
+    let firstBatch: BatchView | null = null;
     for (let at: number = this.startOffset; at < this.endOffset;) {
       const bytes = await this.read(at as Offset, { upTo: this.endOffset, maxBytes: READ_BYTES });
       const missingBatchError = () =>
@@ -156,6 +162,9 @@ export class MetadataLog {
           );
         }
         if (batch.isControl) summarizeControlBatch(batch, control);
+        else if (this.startOffset === 0) {
+          firstBatch ??= new BatchView(bytes.slice(batch.at, batch.at + batch.sizeBytes));
+        }
         noteEpoch(epochStarts, batch);
         at = batch.nextOffset;
       }
@@ -167,6 +176,7 @@ export class MetadataLog {
       logStartEpoch: firstEpoch as LeaderEpoch,
       logEndOffset: this.endOffset,
       epochStarts,
+      firstBatch,
       latestSnapshot: this.newestSnapshot,
       voterSets: [...snapshot?.control.voterSets ?? [], ...control.voterSets],
       kraftVersions: [...snapshot?.control.kraftVersions ?? [], ...control.kraftVersions],

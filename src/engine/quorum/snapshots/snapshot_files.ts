@@ -25,6 +25,12 @@ export interface SnapshotContent {
   readonly timestampMs: number;
 }
 
+/**
+ * The id of the checkpoint that `kafka-storage format` writes. From Kafka 4.4 on it holds the bootstrap records. They are
+ * not committed state: the first leader copies them into the log.
+ */
+export const BOOTSTRAP_ID: OffsetAndEpoch = { offset: 0 as Offset, epoch: 0 as LeaderEpoch };
+
 export function snapshotName(id: OffsetAndEpoch): string {
   return `${String(id.offset).padStart(20, "0")}-${String(id.epoch).padStart(10, "0")}.checkpoint`;
 }

@@ -13,10 +13,12 @@ import {
 import { MetadataDelta } from "../../../common/metadata/replay/delta.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
 import type { OffsetAndEpoch } from "../../raft/types.ts";
+import type { BatchView } from "../../../common/records/batch.ts";
+import { recordsOf } from "../../../common/records/record.ts";
 import { BatchBuilder } from "../../../common/records/batch_builder.ts";
 import { type EncodedControlRecord, snapshotFooter, snapshotHeader } from "../files/control_records.ts";
-import type { MetadataLog } from "../files/metadata_log.ts";
-import type { SnapshotContent } from "./snapshot_files.ts";
+import type { MetadataLogSummary } from "../files/metadata_log.ts";
+import { BOOTSTRAP_ID, type SnapshotContent } from "./snapshot_files.ts";
 
 /** The size of the batches in a snapshot. */
 const BATCH_BYTES = 1024 * 1024;
@@ -80,16 +82,34 @@ export function imageOfSnapshot(
   return delta.apply({ offset, epoch: id.epoch, timestampMs: content.timestampMs }).image;
 }
 
+/** The metadata from which the replay of a log starts. */
+export interface StartImage {
+  readonly image: MetadataImage;
+  /** Whether an earlier release has used the bootstrap checkpoint as state, without copying its records into the log. */
+  readonly hasUnloggedBootstrap: boolean;
+}
+
 /**
- * Loads the newest snapshot of a log and its image. Without a snapshot, the image is empty. Throws `DecodeError` if the
- * snapshot is corrupt.
+ * Builds the image of a log's newest snapshot. Without a snapshot, the image is empty. The bootstrap checkpoint counts
+ * only if the log was written on top of its records. Throws `DecodeError` if a record is invalid.
  */
-export function loadNewestImage(
+export function startImageOf(
   clusterId: string,
-  log: MetadataLog,
-): { readonly snapshot: SnapshotContent | null; readonly image: MetadataImage } {
-  const id = log.newestSnapshot;
-  const snapshot = log.loadNewestSnapshot();
-  const isEmpty = id === null || snapshot === null;
-  return { snapshot, image: isEmpty ? emptyImage(clusterId) : imageOfSnapshot(clusterId, id, snapshot) };
+  { latestSnapshot: id, firstBatch }: Pick<MetadataLogSummary, "latestSnapshot" | "firstBatch">,
+  snapshot: SnapshotContent | null,
+): StartImage {
+  if (id === null || snapshot === null) return { image: emptyImage(clusterId), hasUnloggedBootstrap: false };
+  const hasUnloggedBootstrap = firstBatch !== null && !isBootstrapBatch(firstBatch);
+  const isState = id.offset !== BOOTSTRAP_ID.offset || hasUnloggedBootstrap;
+  return {
+    image: isState ? imageOfSnapshot(clusterId, id, snapshot) : emptyImage(clusterId),
+    hasUnloggedBootstrap,
+  };
+}
+
+/** Kafka writes the bootstrap records in a transaction, and Sluice begins with the feature levels. */
+function isBootstrapBatch(batch: BatchView): boolean {
+  const [first] = recordsOf(batch);
+  const { type } = decodeMetadataRecord(first!.value);
+  return type === "BeginTransactionRecord" || type === "FeatureLevelRecord";
 }

@@ -13,7 +13,11 @@ import type { Offset } from "../../../common/core/ids.ts";
 import type { MetadataChange } from "../../../common/metadata/change.ts";
 import type { MetadataImage } from "../../../common/metadata/image.ts";
 import { snapshotRecords } from "../../../common/metadata/replay/image_snapshot.ts";
-import { isUnparsable, topicsWithUnparsableMarks } from "../../../common/metadata/replication_marks.ts";
+import {
+  isUnparsable,
+  markValue,
+  topicsWithUnparsableMarks,
+} from "../../../common/metadata/replication_marks.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import type { OffsetAndEpoch, Voter } from "../../raft/types.ts";
 import {
@@ -41,7 +45,11 @@ export class Snapshotter {
   #voters: readonly Voter[] | null = null;
   #kraftVersion: number | null = null;
 
-  constructor(options: SnapshotterOptions) {
+  /** The value of the mark that changes when a controller logs its bootstrap state late. */
+  #lateBootstraps: string | null;
+
+  constructor(options: SnapshotterOptions, image: MetadataImage) {
+    this.#lateBootstraps = markValue(image, ["lateBootstraps"]);
     this.#options = options;
     this.#lastMs = options.platform.clock.monotonicMs();
   }
@@ -56,9 +64,14 @@ export class Snapshotter {
     this.#kraftVersion = control?.kraftVersions.at(-1)?.version ?? this.#kraftVersion;
   }
 
-  /** Called for each committed change. The record that removes the last unparsable mark is the last unreadable one. */
+  /**
+   * Called for each committed change. Kafka cannot replay the records up to the removal of the last unparsable mark, nor
+   * those that precede the feature levels.
+   */
   onImage(image: MetadataImage, { configs }: MetadataChange): void {
-    if (!configs.some(isUnparsable)) return;
+    const before = this.#lateBootstraps;
+    if (configs.length > 0) this.#lateBootstraps = markValue(image, ["lateBootstraps"]);
+    if (this.#lateBootstraps === before && !configs.some(isUnparsable)) return;
     const isLast = topicsWithUnparsableMarks(image).next().done === true;
     this.#unreadableTo = isLast ? this.#options.log.endOffset : null;
     if (isLast) this.#options.log.roll();

@@ -56,7 +56,7 @@ async function openLog(disk: CrashDisk) {
   const log = await openMetadataLog(disk);
   const epoch = 1 as LeaderEpoch;
   assert.ok(log.append(batchOf(["record"]), epoch));
-  const snapshotter = new Snapshotter({ log, platform, config, logger: silentLogger });
+  const snapshotter = new Snapshotter({ log, platform, config, logger: silentLogger }, emptyImage("cluster"));
   snapshotter.onCommitted(100, null);
   const image = { ...emptyImage("cluster"), offset: (log.endOffset - 1) as Offset, epoch };
   const write = () =>
