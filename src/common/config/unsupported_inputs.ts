@@ -2,6 +2,7 @@
 
 import { UsageError } from "../core/errors.ts";
 import type { Definition } from "./definition.ts";
+import { brokerAreas, brokerTable, definitionIn } from "./table.ts";
 
 const IGNORED_INPUTS = "security.ignored.inputs";
 
@@ -39,4 +40,17 @@ export function unsupportedCode(name: string, text: string, { builtIn }: Definit
   if (builtIn === undefined || value === "") return [];
   if (builtIn.values.some((one) => one.toLowerCase() === value.toLowerCase())) return [];
   return [{ name, reason: `Sluice does not run Java, so it cannot use "${value}"; ${builtIn.instead}` }];
+}
+
+/** The configs about security outside the areas of that name. */
+const OTHER_SECURITY_CONFIGS = [
+  "listener.security.protocol.map",
+  "security.inter.broker.protocol",
+  "http.login",
+  "http.tls",
+];
+
+export function isSecurityConfig(name: string): boolean {
+  return Object.hasOwn(brokerAreas.Security, name) || Object.hasOwn(brokerAreas.SASL, name) ||
+    OTHER_SECURITY_CONFIGS.includes(name) || definitionIn(brokerTable, name)?.builtIn !== undefined;
 }

@@ -23,8 +23,9 @@ import {
   type OtherInputs,
   type UnknownSetting,
 } from "../../common/config/sources/other_inputs.ts";
-import { brokerAreas, brokerTable, definitionIn } from "../../common/config/table.ts";
+import { brokerTable, definitionIn } from "../../common/config/table.ts";
 import {
+  isSecurityConfig,
   refuseUnsupported,
   unsupportedCode,
   type UnsupportedInput,
@@ -471,8 +472,6 @@ type Ports = Pick<PortPlans, "listeners" | "http" | "peers">;
 
 const MAP = "listener.security.protocol.map";
 const LISTENER_CONFIGS = ["listeners", "controller.listener.names", "inter.broker.listener.name"];
-/** The configs about security outside the areas of that name. */
-const OTHER_SECURITY_CONFIGS = [MAP, "security.inter.broker.protocol", "http.login", "http.tls"];
 /** An unknown name that begins like this is about security. Names of plugins, such as `confluent.*`, do not. */
 const SECURITY_NAME = /^(ssl|tls|sasl|security|authorizer|principal|super|listeners?\.(name|security))\./;
 /** A variable that a shell or a template was meant to replace. */
@@ -493,11 +492,6 @@ const TLS_PROPERTIES: readonly (readonly [RegExp, string])[] = [
     "Sluice has no JVM to configure; restrict TLS with ssl.enabled.protocols and ssl.cipher.suites",
   ],
 ];
-
-function isSecurityConfig(name: string): boolean {
-  return Object.hasOwn(brokerAreas.Security, name) || Object.hasOwn(brokerAreas.SASL, name) ||
-    OTHER_SECURITY_CONFIGS.includes(name) || definitionIn(brokerTable, name)?.builtIn !== undefined;
-}
 
 /** Whether any config shows that the operator expects TLS or SASL on a Kafka listener. */
 function asksForSecurity({ config }: Planning): boolean {

@@ -24,6 +24,7 @@ import { withoutQuotes } from "./properties_file.ts";
 import { nearest } from "../../core/input/suggest.ts";
 import { lazily } from "../../core/work/lazily.ts";
 import { brokerTable, definitionIn, sameMeaning, topicTable } from "../table.ts";
+import { isSecurityConfig } from "../unsupported_inputs.ts";
 import { formatValue } from "../values.ts";
 
 /** The sources of {@link loadConfig}, all optional. */
@@ -73,39 +74,57 @@ const configsByVariable = lazily(() =>
 );
 
 /**
- * At most this many unknown names get a spelling suggestion. A file with more unknown names is probably not a config
- * file at all.
+ * Only the first problems get a spelling suggestion. A file with more problems is probably not a config file at all.
  */
 const MAX_SUGGESTIONS = 20;
 
-function unknownName(name: string, suggests: boolean): string {
-  const topicRow = definitionIn(topicTable, name);
-  if (topicRow?.broker !== undefined) {
-    return `${name} is a topic config; to set its default for all topics, use ${topicRow.broker}`;
+/** Configs of Kafka 3 that resemble a current one. They are not misspelled, and files and variables still have them. */
+const REMOVED_FROM_KAFKA =
+  /^(zookeeper\..+|control\.plane\.listener\.name|controlled\.shutdown\.retry\.backoff\.ms|log\.message\.timestamp\.difference\.max\.ms|unstable\.metadata\.versions\.enable)$/;
+
+/** Returns the config that an unknown name is a misspelling of, or null. */
+function misspelledConfig(name: string): string | null {
+  const plain = name.toLowerCase().replace(/[_-]/g, ".");
+  return REMOVED_FROM_KAFKA.test(plain) ? null : nearest(plain, Object.keys(brokerTable));
+}
+
+/** Returns the error for an unknown name that was meant as a config of the node; null for any other name. */
+function mistakeOf(
+  { name, variable }: UnknownSetting,
+  { suggests }: { readonly suggests: boolean },
+): string | null {
+  const prefix = variable && /^(KAFKA_(CFG_)?|SLUICE_)/.exec(variable)![0];
+  const spell = (config: string) => prefix ? environmentName(config).replace("SLUICE_", prefix) : config;
+  const subject = variable === undefined ? name : `environment variable ${variable}`;
+  const brokerDefault = definitionIn(topicTable, name)?.broker;
+  // Applications have variables such as KAFKA_RETENTION_MS for the topics that they create.
+  if (brokerDefault !== undefined && prefix !== "KAFKA_") {
+    return `${subject} is a topic config; to set its default for all topics, use ${spell(brokerDefault)}`;
   }
-  const suggestion = suggests ? nearest(name, Object.keys(brokerTable)) : null;
-  return `${name}: unknown config` + (suggestion === null ? "" : `; did you mean ${suggestion}?`);
+  const meant = suggests && brokerDefault === undefined ? misspelledConfig(name) : null;
+  return meant && `${subject}: unknown config; did you mean ${spell(meant)}?`;
 }
 
 class Layers {
   readonly settings = new Map<string, StaticSetting>();
   readonly problems: string[] = [];
   readonly warnings: string[] = [];
-  /** The unknown settings that only cause a warning here. */
+  /** The unknown settings of the sources that other programs may share. */
   readonly unknown: UnknownSetting[] = [];
   #advertisedByDefault: StaticSetting | undefined;
-  #unknownNames = 0;
 
   /** Adds settings that override the existing ones. */
-  add(origin: StaticOrigin, entries: Iterable<readonly [string, string]>, unknown: "refuse" | "warn"): void {
+  add(
+    origin: StaticOrigin,
+    entries: Iterable<readonly [string, string]>,
+    unknown: "refuse" | "collect",
+  ): void {
     const added = new Map<string, StaticSetting>();
     for (const [name, text] of withoutPluginStorage(entries)) {
       const definition: Definition | undefined = definitionIn(brokerTable, baseName(name));
       if (definition === undefined) {
-        (unknown === "warn" ? this.warnings : this.problems).push(
-          unknownName(name, ++this.#unknownNames <= MAX_SUGGESTIONS),
-        );
-        this.unknown.push({ name, text });
+        if (unknown === "collect") this.unknown.push({ name, text });
+        else this.problems.push(this.#mistakeOf({ name, text }) ?? `${name}: unknown config`);
         continue;
       }
       if (policyPrefixOf(name) !== null) {
@@ -123,6 +142,33 @@ class Layers {
     }
     this.#removeOverriddenSynonyms(added);
     for (const [name, setting] of added) this.settings.set(name, setting);
+  }
+
+  #mistakeOf(setting: UnknownSetting): string | null {
+    return mistakeOf(setting, { suggests: this.problems.length < MAX_SUGGESTIONS });
+  }
+
+  /**
+   * Reports a problem for each unknown setting that was meant as a config, because the node would run with the default
+   * instead, such as a shorter retention. The others may belong to other programs, and only cause warnings.
+   */
+  checkUnknown(): void {
+    const ignored = this.config().get("security.ignored.inputs");
+    const ofImages: string[] = [];
+    for (const setting of this.unknown) {
+      const { name, variable } = setting;
+      const mistake = this.#mistakeOf(setting);
+      // The plans of the ports refuse a misspelled security config, and say how to start without it.
+      const isForPlans = () =>
+        ignored.includes(variable ?? name) || isSecurityConfig(misspelledConfig(name) ?? "");
+      if (mistake !== null && !isForPlans()) this.problems.push(mistake);
+      else if (variable === undefined) this.warnings.push(`${name}: unknown config`);
+      else if (variable.startsWith("KAFKA_")) ofImages.push(variable);
+      else this.warnings.push(`environment variable ${variable}: unknown config`);
+    }
+    if (ofImages.length > 0) {
+      this.warnings.push(`environment: ignored unknown configs: ${ofImages.join(", ")}`);
+    }
   }
 
   config(): BrokerConfig {
@@ -203,7 +249,7 @@ class Layers {
 
 function environmentEntries(
   environment: NonNullable<ConfigSources["environment"]>,
-  { warnings, unknown }: Pick<Layers, "warnings" | "unknown">,
+  { unknown }: Pick<Layers, "unknown">,
 ) {
   const entries: [string, string][] = [];
   for (const [variable, text] of Object.entries(environment)) {
@@ -212,9 +258,6 @@ function environmentEntries(
     if (name !== undefined) {
       entries.push([name, text]);
     } else if (!kubernetesVariable.test(variable) && !jobVariables.test(variable)) {
-      const suggestion = nearest(variable, configsByVariable().keys());
-      const hint = suggestion === null ? "" : `; did you mean ${suggestion}?`;
-      warnings.push(`environment variable ${variable}: unknown config${hint}`);
       unknown.push({ name: configName(variable), text, variable });
     }
   }
@@ -222,8 +265,8 @@ function environmentEntries(
 }
 
 /**
- * Combines all sources. Throws {@link UsageError} with one line for each invalid value and unknown name. Unknown
- * names in a .properties file and in the environment only cause warnings, because they may belong to other programs.
+ * Combines all sources. Throws {@link UsageError} with one line for each invalid value and unknown name. In a
+ * .properties file and in the environment, an unknown name that resembles no config only causes a warning.
  */
 export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedConfig> {
   const layers = new Layers();
@@ -242,19 +285,17 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
   const resolved = (entries: Iterable<readonly [string, string]>) => withVariables(entries, all, sources);
   layers.addDefaults(resolved(ofDefaults));
   if (ofFile !== undefined) {
-    layers.add("file", resolved(ofFile.entries), ofFile.isKafkas ? "warn" : "refuse");
+    layers.add("file", resolved(ofFile.entries), ofFile.isKafkas ? "collect" : "refuse");
     notes.push(`loaded configs from ${file!.name}`);
   }
   layers.add("environment", resolved(image.entries), "refuse");
   if (image.taken.length > 0) {
     notes.push(`loaded configs from the environment variables of Kafka's images: ${image.taken.join(", ")}`);
   }
-  if (image.unknown.length > 0) {
-    const variables = image.unknown.map(({ variable }) => variable);
-    layers.warnings.push(`environment: ignored unknown configs: ${variables.join(", ")}`);
-  }
+  layers.unknown.push(...image.unknown);
   layers.add("environment", resolved(ofEnvironment), "refuse");
   layers.add("flag", resolved(flags), "refuse");
+  layers.checkUnknown();
   layers.settleNodeId();
   if (sources.environment !== undefined) layers.addAwsVariables(environment);
   layers.checkRemoteStorage();
@@ -272,7 +313,7 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
   }
   layers.mustBeValid();
   const others = {
-    unknown: [...layers.unknown, ...image.unknown],
+    unknown: layers.unknown,
     javaProperties: properties,
     jaasFile: jaas?.file ?? null,
   };

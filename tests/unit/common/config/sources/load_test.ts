@@ -109,7 +109,7 @@ Deno.test("a config file with 5,000 unknown names is refused within 5 s, with on
 Deno.test("an unknown SLUICE_ environment variable causes a warning, unless it is a Kubernetes service or client variable", async () => {
   const { warnings } = await loadConfig({
     environment: {
-      SLUICE_LOG_SEGMENT_BYTE: "1",
+      SLUICE_COLOUR: "1",
       SLUICE_SERVICE_HOST: "10.0.0.1",
       SLUICE_PORT_9092_TCP_ADDR: "10.0.0.1",
       SLUICE_PORT: "tcp://10.0.0.1:9092",
@@ -121,7 +121,7 @@ Deno.test("an unknown SLUICE_ environment variable causes a warning, unless it i
     },
   });
   assert.deepEqual(warnings, [
-    "environment variable SLUICE_LOG_SEGMENT_BYTE: unknown config; did you mean SLUICE_LOG_SEGMENT_BYTES?",
+    "environment variable SLUICE_COLOUR: unknown config",
   ]);
 });
 
@@ -386,4 +386,31 @@ Deno.test("in YAML, a string config keeps text such as 007 unchanged, and numeri
     ["007123", "1e3", "007", ["01", "1.10"]],
   );
   assert.deepEqual([config.get("num.partitions"), config.get("auto.create.topics.enable")], [16, false]);
+});
+
+Deno.test("a misspelled config is refused in every source, also after many unknown names", async () => {
+  const others = Array.from({ length: 30 }, (_, index) => `plugin.option.${index}=1\n`).join("");
+  const fileOf = (line: string) => ({ name: "server.properties", content: others + line });
+  for (const name of ["log.retention.hour", "LOG_RETENTION_HOURS", "log.retention-hours"]) {
+    await assert.rejects(loadConfig({ file: fileOf(`${name}=8760`) }), {
+      message: `${name}: unknown config; did you mean log.retention.hours?`,
+    });
+  }
+  await assert.rejects(
+    loadConfig({ file: fileOf("retention.ms=-1") }),
+    /is a topic config.* log.retention.ms/,
+  );
+  for (const prefix of ["SLUICE_", "KAFKA_", "KAFKA_CFG_"]) {
+    const variable = `${prefix}LOG_RETENTION_HOUR`;
+    await assert.rejects(loadConfig({ environment: { [variable]: "8760" } }), {
+      message: `environment variable ${variable}: unknown config; did you mean ${variable}S?`,
+    });
+  }
+});
+
+Deno.test("configs that Kafka has removed, and the variables of applications, are not taken for misspellings", async () => {
+  const content = "zookeeper.session.timeout.ms=1\nlog.message.timestamp.difference.max.ms=1";
+  const environment = { KAFKA_RETENTION_MS: "1", KAFKA_BOOTSTRAP_SERVERS: "a:1", KAFKA_GROUP_ID: "g" };
+  const { warnings } = await loadConfig({ file: { name: "server.properties", content }, environment });
+  assert.equal(warnings.length, 3);
 });
