@@ -81,7 +81,9 @@ async function conforms(store: ObjectStore): Promise<void> {
   await store.remove("orders-1/0/a.log");
   await assert.rejects(store.get("orders-1/0/a.log"), isMissing);
   assert.deepEqual(await keysIn("orders-1/0/"), ["orders-1/0/empty", "orders-1/0/large.log"]);
-  await store.removeFolder("orders-1/0/");
+  assert.equal(await store.removeFolder("orders-1/0/", (key) => key.endsWith(".log")), 1);
+  assert.deepEqual(await keysIn("orders-1/0/"), ["orders-1/0/empty"]);
+  await store.removeFolder("orders-1/0/", () => true);
   assert.deepEqual(await keysIn("orders-1/"), ["orders-1/10/b.log"]);
 }
 
@@ -171,7 +173,7 @@ Deno.test("s3: a folder marker from a web console is not listed, and is deleted 
   bucket.objects.set("some/prefix/orders-1/", new Uint8Array(0));
   const store = await s3StoreAt(bucket.endpoint);
   assert.deepEqual(await store.list("orders-1/"), []);
-  await store.removeFolder("orders-1/");
+  await store.removeFolder("orders-1/", () => false);
   assert.equal(bucket.objects.size, 0);
 });
 
@@ -188,7 +190,7 @@ Deno.test("s3: objects are deleted 1,000 per request, and singly where DeleteObj
       },
     });
     for (const key of keys) bucket.objects.set(`some/prefix/${key}`, new Uint8Array(0));
-    await (await s3StoreAt(bucket.endpoint)).removeFolder("t/");
+    await (await s3StoreAt(bucket.endpoint)).removeFolder("t/", () => true);
     assert.equal(bucket.objects.size, 0);
     return requests;
   };

@@ -43,8 +43,9 @@ export class MemoryStore implements ObjectStore {
     return Promise.resolve();
   }
 
-  removeFolder(prefix: string): Promise<void> {
-    for (const key of this.objects.keys()) if (key.startsWith(prefix)) this.objects.delete(key);
-    return Promise.resolve();
+  removeFolder(prefix: string, isOwn: (key: string) => boolean): Promise<number> {
+    const keys = [...this.objects.keys()].filter((key) => key.startsWith(prefix) && isOwn(key));
+    for (const key of keys) this.objects.delete(key);
+    return Promise.resolve(keys.length);
   }
 }

@@ -4,7 +4,7 @@
  * No object is ever changed. A run stores its new batches, and then its point, so a point exists only once it is
  * complete. The name of each object has the checksum of its content. The name of an object with batches also has the
  * run that stored the object before it, so the objects of a partition form a chain that leads back from a point. Runs
- * at the same time only make the chain branch.
+ * at the same time only make the chain branch. Objects with other names belong to other programs, and are never removed.
  */
 
 import { concatenate, encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
@@ -23,6 +23,7 @@ import {
 import {
   contentOf,
   CorruptObjectError,
+  finishedKeyOf,
   OBJECTS_PER_REMOVAL,
   type ObjectStore,
   type StoredObject,
@@ -35,8 +36,10 @@ const POINTS = "points/";
 const RECORDS = "records/";
 /** A run has an empty object here while it works, which keeps {@link Repository.prune} from its batches. */
 const RUNS = "runs/";
-const POINT_NAME = /^points\/(\d+)-[0-9a-f]+-([0-9a-f]{8})\.json$/;
-const PIECE_NAME = /^(records\/[0-9a-f]+\/\d+)-(\d+)-(\d+)-([0-9a-f]+)-([0-9a-f]+|first)-([0-9a-f]{8})\.log$/;
+const POINT_NAME = /^points\/(\d+)-[0-9a-f]{12}-([0-9a-f]{8})\.json$/;
+const RUN_NAME = /^runs\/[0-9a-f]{12}$/;
+const PIECE_NAME =
+  /^(records\/[0-9a-f]{32}\/\d+)-(\d+)-(\d+)-([0-9a-f]+)-([0-9a-f]+|first)-([0-9a-f]{8})\.log$/;
 /** A run that has stored nothing for this long is cancelled by a pruning run, because it was probably killed. */
 const ABANDONED_MS = 3_600_000;
 
@@ -237,7 +240,9 @@ export class Repository {
     if (expired.length === 0) return 0;
     await this.#remove(expired.map(({ key }) => key));
     // The order matters. A run that is not listed below has either stored its point, or none of the listed objects.
-    const objects = await this.#store.list(RECORDS);
+    const objects = (await this.#store.list(RECORDS)).filter(({ key }) =>
+      PIECE_NAME.test(finishedKeyOf(key))
+    );
     const pieces = piecesAmong(objects);
     if (!await this.#cancelAbandonedRuns(pieces)) return expired.length;
     const unneeded = new Set(objects.map(({ key }) => key));
@@ -258,9 +263,14 @@ export class Repository {
 
   /** Returns false if a run is still working. All times are those of the store. */
   async #cancelAbandonedRuns(pieces: Pieces): Promise<boolean> {
-    const runs = await this.#store.list(RUNS);
+    const runs = (await this.#store.list(RUNS)).filter(({ key, sizeBytes }) =>
+      RUN_NAME.test(finishedKeyOf(key)) && sizeBytes === 0
+    );
     if (runs.length === 0) return true;
-    const nowMs = (await this.#store.list(POINTS)).reduce((newest, one) => Math.max(newest, one.storedMs), 0);
+    const nowMs = (await this.#store.list(POINTS)).filter(({ key }) => POINT_NAME.test(key)).reduce(
+      (newest, one) => Math.max(newest, one.storedMs),
+      0,
+    );
     const isRecent = ({ storedMs }: StoredObject) => storedMs > nowMs - ABANDONED_MS;
     const working = new Set([...pieces.values()].filter(isRecent).map(({ run }) => RUNS + run));
     if (runs.some((run) => isRecent(run) || working.has(run.key))) return false;

@@ -487,3 +487,46 @@ Deno.test("the metrics have the time of the last backup, and say when the next o
   await succeed("config set --all-brokers backup.due.time.ms=1");
   await becomes(() => metric("overdue"), 1);
 });
+
+Deno.test("--keep and a repeated restore delete only files that Sluice has written", async () => {
+  await using broker = await startBroker();
+  const [url, dataDir] = [temporaryDirectory(), temporaryDirectory()];
+  const others = ["records/2025/invoices.csv", "runs/march/report.txt", "runs/0123456789ab", "points/1.json"];
+  const unfinished = `records/${"a".repeat(32)}/0-0-1-0123456789ab0-first-00000000.log.unfinished-01234567`;
+  for (const path of [...others, unfinished].map((name) => `${url}/${name}`)) {
+    Deno.mkdirSync(path.slice(0, path.lastIndexOf("/")), { recursive: true });
+    Deno.writeTextFileSync(path, "mine");
+    Deno.utimeSync(path, 1, 1);
+  }
+  await commands(broker).succeed("produce orders -K :", numbers(0, 3));
+  for (let run = 0; run < 2; run++) await commands(broker).succeed(`backup create ${url} --keep 1ms`);
+  const left = filesIn(url).map((path) => path.slice(url.length + 1));
+  assert.deepEqual([...others, unfinished].filter((name) => left.includes(name)), others);
+
+  Deno.writeTextFileSync(`${dataDir}/.sluice_incomplete`, "");
+  Deno.mkdirSync(`${dataDir}/invoices-2025`);
+  Deno.writeTextFileSync(`${dataDir}/invoices-2025/march.csv`, "mine");
+  assert.match(
+    (await offline.run(`restore ${url} --data-dir ${dataDir}`)).stderr,
+    /it contains invoices-2025/,
+  );
+  assert.equal(Deno.readTextFileSync(`${dataDir}/invoices-2025/march.csv`), "mine");
+});
+
+Deno.test("a start leaves the files of other programs in the directory of a log", async () => {
+  const dataDir = temporaryDirectory();
+  {
+    await using broker = await startBroker({ dataDir });
+    await commands(broker).succeed("produce orders -K :", numbers(0, 3));
+  }
+  const others = [
+    "orders-0/a.tmp",
+    "orders-0/a.log.deleted",
+    "orders-0/a.swap",
+    "__cluster_metadata-0/a.part",
+  ];
+  for (const name of others) Deno.writeTextFileSync(`${dataDir}/${name}`, "mine");
+  await using broker = await startBroker({ dataDir });
+  assert.equal(await commands(broker).output("consume orders --exit".split(" ")), "v\nv\nv\n");
+  for (const name of others) assert.equal(Deno.readTextFileSync(`${dataDir}/${name}`), "mine");
+});

@@ -67,10 +67,14 @@ export class Bucket {
       remove: async (...keys) => {
         await Promise.all(keys.map((key) => ask(`remove ${key}`, () => this.remove(key), true)));
       },
-      removeFolder: (prefix) =>
+      removeFolder: (prefix, isOwn) =>
         ask(
           `remove ${prefix}`,
-          () => this.#list(prefix).forEach(({ key }) => this.remove(key)),
+          () => {
+            const own = this.#list(prefix).filter(({ key }) => isOwn(key));
+            for (const { key } of own) this.remove(key);
+            return own.length;
+          },
           true,
         ),
     };

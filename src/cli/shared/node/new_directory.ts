@@ -3,16 +3,35 @@
 import { CommandError } from "../../../common/core/command_error.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import { FILLING_MARK } from "../../../engine/data_dir/filling_mark.ts";
-import { DiskError } from "../../../common/platform/disk.ts";
+import { isLogFileName, parsePartitionDirectoryName } from "../../../engine/log/files/file_names.ts";
+import { type Disk, DiskError } from "../../../common/platform/disk.ts";
 import type { CliContext } from "../../context.ts";
 
-const isOwnEntry = (name: string) => name !== "lost+found" && name !== ".lock";
+const NODE_FILE =
+  /^(\.sluice_.+|(\.kafka_cleanshutdown|meta\.properties|[a-z-]+-offset-checkpoint)(\.tmp)?)$/;
 
-/** Throws unless the directory is missing, empty, or incomplete. `lost+found` and `.lock` are ignored. */
+/** The names of the files and logs that a command has written into a data directory. */
+function ownEntries(disk: Disk, directory: string): string[] {
+  const isLog = (name: string) =>
+    parsePartitionDirectoryName(name) !== null &&
+    disk.list(`${directory}/${name}`).every((file) => isLogFileName(file.name));
+  return disk.list(directory).filter(({ name, isDirectory }) =>
+    isDirectory ? isLog(name) : NODE_FILE.test(name)
+  )
+    .map(({ name }) => name);
+}
+
+/**
+ * Throws unless the directory is missing, is empty, or has only what an unfinished command has written. `lost+found` and
+ * `.lock` are ignored.
+ */
 export function checkEmpty({ platform: { disk } }: CliContext, directory: string): void {
   try {
-    const first = (disk.exists(directory) ? disk.list(directory) : []).find(({ name }) => isOwnEntry(name));
-    if (first === undefined || disk.exists(`${directory}/${FILLING_MARK}`)) return;
+    const entries = disk.exists(directory) ? disk.list(directory) : [];
+    const isUnfinished = entries.some(({ name }) => name === FILLING_MARK);
+    const ignored = new Set(["lost+found", ".lock", ...isUnfinished ? ownEntries(disk, directory) : []]);
+    const first = entries.find(({ name }) => !ignored.has(name));
+    if (first === undefined) return;
     throw new CommandError(
       `"${directory}" is not empty (it contains ${first.name}); use an empty or new directory`,
     );
@@ -36,8 +55,8 @@ export async function fillNewDirectory<T>(
     checkEmpty(context, directory);
     const mark = `${directory}/${FILLING_MARK}`;
     const clear = () => {
-      for (const { name } of disk.list(directory)) {
-        if (isOwnEntry(name) && name !== FILLING_MARK) disk.remove(`${directory}/${name}`);
+      for (const name of ownEntries(disk, directory)) {
+        if (name !== FILLING_MARK) disk.remove(`${directory}/${name}`);
       }
     };
     clear();

@@ -14,6 +14,7 @@ import type { Timer } from "../../../common/platform/platform.ts";
 import { every } from "../../../common/platform/time/repeater.ts";
 import { clustersIn } from "../../tier/store/marked_store.ts";
 import {
+  isPartitionObject,
   LOG,
   partitionPrefix,
   segmentKey,
@@ -176,8 +177,8 @@ export class Leftovers {
     const { store, logger } = this.#parts;
     if (this.#isStopped) return null;
     try {
-      await store.removeFolder(prefix);
-      logger.info("removed a deleted partition from remote storage", { prefix, reason });
+      const removed = await store.removeFolder(prefix, isPartitionObject);
+      if (removed > 0) logger.info("removed a deleted partition from remote storage", { prefix, reason });
       return null;
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;

@@ -2,7 +2,12 @@
 
 import type { Random } from "../../../common/platform/platform.ts";
 import { newObjectId } from "../../tier/history/history.ts";
-import { offsetOfStart, partitionPrefix, startKey } from "../../tier/catalogue/object_keys.ts";
+import {
+  isPartitionObject,
+  offsetOfStart,
+  partitionPrefix,
+  startKey,
+} from "../../tier/catalogue/object_keys.ts";
 import { contentOf, OBJECTS_PER_REMOVAL } from "../../tier/store/object_store.ts";
 import type { StoreScheduler } from "../../tier/store_scheduler.ts";
 import type { RemovalParts } from "../../tier/catalogue/removal.ts";
@@ -58,7 +63,9 @@ export class StoredRemoval {
   async #remove(): Promise<void> {
     const { store, scheduler, permissions, clock, logger } = this.#parts;
     const prefix = partitionPrefix(this.#partition);
-    const keys = (await scheduler.run("upkeep", this, () => store.list(prefix))).map(({ key }) => key);
+    const keys = (await scheduler.run("upkeep", this, () => store.list(prefix))).map(({ key }) => key).filter(
+      isPartitionObject,
+    );
     if (keys.length > 0) {
       await permissions.confirm();
       const isMarker = (key: string) => offsetOfStart(key) !== null;

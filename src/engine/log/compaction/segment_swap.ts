@@ -16,6 +16,7 @@ import { DiskError } from "../../../common/platform/disk.ts";
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
+  isLogFileName,
   LOG_SUFFIX,
   offsetOfName,
   offsetPath,
@@ -177,7 +178,7 @@ export function* finishSwaps(
   // Removes the index files that still end in `.swap`. They are left over from a swap that was interrupted before the
   // `.log` file was renamed.
   for (const { name } of disk.list(directory)) {
-    if (name.endsWith(SWAP_SUFFIX)) disk.remove(`${directory}/${name}`);
+    if (isLogFileName(name) && name.endsWith(SWAP_SUFFIX)) disk.remove(`${directory}/${name}`);
   }
   yield disk.syncDirectory(directory);
   return true;

@@ -60,6 +60,15 @@ export const SCRUB_POSITION = ".sluice_scrubbed";
 export const DELETED_TOPIC_PREFIX = ".sluice_deleted-";
 export const RETENTION_CLOCK = ".sluice_retention_clock";
 
+/**
+ * Whether Sluice or Kafka writes a file with this name into the directory of a log, with any suffix such as `.tmp`.
+ * Cleanups leave all other files alone.
+ */
+export function isLogFileName(name: string): boolean {
+  return /^(\d{20}[.-]|\.sluice_|(leader-epoch-checkpoint|partition\.metadata|quorum-state|\.moved|\.namesake)(\.tmp)?$)/
+    .test(name);
+}
+
 /** Formats `offset` as 20 digits, as in the names of segment and snapshot files. */
 export function offsetName(offset: number): string {
   return String(offset).padStart(20, "0");

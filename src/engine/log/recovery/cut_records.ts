@@ -10,7 +10,7 @@
 import { sum } from "../../../common/core/collections/lists.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import type { OffsetRange } from "../offset_range.ts";
-import { CUT_SUFFIX, LOG_SUFFIX, offsetName } from "../files/file_names.ts";
+import { CUT_SUFFIX, isLogFileName, LOG_SUFFIX, offsetName } from "../files/file_names.ts";
 import type { LogView } from "../log_view.ts";
 import type { LogContext } from "../log_context.ts";
 import { join } from "../files/paths.ts";
@@ -147,6 +147,6 @@ export async function keepRecords(log: LogView, range: OffsetRange): Promise<str
 /** Returns the `.cut` files among `names`, oldest first. */
 export function cutFilesOf(names: readonly string[]): string[] {
   const timeOf = (name: string) => Number(/\.(\d+)\.cut$/.exec(name)?.[1] ?? NaN);
-  return names.filter((name) => !Number.isNaN(timeOf(name)))
+  return names.filter((name) => isLogFileName(name) && !Number.isNaN(timeOf(name)))
     .sort((a, b) => timeOf(a) - timeOf(b) || (a < b ? 1 : -1));
 }

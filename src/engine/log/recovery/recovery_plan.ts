@@ -15,6 +15,7 @@ import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
   INVENTORY,
+  isLogFileName,
   LEADER_EPOCH_CHECKPOINT,
   LOG_START_OFFSET_CHECKPOINT,
   LOG_SUFFIX,
@@ -260,14 +261,15 @@ export function planRecovery(
   },
 ): RecoveryPlan {
   const isDeletedSegment = (name: string) => name.endsWith(LOG_SUFFIX + DELETED_SUFFIX);
-  const temporary = found.names.filter((name) =>
+  const names = found.names.filter(isLogFileName);
+  const temporary = names.filter((name) =>
     !isDeletedSegment(name) && TEMPORARY_SUFFIXES.some((suffix) => name.endsWith(suffix))
   );
   const rangesTo = (action: typeof SEGMENT_CASES[number]["action"]) =>
     found.differences.filter((one) => decide(SEGMENT_CASES, one) === action).map(({ range }) => range);
   return {
     obsoleteFiles: found.isInventoryCorrupt ? [...temporary, INVENTORY] : temporary,
-    deletedSegments: found.names.filter(isDeletedSegment),
+    deletedSegments: names.filter(isDeletedSegment),
     setAside: rangesTo("set aside"),
     repairs: rangesTo("repair"),
     missingActive: rangesTo("replace last")[0]?.from ?? null,

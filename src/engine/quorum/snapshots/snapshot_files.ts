@@ -8,6 +8,7 @@ import { assert } from "../../../common/core/assert.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
 import type { LeaderEpoch, Offset } from "../../../common/core/ids.ts";
 import type { Disk, DiskFile } from "../../../common/platform/disk.ts";
+import { isLogFileName } from "../../log/files/file_names.ts";
 import type { OffsetAndEpoch } from "../../raft/types.ts";
 import { batches, type BatchView, verifyBatch } from "../../../common/records/batch.ts";
 import { recordsOf } from "../../../common/records/record.ts";
@@ -109,7 +110,7 @@ export class SnapshotDownload {
   /** Removes incomplete downloads that an earlier process left behind. */
   removeLeftovers(): void {
     for (const { name } of this.#disk.list(this.#directory)) {
-      if (name.endsWith(PART_SUFFIX)) this.#disk.remove(`${this.#directory}/${name}`);
+      if (isLogFileName(name) && name.endsWith(PART_SUFFIX)) this.#disk.remove(`${this.#directory}/${name}`);
     }
   }
 

@@ -13,7 +13,7 @@ import { compareTexts } from "../../../common/core/collections/lists.ts";
 import { numberOfTerm } from "../../../common/core/store_terms.ts";
 import { type History, termOfKey } from "../history/history.ts";
 import type { StorePermissions } from "../history/store_permissions.ts";
-import { contentOf, type ObjectStore, type StoredObject } from "../store/object_store.ts";
+import { contentOf, finishedKeyOf, type ObjectStore, type StoredObject } from "../store/object_store.ts";
 import type { BackupFolder } from "./backup_keys.ts";
 
 export interface StoredVersionsParts {
@@ -26,6 +26,8 @@ export interface Version {
   readonly epoch: number;
   readonly offset: number;
 }
+
+const VERSION_NAME = /\/(\w{12}_)?\d{10}-\d{20}\.checkpoint$/;
 
 export class StoredVersions {
   readonly #parts: StoredVersionsParts;
@@ -46,7 +48,11 @@ export class StoredVersions {
     const { store, permissions } = this.#parts;
     await permissions.confirm();
     const key = `${this.#folder}${permissions.history.current}_${nameOf(version)}.checkpoint`;
-    const keys = this.#keys ??= new Set((await store.list(this.#folder)).map((one) => one.key));
+    const keys = this.#keys ??= new Set(
+      (await store.list(this.#folder)).map((one) => one.key).filter((one) =>
+        VERSION_NAME.test(finishedKeyOf(one))
+      ),
+    );
     try {
       await store.put(key, contentOf(bytes));
     } catch (error) {
@@ -81,7 +87,7 @@ function compareVersions(a: string, b: string): number {
  * earlier releases of Sluice wrote contain no term.
  */
 function versionsIn(keys: readonly string[], history: History): string[] {
-  return keys.filter((key) => /\/(\w{12}_)?\d{10}-\d{20}\.checkpoint$/.test(key) && history.owns(key))
+  return keys.filter((key) => VERSION_NAME.test(key) && history.owns(key))
     .sort(compareVersions);
 }
 

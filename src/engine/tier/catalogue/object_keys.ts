@@ -5,6 +5,7 @@
 
 import type { Uuid } from "../../../common/core/ids.ts";
 import { offsetName, offsetOfName } from "../../log/files/file_names.ts";
+import { finishedKeyOf } from "../store/object_store.ts";
 
 /** The suffix of the object that holds the record batches. It is Kafka's segment file, unchanged. */
 export const LOG = ".log";
@@ -24,6 +25,15 @@ const START = ".log-start";
 export const DISCARDS = ".discards";
 /** The name of the object that summarizes all manifests of a partition. */
 export const SUMMARY = "summary.json";
+
+/** Matches the keys of segments, start markers, lists of discards and summaries. */
+const PARTITION_OBJECT =
+  /^[^/]+\/\d+\/(\d{20}-[\w-]{22}\.(log|indexes|rsm-manifest)|(start-)?\d{20}(-[\w-]{22})?\.log-start|discarded-[\w-]{22}\.discards|summary\.json)$/;
+
+/** Whether Sluice writes such a key for a partition, or begins to upload it. No other object is ever removed. */
+export function isPartitionObject(key: string): boolean {
+  return PARTITION_OBJECT.test(finishedKeyOf(key));
+}
 
 /** A partition whose segments are stored. */
 export interface TieredPartition {

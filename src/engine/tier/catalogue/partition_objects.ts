@@ -1,7 +1,16 @@
 /** Groups the objects in a listing of a partition's remote storage by kind. The partition's summary is left out. */
 
 import type { History } from "../history/history.ts";
-import { baseOffsetOf, DISCARDS, INDEXES, LOG, MANIFEST, offsetOfStart, SUMMARY } from "./object_keys.ts";
+import {
+  baseOffsetOf,
+  DISCARDS,
+  INDEXES,
+  isPartitionObject,
+  LOG,
+  MANIFEST,
+  offsetOfStart,
+  SUMMARY,
+} from "./object_keys.ts";
 import type { StoredObject } from "../store/object_store.ts";
 
 /** The suffixes of a segment's objects, in the order of their removal. */
@@ -28,7 +37,7 @@ export interface PartitionObjects {
    * The keys of the objects that another cluster with the same id has stored, such as a restored copy of this cluster.
    */
   readonly foreign: readonly string[];
-  /** The keys of all other objects, such as unfinished uploads. */
+  /** The keys of all other objects, such as unfinished uploads and the files of other programs. */
   readonly others: readonly string[];
 }
 
@@ -41,7 +50,8 @@ export function classifyObjects(objects: readonly StoredObject[], history: Histo
   for (const object of objects) {
     const { key } = object;
     const part = SEGMENT_PARTS.find((suffix) => key.endsWith(suffix));
-    if (!history.owns(key)) foreign.push(key);
+    if (!isPartitionObject(key)) others.push(key);
+    else if (!history.owns(key)) foreign.push(key);
     else if (part !== undefined && Number.isSafeInteger(baseOffsetOf(key))) {
       const segment = key.slice(0, -part.length);
       segments.set(segment, { ...segments.get(segment), [part]: object });

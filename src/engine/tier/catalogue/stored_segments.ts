@@ -24,6 +24,7 @@ import {
   baseOffsetOf,
   discardsKey,
   INDEXES,
+  isPartitionObject,
   MANIFEST,
   offsetOfStart,
   partitionPrefix,
@@ -290,7 +291,7 @@ export class StoredSegments {
   /** Returns the keys of the listed objects that no segment needs, each with the reason for removing it. */
   #orphansIn({ segments, starts, discards, foreign, others }: PartitionObjects): Map<string, string> {
     const reasons = new Map<string, string>();
-    for (const key of others) reasons.set(key, "it is an unfinished upload or an unknown object");
+    for (const key of others.filter(isPartitionObject)) reasons.set(key, "it is an unfinished upload");
     for (const key of foreign) reasons.set(key, "it was written by a replaced cluster");
     for (const [segment, objects] of segments) {
       if (this.#byKey.has(segment)) continue;

@@ -280,9 +280,10 @@ export class EncodedStore extends StoreLayer {
     for (const key of keys) if (key.endsWith(MANIFEST)) this.#encoded.delete(segmentOf(key));
   }
 
-  override async removeFolder(prefix: string): Promise<void> {
-    await this.below.removeFolder(prefix);
+  override async removeFolder(prefix: string, isOwn: (key: string) => boolean): Promise<number> {
+    const removed = await this.below.removeFolder(prefix, isOwn);
     for (const segment of this.#encoded.keys()) if (segment.startsWith(prefix)) this.#encoded.delete(segment);
+    return removed;
   }
 }
 

@@ -164,9 +164,9 @@ export class WriterStore extends StoreLayer implements StorePermissions {
     await super.remove(...keys);
   }
 
-  override async removeFolder(prefix: string): Promise<void> {
+  override async removeFolder(prefix: string, isOwn: (key: string) => boolean): Promise<number> {
     await this.#confirmRemoval([prefix]);
-    await super.removeFolder(prefix);
+    return await super.removeFolder(prefix, isOwn);
   }
 
   async #confirmRemoval(keys: readonly string[]): Promise<void> {

@@ -205,8 +205,18 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  async removeFolder(prefix: string): Promise<void> {
-    for (const page of await this.#listPages(prefix)) await this.#removeBatch(page.map(({ key }) => key));
+  async removeFolder(prefix: string, isOwn: (key: string) => boolean): Promise<number> {
+    const pages = (await this.#listPages(prefix)).map((page) => page.map(({ key }) => key));
+    // A web console creates an empty object for each folder, whose key ends with a slash.
+    const isMarker = (key: string) => key.endsWith("/");
+    const isAllOwn = pages.flat().every((key) => isMarker(key) || isOwn(key));
+    let removed = 0;
+    for (const page of pages) {
+      const keys = isAllOwn ? page : page.filter(isOwn);
+      if (keys.length > 0) await this.#removeBatch(keys);
+      removed += keys.length;
+    }
+    return removed;
   }
 }
 

@@ -121,8 +121,24 @@ export class FolderStore implements ObjectStore {
     for (const key of keys) await this.#try(`remove ${key}`, () => this.#mount.remove(this.#pathOf(key)));
   }
 
-  removeFolder(prefix: string): Promise<void> {
-    return this.#try(`remove ${prefix}`, () => this.#mount.remove(this.#pathOf(prefix.slice(0, -1))));
+  removeFolder(prefix: string, isOwn: (key: string) => boolean): Promise<number> {
+    return this.#try(`remove ${prefix}`, () => this.#removeFolder(prefix, isOwn));
+  }
+
+  async #removeFolder(prefix: string, isOwn: (key: string) => boolean): Promise<number> {
+    const path = this.#pathOf(prefix.slice(0, -1));
+    let removed = 0;
+    for (const { name, isDirectory } of await this.#entriesOf(path)) {
+      if (isDirectory) {
+        // The only folders below that of a topic are those of its partitions.
+        if (/^\d+$/.test(name)) removed += await this.#removeFolder(`${prefix}${name}/`, isOwn);
+      } else if (isOwn(prefix + name)) {
+        await this.#mount.remove(join(path, name));
+        removed++;
+      }
+    }
+    if ((await this.#entriesOf(path)).length === 0) await this.#mount.remove(path);
+    return removed;
   }
 
   #pathOf(key: string): string {

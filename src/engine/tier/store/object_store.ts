@@ -86,8 +86,11 @@ export interface ObjectStore {
    * some may be removed.
    */
   remove(...keys: string[]): Promise<void>;
-  /** Removes all objects whose keys begin with `prefix`, which ends with a slash. */
-  removeFolder(prefix: string): Promise<void>;
+  /**
+   * Removes the objects whose keys begin with `prefix`, which ends with a slash, and pass `isOwn`. The folder goes too
+   * if nothing else is in it. Resolves with the number of removed objects.
+   */
+  removeFolder(prefix: string, isOwn: (key: string) => boolean): Promise<number>;
   /**
    * Opens a compressed or encrypted segment without using its manifest, so that its batches can be read. A store that
    * never compresses or encrypts omits this method.
@@ -109,6 +112,14 @@ export async function hasObject(store: ObjectStore, key: string, range?: ObjectR
     if (!(error instanceof DecodeError)) throw error;
     return true;
   }
+}
+
+/**
+ * Returns the key that an unfinished upload would have got, and any other key unchanged. A listing shows such an upload
+ * with a suffix: that of a temporary file in a directory, or the id of a multipart upload in a bucket.
+ */
+export function finishedKeyOf(key: string): string {
+  return key.replace(/(\.unfinished(-[0-9a-f]{8})?|\?uploadId=.*)$/, "");
 }
 
 /** Bytes in memory as the content of an object. */

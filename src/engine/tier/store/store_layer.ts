@@ -39,8 +39,8 @@ export class StoreLayer implements ObjectStore {
     return await this.below.openWithoutManifest?.(key) ?? null;
   }
 
-  removeFolder(prefix: string): Promise<void> {
-    return this.below.removeFolder(prefix);
+  removeFolder(prefix: string, isOwn: (key: string) => boolean): Promise<number> {
+    return this.below.removeFolder(prefix, isOwn);
   }
 }
 
@@ -50,5 +50,7 @@ export class ReadOnlyStore extends StoreLayer {
 
   override async remove(): Promise<void> {}
 
-  override async removeFolder(): Promise<void> {}
+  override removeFolder(): Promise<number> {
+    return Promise.resolve(0);
+  }
 }

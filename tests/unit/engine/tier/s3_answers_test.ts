@@ -224,7 +224,7 @@ Deno.test("s3: a denied abort of a multipart upload is logged, and the folder's 
     content(`<ListMultipartUploadsResult>${upload}</ListMultipartUploadsResult>`),
     ({ url }) => url.includes("uploadId=") ? error(403, "AccessDenied")() : content("")(),
   );
-  await store.removeFolder("t/");
+  await store.removeFolder("t/", () => true);
   assert.equal(asked.filter(({ method }) => method === "DELETE").length, 2);
   assert.match(warnings.join(), /^failed to abort unfinished uploads/);
 });

@@ -36,7 +36,7 @@ async function world({ isShared }: { readonly isShared: boolean }) {
   // Kafka's clusters may share a bucket, and leave no mark.
   if (!isShared) await store.list("any/");
   for (const name of [`orders-${known}/0/`, `gone-${deleted}/0/`, "mine/"]) {
-    await folder.put(`${name}a.log`, contentOf(new Uint8Array(1)));
+    await folder.put(`${name}${"0".repeat(20)}-${known}.log`, contentOf(new Uint8Array(1)));
   }
   const brokers = new Map([[1, { id: 1, fenced: false }], [2, { id: 2, fenced: false }]]);
   const warnings: string[] = [];
@@ -98,7 +98,7 @@ Deno.test("tier: directories of unknown topics are not deleted from remote stora
 Deno.test("tier: a deleted topic's partitions are removed from remote storage ten at a time (remote.log.manager.expiration.thread.pool.size), and no removal starts after a stop", async () => {
   const { leftovers, pass, store } = await world({ isShared: true });
   const running: (() => void)[] = [];
-  store.removeFolder = () => new Promise((resolve) => running.push(resolve));
+  store.removeFolder = () => new Promise((resolve) => running.push(() => resolve(1)));
   deleteTopic(leftovers, 100);
   await pass(0);
   assert.equal(running.length, 10);
@@ -116,9 +116,9 @@ for (const failures of [1, 3]) {
     const { leftovers, pass, store, warnings } = await world({ isShared: true });
     const removeFolder = store.removeFolder.bind(store);
     let attempts = 0;
-    store.removeFolder = (prefix) =>
+    store.removeFolder = (prefix, isOwn) =>
       ++attempts > failures
-        ? removeFolder(prefix)
+        ? removeFolder(prefix, isOwn)
         : Promise.reject(new StoreError("503 SlowDown", { isTransient: true }));
     deleteTopic(leftovers, 1);
     for (let step = 0; step < 10; step++) await pass(30_000);
@@ -129,3 +129,18 @@ for (const failures of [1, 3]) {
     leftovers.stop();
   });
 }
+
+Deno.test("tier: the files of other programs stay, in a deleted topic's folder and in one that is named like it", async () => {
+  const { leftovers, folders, store } = await world({ isShared: false });
+  const others = [
+    `gone-${deleted}/0/2025.log`,
+    `gone-${deleted}/notes.txt`,
+    "tax-returns-for-2024-final/a.pdf",
+  ];
+  for (const key of others) await store.put(key, contentOf(new Uint8Array(1)));
+  deleteTopic(leftovers, 1);
+  await folders(3);
+  const left = [...await store.list(`gone-${deleted}/`), ...await store.list("tax-returns-for-2024-final/")];
+  assert.deepEqual(left.map(({ key }) => key).sort(), others);
+  leftovers.stop();
+});
