@@ -35,8 +35,12 @@ const MAX_SCHEMA_ID = 2 ** 24;
 /** The names of the record headers that carry the schema id of the key and of the value. */
 export const SCHEMA_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
 
-/** The headers in which `sluice/client` states the type of a key or value whose bytes are ambiguous. */
+/** The headers in which the client and stream applications state the type of a key or value with ambiguous bytes. */
 export const TYPE_HEADERS = { key: "sluice-key-type", value: "sluice-value-type" } as const;
+
+export function hasTypeHeader(headers: readonly { readonly key: string }[], part: RecordPart): boolean {
+  return headers.some(({ key }) => key === TYPE_HEADERS[part]);
+}
 
 /**
  * Splits a key or value into its schema id and its data, or returns null if it has no id. The id is in a record header,

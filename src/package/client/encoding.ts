@@ -12,7 +12,7 @@ import { typeOf } from "../../common/schemas/typed.ts";
 import { PARTITION } from "./calls.ts";
 import { type Source, sourceOf } from "./source.ts";
 import { RECORD_PARTS, type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
-import { typeHeaderOf } from "./default_formats.ts";
+import { typeHeaderOf } from "../../stream/serdes/default_formats.ts";
 
 /** What the records of one `send` have in common. */
 export interface Encoding {
@@ -91,9 +91,7 @@ function withTypes(
   let { headers = NO_HEADERS } = encoded;
   for (const part of parts) {
     const bytes = encoded[part];
-    const header = bytes === null || formats[part] !== undefined
-      ? null
-      : typeHeaderOf(part, given[part], bytes);
+    const header = bytes === null || formats[part] !== undefined ? null : typeHeaderOf(part, given[part]);
     if (headers.length > 0) headers = headers.filter(({ key }) => key !== TYPE_HEADERS[part]);
     if (header !== null) headers = [...headers, header];
   }

@@ -23,7 +23,7 @@ import {
 import { type ClientAccess, currentCaller } from "./access.ts";
 import { UnreadableError } from "./calls.ts";
 import { headersWithSource } from "./source.ts";
-import { DEFAULT_SERDES } from "./default_formats.ts";
+import { DEFAULT_SERDES } from "../../stream/serdes/default_formats.ts";
 
 const NO_HEADERS = Object.freeze({});
 

@@ -5,7 +5,15 @@ import { UsageError } from "../../common/core/errors.ts";
 import { type Application, currentApplication } from "../graph/application.ts";
 import type { TopicName } from "../graph/node.ts";
 import { serdeAt } from "../serdes/application_schemas.ts";
-import { type AnySerde, type NamedTypes, type SerdeName, serdeOf, sourceInnerOf } from "../serdes/serde.ts";
+import { withStatedTypes } from "../serdes/default_formats.ts";
+import {
+  type AnySerde,
+  jsonSerde,
+  type NamedTypes,
+  type SerdeName,
+  serdeOf,
+  sourceInnerOf,
+} from "../serdes/serde.ts";
 import { checkedTopic, extracting, reading, type ReadingOptions } from "../steps/topics.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
 import { tableOf } from "./joins/table_of.ts";
@@ -51,11 +59,15 @@ function serdesFor(
   };
 }
 
-function read(topic: string | RegExp, options: SourceOptions): StreamParts {
+/** Reads the values of a stream that names no format. A table is restored without headers, so it reads only JSON. */
+const UNNAMED_VALUES = withStatedTypes("value", jsonSerde.deserialize);
+
+function read(topic: string | RegExp, options: SourceOptions, { isTable = false } = {}): StreamParts {
   const application = currentApplication();
   const isPattern = types.isRegExp(topic);
   const name: TopicName = isPattern ? { name: String(topic), pattern: topic } : { name: checkedTopic(topic) };
   const serdes = serdesFor(application, isPattern ? null : topic, options);
+  const reader = isTable || options.value !== undefined ? serdes : { ...serdes, valueSerde: UNNAMED_VALUES };
   const timestampOf = options.timestamp as ReadingOptions["timestampOf"];
   if (timestampOf !== undefined && typeof timestampOf !== "function") {
     throw new UsageError(
@@ -71,8 +83,8 @@ function read(topic: string | RegExp, options: SourceOptions): StreamParts {
       roles: ["pass"],
       source: name,
       serdes,
-      ...reading({ ...serdes, timestampOf }),
-      ...timestampOf && { timeOf: extracting(serdes, timestampOf) },
+      ...reading({ ...reader, timestampOf }),
+      ...timestampOf && { timeOf: extracting(reader, timestampOf) },
     }),
     topics: [name],
     // Marks a pattern source for repartitioning. A pattern may match several topics, so equal keys may be in different
@@ -123,7 +135,9 @@ export function table<V, K = string>(
 ): KTable<K, V>;
 export function table(topic: string, options: SourceOptions = {}): KTable<unknown, unknown> {
   checkArguments("table", arguments, 2);
-  const made = read(checkedTopic(topic), checked("table", options, [...HISTORY_OPTIONS, "timestamp"]));
+  const made = read(checkedTopic(topic), checked("table", options, [...HISTORY_OPTIONS, "timestamp"]), {
+    isTable: true,
+  });
   const { store, history } = options;
   // The store encodes its rows with a serde's `inner` serde, if there is one. In that case the bytes in the store may
   // differ from the bytes in the topic.

@@ -18,6 +18,7 @@ import {
   type Serdes,
   textSerde,
 } from "../serdes/serde.ts";
+import { typeHeaderOf } from "../serdes/default_formats.ts";
 import { textOfBytes } from "../serdes/small_bytes.ts";
 import { isJson } from "../serdes/values.ts";
 import type { Origin, TaskParts } from "../task/task_parts.ts";
@@ -141,16 +142,19 @@ export const writing = (
   // timestamp.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const isRead = isTest?.() ?? false;
+  const statesType = !isInternal && !hasSourceValue && valueSerde === plainSerde;
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);
     if (timestamp > sent.ms) sent.ms = timestamp;
     const topic = topicOf(value, key);
     const keyBytes = hasSourceKey ? task.source.key : key === null ? null : keySerde.serialize(key, topic);
+    const kept = headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key));
+    const typeHeader = statesType && value !== null ? typeHeaderOf("value", value) : null;
     task.send(topic, {
       key: keyBytes,
       value: hasSourceValue ? task.source.value : value === null ? null : valueSerde.serialize(value, topic),
       timestamp,
-      headers: headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key)),
+      headers: typeHeader === null ? kept : [...kept, typeHeader],
       partition: partitionOf?.(value),
       partitioner: partitioner && placing(partitioner, value, key),
       partitionKey: key === null || partitionOf || partitioner

@@ -39,7 +39,9 @@ async function copies(target: Target): Promise<void> {
   await kafka.send("lib-copies", [{ ...originals[1]!, key: "other" }, { ...originals[1]!, value: 8 }]);
   const copied = await firstRecords(kafka.consume("lib-copies", { value: "text" }), values.length + 2);
   assert.deepEqual(valuesOf(copied), [...values, '"7"', "8"]);
-  assert.deepEqual(copied[0]!.rawHeaders.map(({ value }) => [...value!]), [[0xff, 1], [0xff, 2]]);
+  // The last header states that the value is text, although it is valid JSON.
+  const type = [...new TextEncoder().encode("text")];
+  assert.deepEqual(copied[0]!.rawHeaders.map(({ value }) => [...value!]), [[0xff, 1], [0xff, 2], type]);
   assert.deepEqual([copied[0]!.timestamp, copied[5]!.key], [originals[0]!.timestamp, "other"]);
 }
 

@@ -313,3 +313,49 @@ Deno.test("the client and stream sinks follow key.partitioner, and a custom one 
   assert.match((await sluice(`produce ${custom} --key ann --value 1`)).stderr, /key.partitioner=custom/);
   assert.deepEqual(await printed(custom), []);
 });
+
+Deno.test("the client parses every value of another producer that is valid JSON", async () => {
+  const topic = await newTopic();
+  await sluice(`produce ${topic}`, '20.5\n21.0\n1E3\n"ann"\n007\n{"a":\n');
+  assert.deepEqual((await consumed(topic, 6)).map(({ value }) => value), [
+    20.5,
+    21,
+    1000,
+    "ann",
+    "007",
+    '{"a":',
+  ]);
+});
+
+Deno.test("an edit of an export drops the type header, and a header that does not fit is ignored", async () => {
+  const [source, target] = [await newTopic(), await newTopic()];
+  await using kafka = await client();
+  await kafka.send(source, { key: 7, value: "8" });
+  const exported = JSON.parse((await printed(source, "json"))[0]!);
+  const edits = [{}, { key: "9" }, { value: "9" }, { key: "user-7", keyChecksum: undefined }]
+    .map((edit) => ({ ...exported, ...edit }));
+  assert.equal((await sluice(`produce ${target} --format json`, linesOf(edits))).code, 0);
+  await post(target, JSON.stringify({ records: edits }));
+  const expected = [[7, "8"], ["9", "8"], [7, 9], ["user-7", "8"]];
+  assert.deepEqual((await consumed(target, 8)).map(({ key, value }) => [key, value]), [
+    ...expected,
+    ...expected,
+  ]);
+});
+
+Deno.test("a stream application follows the type header of a value, and adds it to a string that looks like JSON", async () => {
+  const [source, types, texts] = [await newTopic(), await newTopic(), await newTopic()];
+  await using kafka = await client();
+  await kafka.send(source, [{ value: "21.0" }, { value: 21 }]);
+  const applications = [
+    () => stream(source).mapValues((value) => typeof value).to(types),
+    () => stream(source, { value: "text" }).mapValues((value) => value.trim()).to(texts),
+  ];
+  for (const [at, define] of applications.entries()) {
+    const app = await start(define, { applicationId: freshTopic(), bootstrap: bootstrapOf(shared.address) });
+    const values = (await consumed([types, texts][at]!, 2).finally(() => app.stop())).map(({ value }) =>
+      value
+    );
+    assert.deepEqual(values, [["string", "number"], ["21.0", "21"]][at]);
+  }
+});

@@ -19,7 +19,7 @@ import { parseGiven, printExact } from "../../../common/core/text/exact_json.ts"
 import { visible, visibleLines } from "../../../common/core/text/visible.ts";
 import { RecordCursor } from "../../../common/records/record.ts";
 import type { ReadableRecord } from "../../../tools/registry/reading/readable_records.ts";
-import { mayNameSchema } from "../../../common/schemas/wire_format.ts";
+import { hasTypeHeader, mayNameSchema } from "../../../common/schemas/wire_format.ts";
 import { parseEscapes } from "../values/escapes.ts";
 
 /** The topic and partition of a record. */
@@ -219,6 +219,7 @@ class ExportLines {
   /** Returns false, and writes nothing, for a record with binary or decoded data. */
   write(output: ByteWriter, record: ReadableRecord, place: ExportedPartition): boolean {
     if (record.decodedKey !== undefined || record.decodedValue !== undefined) return false;
+    if (hasTypeHeader(record.headers, "key") || hasTypeHeader(record.headers, "value")) return false;
     const start = output.position;
     const isWritten = this.#writeFields(output, record, place);
     if (!isWritten) output.position = start;

@@ -1,7 +1,8 @@
 /**
  * The fields `keyChecksum` and `valueChecksum`. An export has them where it shows the same data in two forms, so that
  * an import knows which form was edited. The format is `BYTES` or `BYTES-JSON`: the CRC-32C of the stored bytes and of
- * the decoded JSON, in hexadecimal. Bytes that name a schema but were not decoded have `BYTES-none`.
+ * the decoded JSON, in hexadecimal. Bytes that name a schema but were not decoded have `BYTES-none`. A key or value with a type
+ * header has a checksum too, because an edit must drop that header.
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";

@@ -3,7 +3,7 @@
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { encodeUtf8, textOf } from "../../../common/core/bytes/bytes.ts";
 import { decodedFields, type ReadableRecord } from "../../registry/reading/readable_records.ts";
-import { type RecordPart, schemaDataOf } from "../../../common/schemas/wire_format.ts";
+import { hasTypeHeader, type RecordPart, schemaDataOf } from "../../../common/schemas/wire_format.ts";
 import { BINARY_PLACEHOLDERS, containsPlaceholder } from "./binary_placeholders.ts";
 import type { KeyHasher } from "./key_hash.ts";
 import { checksumField, undecodedChecksumField } from "./export_checksum.ts";
@@ -65,7 +65,8 @@ function partFields(
   const fields = withPlaceholder(part, bytes, show);
   const hasText = (part === "key" ? fields["keyText"] : fields["valueText"]) !== undefined;
   const isUndecoded = !json && headers !== undefined && schemaDataOf(part, bytes, headers) !== null;
-  if (bytes === null || !(json || hasText || isUndecoded)) return fields;
+  const isTyped = headers !== undefined && hasTypeHeader(headers, part);
+  if (bytes === null || !(json || hasText || isUndecoded || isTyped)) return fields;
   const isString = typeof fields[part] === "string" || fields[part] instanceof LongString;
   // Embedded JSON has lost its whitespace.
   const shown = hasText || isString ? bytes : encodeUtf8(printExact(fields[part]));

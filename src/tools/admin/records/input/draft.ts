@@ -11,11 +11,13 @@ import { fromBase64 } from "../../../../common/core/bytes/base64.ts";
 import { encodeUtf8 } from "../../../../common/core/bytes/utf8.ts";
 import { printExact } from "../../../../common/core/text/exact_json.ts";
 import {
+  hasTypeHeader,
   RECORD_PARTS,
   type RecordPart,
   SCHEMA_HEADERS,
   type SchemaData,
   schemaDataOf,
+  TYPE_HEADERS,
 } from "../../../../common/schemas/wire_format.ts";
 import { InvalidValue, type Json } from "../../schema.ts";
 import { BINARY_PLACEHOLDERS, placeholderIn } from "../binary_placeholders.ts";
@@ -76,7 +78,7 @@ export function draftOf(given: NewRecord, reading: Reading): Draft & { readonly 
   return {
     key,
     value,
-    headers,
+    headers: withoutOutdatedTypes(headers, given),
     partition: given.partition ?? undefined,
     timestamp: given.timestamp ?? undefined,
     origin,
@@ -87,6 +89,18 @@ export function draftOf(given: NewRecord, reading: Reading): Draft & { readonly 
 }
 
 const NO_HEADERS: Headers = [];
+
+/** A type header describes the bytes that were exported, so an edit of the key or value drops it. */
+function withoutOutdatedTypes(headers: Headers, given: NewRecord): Headers {
+  if (headers.length === 0) return headers;
+  const outdated: string[] = RECORD_PARTS.filter((part) => hasTypeHeader(headers, part)).filter((part) => {
+    const forms = formsOf(given, part);
+    // If decoded data are edited, their encoding drops the header.
+    return forms.checksum !== undefined && forms.decoded === undefined &&
+      hasEditedBytes(forms.checksum, bytesOf(forms));
+  }).map((part) => TYPE_HEADERS[part]);
+  return headers.filter(({ key }) => !outdated.includes(key));
+}
 
 function headersOf({ headers }: NewRecord): Headers {
   return headers?.map((header, index) => {

@@ -27,6 +27,7 @@ import {
   type RecordPart,
   SCHEMA_HEADERS,
   type SchemaName,
+  TYPE_HEADERS,
   withId,
 } from "../../../../common/schemas/wire_format.ts";
 import { InvalidValue } from "../../schema.ts";
@@ -295,10 +296,13 @@ class PartEncoder {
       : { ...this.#draftAt(index), [this.#part]: result };
   }
 
-  /** New bytes do not have the previous schema, so a header that names it is removed. */
+  /** New bytes do not have the previous schema or type, so a header that names it is removed. */
   #setEncoded(index: number, bytes: Uint8Array): void {
     const draft = this.#draftAt(index);
-    const headers = draft.headers?.filter(({ key }) => key !== SCHEMA_HEADERS[this.#part]) ?? [];
+    const headers =
+      draft.headers?.filter(({ key }) =>
+        key !== SCHEMA_HEADERS[this.#part] && key !== TYPE_HEADERS[this.#part]
+      ) ?? [];
     this.#results[index] = { ...draft, headers, [this.#part]: bytes };
   }
 }

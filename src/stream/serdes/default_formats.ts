@@ -1,0 +1,80 @@
+/**
+ * The formats of keys and values for which the application names none. Strings and bytes are written unchanged, and
+ * everything else as JSON. A reader parses a value that is valid JSON, and takes a key as text. Where that would give
+ * another type, a header states the type.
+ */
+
+import { isUtf8 } from "node:buffer";
+import type { RecordHeader } from "../../common/records/record.ts";
+import { exactValueOf } from "../../common/schemas/json/values.ts";
+import { type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
+import { type AnySerde, isBytes, plainSerde, textOrBytes } from "./serde.ts";
+import { bytesOfText, textOfBytes } from "./small_bytes.ts";
+import { isJson } from "./values.ts";
+
+/** Matches all valid JSON, and little other text, so that ordinary text costs no exception. */
+const MAY_BE_JSON = /^\s*(?:[[{"]|(?:true|false|null|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)\s*$)/;
+
+/** Parses valid JSON. Anything else is text, or bytes if it is not UTF-8. */
+function parsedOrPlain(bytes: Uint8Array, parse: (json: string) => unknown): unknown {
+  const text = textOrBytes(bytes);
+  if (typeof text !== "string" || !MAY_BE_JSON.test(text)) return text;
+  try {
+    return parse(text);
+  } catch {
+    return text;
+  }
+}
+
+/** How each type of a header is read. Bytes that do not fit it, as after an edit, are read as if there were none. */
+const READERS = new Map<string, (bytes: Uint8Array) => unknown>(
+  Object.entries(
+    {
+      text: textOrBytes,
+      bytes: (bytes) => bytes.slice(),
+      json: (bytes) => parsedOrPlain(bytes, exactValueOf),
+      doubles: (bytes) => parsedOrPlain(bytes, JSON.parse),
+    } satisfies Record<StatedType, (bytes: Uint8Array) => unknown>,
+  ),
+);
+
+/** Returns a serde that reads a key or value as its type header states, and otherwise with `unstated`. */
+export function withStatedTypes(part: RecordPart, unstated: AnySerde["deserialize"]): AnySerde {
+  return {
+    serialize: plainSerde.serialize,
+    deserialize(bytes, topic, headers) {
+      const stated = headers?.findLast(({ key }) => key === TYPE_HEADERS[part])?.value;
+      const read = stated && READERS.get(textOfBytes(stated));
+      return read ? read(bytes) : unstated(bytes, topic);
+    },
+  };
+}
+
+export const DEFAULT_SERDES: Readonly<Record<RecordPart, AnySerde>> = {
+  key: withStatedTypes("key", textOrBytes),
+  value: withStatedTypes("value", (bytes) => parsedOrPlain(bytes, exactValueOf)),
+};
+
+/** "doubles" is JSON whose large integers were JavaScript numbers, and so must not become bigints. */
+type StatedType = "text" | "bytes" | "json" | "doubles";
+
+/** Whether a value has a number that JSON prints like an integer that is too large for a number. */
+function hasLargeDouble(value: unknown): boolean {
+  if (typeof value === "number") return Number.isInteger(value) && !Number.isSafeInteger(value);
+  return typeof value === "object" && value !== null && Object.values(value).some(hasLargeDouble);
+}
+
+function typeToState(part: RecordPart, given: unknown): StatedType | null {
+  if (typeof given === "string") {
+    return part === "value" && MAY_BE_JSON.test(given) ? "text" : null;
+  }
+  if (isBytes(given)) return isUtf8(given) ? "bytes" : null;
+  if (hasLargeDouble(given) && isJson(given)) return "doubles";
+  return part === "key" ? "json" : null;
+}
+
+/** Returns the header without which the default format would read `given` back as another type; null if none is needed. */
+export function typeHeaderOf(part: RecordPart, given: unknown): RecordHeader | null {
+  const type = typeToState(part, given);
+  return type === null ? null : { key: TYPE_HEADERS[part], value: bytesOfText(type) };
+}
