@@ -1,5 +1,6 @@
 /** Decimal numbers that keep all their digits. */
 
+import { WrittenNumber } from "../core/text/exact_json.ts";
 import { SchemaError } from "./schema.ts";
 
 /** The limit of digits and of the exponent. Arithmetic with a huge decimal would take minutes. */
@@ -67,8 +68,9 @@ export class Decimal {
     return decimalText(this.unscaled, this.scale);
   }
 
-  toJSON(): string {
-    return this.toString();
+  /** Makes `JSON.stringify` write a number with all its digits. */
+  toJSON(): unknown {
+    return new WrittenNumber(this.toString()).toJSON();
   }
 
   /** `Number(decimal)` is the nearest number. The operator + throws, because it would join the digits as text. */
@@ -100,4 +102,20 @@ function aligned(one: Decimal, operand: Operand): [bigint, bigint, scale: number
 export function fitsNumber(text: string): boolean {
   if (text.length < 16 && !/e/i.test(text)) return true;
   return Number.isFinite(Number(text)) && new Decimal(text).compare(Number(text)) === 0;
+}
+
+/** The significant digits with which every double can be printed and read back. */
+export const DOUBLE_DIGITS = 17;
+
+/** Whether `text` is a double that was rounded to at most 17 digits, as C prints 19.99 as 19.989999999999998. */
+export function isPrintedDouble(text: string): boolean {
+  if (fitsNumber(text)) return true;
+  const number = Number(text);
+  const digits = text.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "").length;
+  if (digits > DOUBLE_DIGITS || !Number.isFinite(number)) return false;
+  const given = new Decimal(text);
+  const rounded = new Decimal(number.toPrecision(digits));
+  // If the double is exactly between two texts, C rounds to the even one, and JavaScript away from zero.
+  return given.compare(rounded) === 0 ||
+    given.plus(rounded).times("0.5").compare(number.toPrecision(100)) === 0;
 }

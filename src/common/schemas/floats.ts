@@ -1,7 +1,7 @@
 /** Finds the shortest decimal form of a 32-bit float, and detects precision loss in float and double fields. */
 
 import { WrittenNumber } from "../core/text/exact_json.ts";
-import { Decimal, fitsNumber, isDecimal } from "./decimal.ts";
+import { Decimal, DOUBLE_DIGITS, fitsNumber, isDecimal } from "./decimal.ts";
 import { typeOf } from "./typed.ts";
 
 /** Returns the number with the fewest digits that rounds to the same 32-bit float. */
@@ -14,9 +14,6 @@ export function shortestFloat(float: number): number {
   }
   return float;
 }
-
-/** The most digits with which another language prints a double. */
-const DOUBLE_DIGITS = 17;
 
 export interface Rounding {
   readonly text: string;

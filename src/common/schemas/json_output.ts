@@ -12,7 +12,7 @@ import { visible } from "../core/text/visible.ts";
 import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 import { textIn } from "./typed.ts";
-import { exactValueOf } from "./json/values.ts";
+import { exactValueOf, ownValueOf } from "./json/values.ts";
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
@@ -238,5 +238,5 @@ export function decodeNumbers(schema: Schema, data: Uint8Array, onLoss?: (loss: 
 
 /** Like {@link decodeText}, but returns a value. A number that JavaScript cannot hold becomes a bigint or a Decimal. */
 export function decodeValue(schema: Schema, data: Uint8Array, onLoss?: (loss: Loss) => void): unknown {
-  return exactValueOf(decodeNumbers(schema, data, onLoss));
+  return (schema.type === "JSON" ? exactValueOf : ownValueOf)(decodeNumbers(schema, data, onLoss));
 }

@@ -5,10 +5,12 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import type { RecordHeader } from "../../common/records/record.ts";
-import { exactValueOf } from "../../common/schemas/json/values.ts";
+import { fitsNumber, isPrintedDouble } from "../../common/schemas/decimal.ts";
+import { exactValueOf, ownValueOf } from "../../common/schemas/json/values.ts";
+import { typeOf } from "../../common/schemas/typed.ts";
 import { type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
 import { type AnySerde, isBytes, plainSerde, textOrBytes } from "./serde.ts";
+import type { Header } from "../records.ts";
 import { bytesOfText, textOfBytes } from "./small_bytes.ts";
 import { isJson } from "./values.ts";
 
@@ -34,6 +36,7 @@ const READERS = new Map<string, (bytes: Uint8Array) => unknown>(
       bytes: (bytes) => bytes.slice(),
       json: (bytes) => parsedOrPlain(bytes, exactValueOf),
       doubles: (bytes) => parsedOrPlain(bytes, JSON.parse),
+      decimals: (bytes) => parsedOrPlain(bytes, ownValueOf),
     } satisfies Record<StatedType, (bytes: Uint8Array) => unknown>,
   ),
 );
@@ -55,13 +58,22 @@ export const DEFAULT_SERDES: Readonly<Record<RecordPart, AnySerde>> = {
   value: withStatedTypes("value", (bytes) => parsedOrPlain(bytes, exactValueOf)),
 };
 
-/** "doubles" is JSON whose large integers were JavaScript numbers, and so must not become bigints. */
-type StatedType = "text" | "bytes" | "json" | "doubles";
+/**
+ * "doubles" is JSON whose large integers were JavaScript numbers, and so must not become bigints. "decimals" is JSON
+ * with a Decimal that looks like a printed double, and so must not be rounded.
+ */
+type StatedType = "text" | "bytes" | "json" | "doubles" | "decimals";
 
 /** Whether a value has a number that JSON prints like an integer that is too large for a number. */
 function hasLargeDouble(value: unknown): boolean {
   if (typeof value === "number") return Number.isInteger(value) && !Number.isSafeInteger(value);
   return typeof value === "object" && value !== null && Object.values(value).some(hasLargeDouble);
+}
+
+function hasDecimalLikeDouble(value: unknown): boolean {
+  if (typeof value !== "object" || value === null || isBytes(value)) return false;
+  if (typeOf(value) === "SluiceDecimal") return !fitsNumber(String(value)) && isPrintedDouble(String(value));
+  return Object.values(value).some(hasDecimalLikeDouble);
 }
 
 function typeToState(part: RecordPart, given: unknown): StatedType | null {
@@ -70,11 +82,12 @@ function typeToState(part: RecordPart, given: unknown): StatedType | null {
   }
   if (isBytes(given)) return isUtf8(given) ? "bytes" : null;
   if (hasLargeDouble(given) && isJson(given)) return "doubles";
+  if (hasDecimalLikeDouble(given)) return "decimals";
   return part === "key" ? "json" : null;
 }
 
 /** Returns the header without which the default format would read `given` back as another type; null if none is needed. */
-export function typeHeaderOf(part: RecordPart, given: unknown): RecordHeader | null {
+export function typeHeaderOf(part: RecordPart, given: unknown): Header | null {
   const type = typeToState(part, given);
   return type === null ? null : { key: TYPE_HEADERS[part], value: bytesOfText(type) };
 }

@@ -7,7 +7,7 @@
 import { type AnySerde, serdeNameOf } from "./serde.ts";
 import { jsonOf, shownValue, sortedKey } from "./values.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { exactValueOf } from "../../common/schemas/json/values.ts";
+import { ownValueOf } from "../../common/schemas/json/values.ts";
 
 const checked = new WeakSet<AnySerde>();
 
@@ -16,7 +16,7 @@ const isUncheckedCustomSerde = (serde: AnySerde): boolean =>
   !serde.partitionKey &&
   typeof serde.serialize === "function" && typeof serde.deserialize === "function" && !checked.has(serde);
 
-const textOf = (value: unknown): string => jsonOf(sortedKey(exactValueOf(jsonOf(value))));
+const textOf = (value: unknown): string => jsonOf(sortedKey(ownValueOf(jsonOf(value))));
 
 /** Says how `value` comes back from `serde`; null if it is the same. */
 function changeOf(serde: AnySerde, value: unknown, bytes: Uint8Array, topic: string): string | null {

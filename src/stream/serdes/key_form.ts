@@ -1,11 +1,11 @@
 /** Normalizes record keys that are objects, before an application writes them to its stores and repartition topics. */
 
 import { isJson, jsonOf, sortedKey } from "./values.ts";
-import { exactValueOf } from "../../common/schemas/json/values.ts";
+import { ownValueOf } from "../../common/schemas/json/values.ts";
 
 /** Returns `key` as it would be after serializing it to JSON and parsing it again. */
 export function asJson(key: unknown): unknown {
-  return isJson(key) ? key : exactValueOf(jsonOf(key));
+  return isJson(key) ? key : ownValueOf(jsonOf(key));
 }
 
 export class KeyForm {

@@ -19,7 +19,7 @@ import {
 } from "./small_bytes.ts";
 import { forSchema, isJson, jsonOf, storedText, valueOfStored } from "./values.ts";
 import { typeOf } from "../../common/schemas/typed.ts";
-import { exactValueOf } from "../../common/schemas/json/values.ts";
+import { exactValueOf, ownValueOf } from "../../common/schemas/json/values.ts";
 import { textOf } from "../../common/core/bytes/bytes.ts";
 
 /** Serializes and deserializes keys or values. It never receives null: missing keys and tombstones bypass the serde. */
@@ -406,7 +406,7 @@ export function keyBesideSchema(
   { topic, isTyped }: { readonly topic: string; readonly isTyped: boolean },
 ): unknown {
   if (isJson(key)) return key;
-  const json = () => exactValueOf(jsonOf(key));
+  const json = () => ownValueOf(jsonOf(key));
   if (!isTyped) return json();
   const typed = forSchema(key, true);
   try {

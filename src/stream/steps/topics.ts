@@ -3,6 +3,7 @@
 import { Deque } from "../../common/core/collections/deque.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { topicNameProblem } from "../../common/core/topic_names.ts";
+import { ownValueOf } from "../../common/schemas/json/values.ts";
 import { typeOf } from "../../common/schemas/typed.ts";
 import { SCHEMA_HEADERS, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
 import type { MakeStep, Node, Step, TopicName } from "../graph/node.ts";
@@ -248,6 +249,7 @@ function whenReady(
 // or a number. So the choice depends on the value that the application wrote.
 
 const doubleJsonSerde: AnySerde = { ...jsonSerde, deserialize: (bytes) => JSON.parse(textOfBytes(bytes)) };
+const ownJsonSerde: AnySerde = { ...jsonSerde, deserialize: (bytes) => ownValueOf(textOfBytes(bytes)) };
 
 /** Returns the serde that reads the bytes that `serde` has made of `value`, without a guess and with all digits. */
 function exactSerdeOf(serde: AnySerde, value: unknown): AnySerde {
@@ -255,5 +257,5 @@ function exactSerdeOf(serde: AnySerde, value: unknown): AnySerde {
   if (serde === plainSerde && typeof value === "string") return textSerde;
   if (serde === plainSerde && isBytes(value)) return serdeOf("bytes");
   // A plain number stays one, however large it is.
-  return isJson(value) ? doubleJsonSerde : jsonSerde;
+  return isJson(value) ? doubleJsonSerde : ownJsonSerde;
 }

@@ -346,7 +346,7 @@ Deno.test("an edit of an export drops the type header, and a header that does no
 Deno.test("a stream application follows the type header of a value, and adds it to a string that looks like JSON", async () => {
   const [source, types, texts] = [await newTopic(), await newTopic(), await newTopic()];
   await using kafka = await client();
-  await kafka.send(source, [{ value: "21.0" }, { value: 21 }]);
+  await kafka.send<unknown, string>(source, [{ value: "21.0" }, { value: 21 }]);
   const applications = [
     () => stream(source).mapValues((value) => typeof value).to(types),
     () => stream(source, { value: "text" }).mapValues((value) => value.trim()).to(texts),
@@ -358,4 +358,16 @@ Deno.test("a stream application follows the type header of a value, and adds it 
     );
     assert.deepEqual(values, [["string", "number"], ["21.0", "21"]][at]);
   }
+});
+
+Deno.test("a double with 17 digits is a number, a Decimal stays one, and JSON.stringify writes both as numbers", async () => {
+  const topic = await newTopic();
+  const doubles = "19.989999999999998,0.10000000000000001,100000000000000.12,1.0000000000000001e+300";
+  await sluice(`produce ${topic}`, `[${doubles},0.12345678901234567,9007199254740993.5]\n`);
+  await using kafka = await client();
+  await kafka.send(topic, { value: { exact: new Decimal("0.10000000000000001") } });
+  assert.equal(
+    JSON.stringify((await consumed(topic, 2)).map(({ value }) => value)),
+    '[[19.99,0.1,100000000000000.12,1e+300,0.12345678901234567,9007199254740993.5],{"exact":0.10000000000000001}]',
+  );
 });
