@@ -8,6 +8,7 @@ import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import type { listTopics } from "../../../../admin/topics/describe.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
+import { SCHEMA_HEADERS, TYPE_HEADERS } from "../../../../../common/schemas/wire_format.ts";
 import { path, request, write } from "../api.ts";
 import { Note } from "../parts/basics.tsx";
 import { FormDialog } from "../parts/dialog.tsx";
@@ -196,7 +197,11 @@ export function SendAgainDialog({ record }: { record: StoredRecord }) {
   const sentTo = useSignal<string | null>(null);
   const send = async () => {
     const sendsNull = isTombstone.value && !(wasTombstone && value.isEdited);
-    const staleHeader = sendsNull && !wasTombstone ? "__value_schema_id" : null;
+    const staleHeaders: string[] = [
+      ...key.isEdited ? [TYPE_HEADERS.key] : [],
+      ...value.isEdited || sendsNull ? [TYPE_HEADERS.value] : [],
+      ...sendsNull && !wasTombstone ? [SCHEMA_HEADERS.value] : [],
+    ];
     target.warnings.value = {};
     sentTo.value = null;
     const [stored] = await target.send([record], {
@@ -204,7 +209,7 @@ export function SendAgainDialog({ record }: { record: StoredRecord }) {
       ...sendsNull
         ? { value: null, valueBase64: undefined, decodedValue: undefined }
         : { ...wasTombstone && { value: "" }, ...value.changes() },
-      headers: headers.value.filter((one) => one.key !== staleHeader),
+      headers: headers.value.filter((one) => !staleHeaders.includes(one.key)),
       // The user has confirmed that the copy is committed.
       ...record.transaction === "aborted" && { transaction: undefined },
     });
