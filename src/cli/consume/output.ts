@@ -177,6 +177,7 @@ export class RecordOutput {
     else {
       await this.#readable.forEach(fetched, visit, {
         readAs: this.#readAs,
+        isFiltered: this.#filter !== null,
         onProgress: () => this.flush(),
       });
     }

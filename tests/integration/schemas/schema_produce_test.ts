@@ -5,7 +5,7 @@ import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { Buffer } from "node:buffer";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { Rest, type RestNode, startRestNode } from "../../harness/rest.ts";
 
 const proto = `syntax = "proto3"; package acme;
 message Order { int32 id = 1; message Line { int32 n = 1; } }
@@ -21,6 +21,8 @@ async function shellFor({ node, address }: RestNode) {
     "order.avsc": avro,
     "order.json": json,
     "id.json": `{"type":"string"}`,
+    "account.proto":
+      `syntax = "proto3"; message Account { string id = 1; int64 spent = 2; int64 limit = 3; }`,
   };
   for (const [name, text] of Object.entries(files)) await Deno.writeTextFile(`${dir}/${name}`, text);
   const env = {
@@ -245,4 +247,27 @@ Deno.test("cli produce: warns if consumers would resolve the written schema id t
     foreign.stderr,
     /id 1 of ":.team:a-value" also identifies a different schema in another registry context/,
   );
+});
+
+Deno.test("a filter sees the 64-bit integers of Protobuf as numbers, and the output keeps them as strings", async () => {
+  await using node = await startRestNode();
+  await using shell = await shellFor(node);
+  const [over, under] = [
+    '{"id":"12","spent":"1200","limit":"900"}',
+    '{"id":"9","spent":"95","limit":"1000"}',
+  ];
+  // The records after the first are decoded on the fast path.
+  await shell.done("produce accounts --schema DIR/account.proto", `${over}\n${under}\n${over}\n`);
+  const rest = new Rest(`http://127.0.0.1:${node.node.httpAddress!.port}`);
+  for (const filter of ["value.spent>value.limit", "value.spent+100===1300", "value.id<'2'"]) {
+    assert.equal(await shell.done(`consume accounts --exit --filter ${filter}`), `${over}\n${over}\n`);
+    const { records } = await rest.done(
+      "GET",
+      `/topics/accounts/records?filter=${encodeURIComponent(filter)}`,
+    );
+    assert.deepEqual(records.map((one: { decodedValue: unknown }) => JSON.stringify(one.decodedValue)), [
+      over,
+      over,
+    ]);
+  }
 });

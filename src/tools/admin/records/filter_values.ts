@@ -219,7 +219,7 @@ export class Scope {
    */
   #read(bytes: Uint8Array | null, decoded: Decoded | undefined): unknown {
     if (bytes === null) return null;
-    const text = this.#decode(decoded?.json ?? bytes);
+    const text = this.#decode(decoded?.withNumbers ?? decoded?.json ?? bytes);
     if (decoded?.json === null) {
       (this.#undecodedTexts ??= []).push(text);
       if (this.undecoded === "unused") this.undecoded = "read";

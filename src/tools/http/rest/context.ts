@@ -92,10 +92,10 @@ export class RestContext {
   /** Creates the converter that formats records for one user's request. */
   viewFor(
     sender: Sender,
-    { format, keyAs, valueAs }: ViewChoice,
+    { format, keyAs, valueAs, filter }: ViewChoice,
     keyHasherOf = this.partitioners.keyHasherOf,
   ): RecordView {
-    return new RecordView({ readable: this.readable, keyHasherOf, sender, format, keyAs, valueAs });
+    return new RecordView({ readable: this.readable, keyHasherOf, sender, format, keyAs, valueAs, filter });
   }
 
   /**

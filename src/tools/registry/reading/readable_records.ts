@@ -28,7 +28,15 @@ import {
   schemaDataOf,
   type SchemaName,
 } from "../../../common/schemas/wire_format.ts";
-import { CheapWork, type Item, JOB_BYTES, type Outcome, outcomesOf } from "../sandbox/record_jobs.ts";
+import {
+  CheapWork,
+  type Item,
+  type ItemTask,
+  JOB_BYTES,
+  type Outcome,
+  outcomesOf,
+} from "../sandbox/record_jobs.ts";
+import { NEWLINE } from "../sandbox/record_work.ts";
 import { HelperError } from "../sandbox/helper.ts";
 import type { SandboxedSchema } from "../sandbox/sandboxed_schema.ts";
 import {
@@ -60,6 +68,8 @@ const MAX_REMEMBERED = 1_000;
 export interface Decoded<Found extends FoundSchema = FoundSchema> {
   /** The decoded key or value as JSON text in UTF-8; null if the bytes were not decoded. */
   readonly json: Uint8Array | null;
+  /** With `isFiltered`, for Protobuf: the same JSON, but with 64-bit integers as numbers instead of strings. */
+  readonly withNumbers?: Uint8Array;
   /** The registry schema used for decoding; null if none was used. */
   readonly schema: Found | null;
   /** With `namesMessages`: the Protobuf message type, unless it is the first of its schema. */
@@ -109,6 +119,8 @@ export interface Reading<Found extends FoundSchema> {
   /** The account to which decoding on this thread is charged. */
   readonly meter?: WorkMeter | undefined;
   readonly namesMessages?: boolean;
+  /** Whether a filter will evaluate the records. */
+  readonly isFiltered?: boolean;
   readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
 }
 
@@ -124,6 +136,8 @@ export interface ReadableOptions<Found extends FoundSchema> extends FindOptions<
   /** The maximum size of the JSON text that one key or value is decoded to, in bytes. */
   readonly maxJsonBytes: number;
 }
+
+type DecodeTask = Extract<ItemTask, { readonly kind: "decode" }>;
 
 type BufferedRecord<Found extends FoundSchema> = {
   -readonly [K in keyof ReadableRecord<Found>]: ReadableRecord<Found>[K];
@@ -163,7 +177,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   ): Promise<void> {
     const { walk = (visitEach) => fetched.forEachWaiting(visitEach), readAs } = reading;
     const hasReadAs = readAs?.key !== undefined || readAs?.value !== undefined;
-    const known = new KnownSchemas<Found>(this.#maxJsonBytes);
+    const known = new KnownSchemas<Found>(this.#taskOf(reading));
     const grouped = { ...reading, known: hasReadAs || reading.namesMessages ? null : known };
     const pause = async () => (await reading.onProgress?.(), true);
     let group = [] as BufferedRecord<Found>[];
@@ -194,6 +208,10 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     if (group.length > 0) await flushGroup();
   }
 
+  #taskOf({ isFiltered = false }: Reading<Found>): DecodeTask {
+    return { kind: "decode", maxJsonBytes: this.#maxJsonBytes, withNumbers: isFiltered };
+  }
+
   /** Decodes a group of records and passes each to `visit`. Resolves to false if `visit` stopped the iteration. */
   async #decodeAndVisit(
     records: readonly BufferedRecord<Found>[],
@@ -222,7 +240,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     };
     if (!visitReady()) return false;
     if (reading.namesMessages) await nameMessages(pending, `reading ${topic}`);
-    const task = { kind: "decode", maxJsonBytes: this.#maxJsonBytes } as const;
+    const task = this.#taskOf(reading);
     for await (
       const outcomes of outcomesOf(pending, { task, party: `reading ${topic}`, meter: reading.meter })
     ) {
@@ -232,7 +250,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       });
       for (const outcome of outcomes) {
         const one = pending[done++]!;
-        const read = decodedOf(one, outcome);
+        const read = split(decodedOf(one, outcome), one.schema);
         const decoded = one.typeName === undefined ? read : { ...read, message: one.typeName };
         put(records[one.record]!, one.part, decoded);
         if (!decoded.isAtLimit) continue;
@@ -405,6 +423,16 @@ function decodedOf<Found extends FoundSchema>(
   };
 }
 
+/** Moves the second line of a Protobuf message's JSON, which only a filtered read has, to `withNumbers`. */
+function split<Found extends FoundSchema>(
+  decoded: Decoded<Found>,
+  { source }: SandboxedSchema,
+): Decoded<Found> {
+  const { json } = decoded;
+  const at = json !== null && source.type === "PROTOBUF" ? json.indexOf(NEWLINE) : -1;
+  return at < 0 ? decoded : { ...decoded, json: json!.subarray(0, at), withNumbers: json!.subarray(at + 1) };
+}
+
 function put<Found extends FoundSchema>(
   record: BufferedRecord<Found>,
   part: RecordPart,
@@ -453,8 +481,8 @@ class KnownSchemas<Found extends FoundSchema> {
   readonly #data = new ByteReader(new Uint8Array(0));
   #pauseAt = PAUSE_BYTES;
 
-  constructor(maxJsonBytes: number) {
-    this.#work = new CheapWork({ kind: "decode", maxJsonBytes });
+  constructor(task: DecodeTask) {
+    this.#work = new CheapWork(task);
   }
 
   add(part: RecordPart, name: SchemaName, found: Found): void {
@@ -494,7 +522,9 @@ class KnownSchemas<Found extends FoundSchema> {
     if (found === undefined) return null;
     this.#data.restart(bytes, at + ID_BYTES, end);
     const outcome = this.#work.run(found.schema, this.#data);
-    return outcome?.problem === null ? { json: outcome.bytes, schema: found, problem: null } : null;
+    return outcome?.problem === null
+      ? split({ json: outcome.bytes, schema: found, problem: null }, found.schema)
+      : null;
   }
 }
 

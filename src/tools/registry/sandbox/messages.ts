@@ -36,8 +36,11 @@ export type SchemaFacts = Pick<
  * schema, its length, and its bytes.
  */
 export type RecordTask =
-  /** Decodes the item to JSON. */
-  | { readonly kind: "decode"; readonly maxJsonBytes: number }
+  /**
+   * Decodes the item to JSON. With `withNumbers`, the JSON of a Protobuf message is followed by a second line in which
+   * 64-bit integers are numbers instead of strings.
+   */
+  | { readonly kind: "decode"; readonly maxJsonBytes: number; readonly withNumbers?: boolean }
   /** Returns the name of the record type or message type of the key or value. */
   | { readonly kind: "inspect"; readonly checksData: boolean }
   /** Returns nothing. The problem says what the item loses when it is decoded to JSON and encoded again. */

@@ -15,6 +15,8 @@ import type { Problem, RecordTask } from "./messages.ts";
 /** A job returns the results that it has when they have this size, so that their reader can keep up. */
 export const TURN_BYTES = 1024 * 1024;
 const MAX_MESSAGE_LENGTH = 2_000;
+/** Separates the two lines that the task "decode" writes for Protobuf with `withNumbers`. */
+export const NEWLINE = 0x0a;
 
 /** Writes the result for one item. Throws if no result can be produced. */
 export type Work = (data: ByteReader, output: JsonOutput) => Problem | null;
@@ -46,7 +48,22 @@ export function workOf(task: RecordTask, schema: Schema, index = 0): Work {
     return remark &&
       { kind: remark.isBreach ? "breach" : "remark", text: remark.text.slice(0, MAX_MESSAGE_LENGTH) };
   };
-  if (task.kind === "decode") return decode;
+  if (task.kind === "decode") {
+    if (!task.withNumbers || schema.type !== "PROTOBUF") return decode;
+    return (data, output) => {
+      const { bytes, position, end } = data;
+      const problem = decode(data, output);
+      output.writeUint8(NEWLINE);
+      data.restart(bytes, position, end);
+      output.purpose = "value";
+      try {
+        output.append(schema, data);
+      } finally {
+        output.purpose = "text";
+      }
+      return problem;
+    };
+  }
   if (task.kind === "editLoss") {
     return (data) => {
       const loss = editLossOf(schema, data.bytes.subarray(data.position, data.end));

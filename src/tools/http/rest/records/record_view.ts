@@ -65,6 +65,7 @@ export interface ViewChoice {
   readonly format: ValueFormat;
   readonly keyAs?: PlainType | undefined;
   readonly valueAs?: PlainType | undefined;
+  readonly filter?: string | undefined;
 }
 
 export interface ViewOptions extends ViewChoice {
@@ -125,6 +126,7 @@ export class RecordView {
       meter: work.loop.meter,
       maySee: (schema) => maySeeSchema(this.#options.sender, schema),
       namesMessages: true,
+      isFiltered: this.#options.filter !== undefined,
       readAs: { key: keyAs, value: valueAs },
     });
   }
