@@ -135,8 +135,10 @@ Deno.test("an import is refused if its schema id refers to a different schema in
   assert.equal(refused.code, 1);
   assert.match(refused.stderr, /schema id 2 names another schema/);
   assert.equal((await target.rest.ask("POST", "/topics/other/produce", { text: other })).status, 422);
-  for (const topic of ["same", "missing"]) {
-    const line = (await commands(source).run(`consume ${topic} --exit --format json`)).stdout;
+  const missing = (await commands(source).run("consume missing --exit --format json")).stdout;
+  assert.equal((await target.rest.ask("POST", "/topics/missing/produce", { text: missing })).status, 422);
+  for (const [topic, flags] of [["same", ""], ["missing", " --no-decode"]] as const) {
+    const line = (await commands(source).run(`consume ${topic} --exit --format json${flags}`)).stdout;
     const { code, stderr } = await commands(target).run(`produce ${topic} --format json`, line);
     assert.deepEqual([code, stderr], [0, ""]);
     await post(target, `/topics/${topic}/produce`, line);

@@ -271,3 +271,16 @@ Deno.test("a filter sees the 64-bit integers of Protobuf as numbers, and the out
     ]);
   }
 });
+
+Deno.test("cli produce: a decoded export is refused if the target lacks its schema id", async () => {
+  await using source = await startRestNode();
+  await using target = await startRestNode();
+  await using from = await shellFor(source);
+  await using to = await shellFor(target);
+  await from.done("produce orders --schema DIR/order.avsc", `{"id":7}\n`);
+  const exported = await from.done("consume orders --exit --format json");
+  const { code, stderr } = await to.run("produce orders --format json", exported);
+  assert.deepEqual([code, /schema 1, which was not found in this cluster/.test(stderr)], [1, true], stderr);
+  await to.done("produce orders --format json --schema DIR/order.avsc", exported);
+  assert.equal(await to.done("consume orders --exit"), `{"id":7}\n`);
+});

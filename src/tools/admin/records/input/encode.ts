@@ -178,8 +178,8 @@ class PartEncoder {
   }
 
   /**
-   * Returns jobs that use the schema which the exported bytes name in this cluster. Without that schema, only unedited
-   * bytes can be stored.
+   * Returns jobs that use the schema which the exported bytes name in this cluster. Without that schema, they are
+   * refused, because the id would get the meaning of whichever schema is registered with it later.
    */
   async #editsAmong(exported: readonly Pending[]): Promise<Job[]> {
     const part = this.#part;
@@ -190,7 +190,13 @@ class PartEncoder {
       const [at, { json, schema: found, isAtLimit }] of (await this.#decode(exported)).entries()
     ) {
       const { index, given } = exported[at]!;
-      if (found === null || isAtLimit) {
+      if (found === null && !hasEditedJson(given.checksum, given.json)) {
+        // A consumer also leaves data undecoded that could be a plain number, although their schema exists.
+        const id = given.original!.schema;
+        const schema = await this.#encoding.schemas.schemaOf(id, part);
+        if (schema === null || typeof id !== "number") this.#set(index, this.#unknownSchemaError(given));
+        else jobs.push(await this.#jobOf({ index, given }, { id, schema }));
+      } else if (found === null || isAtLimit) {
         if (!coversJson(given.checksum)) {
           this.#results[index] = withWarning(this.#draftAt(index), unusedDecoded(part, names));
         }
@@ -273,6 +279,16 @@ class PartEncoder {
       writer.id,
       `differs from the bytes of the ${this.#part}, and ${reason}`,
     );
+  }
+
+  #unknownSchemaError({ original }: JsonPart): InvalidValue {
+    const part = this.#part;
+    return new InvalidValue(
+      `was decoded with schema ${
+        original!.schema
+      }, which was not found in this cluster; copy the schemas first with ` +
+        `"sluice schema export" and "sluice schema import", or pass ${this.#encoding.names[part]}`,
+    ).inside(decodedField(part));
   }
 
   #wrongSchemaError(index: number, id: number | null, reason: string): InvalidValue {
