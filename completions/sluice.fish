@@ -475,6 +475,8 @@ complete -c sluice -n '__sluice_in consume' -l null -x -d 'The text to print for
 complete -c sluice -n '__sluice_in consume' -l no-decode -d 'Do not decode keys and values that were written with a schema'
 complete -c sluice -n '__sluice_in consume' -l key-as -x -d 'Decode keys as long'
 complete -c sluice -n '__sluice_in consume' -l value-as -x -d 'Decode values'
+complete -c sluice -n '__sluice_in consume' -l message -x -d 'The Protobuf message type of the values'
+complete -c sluice -n '__sluice_in consume' -l key-message -x -d 'The Protobuf message type of the keys'
 complete -c sluice -n '__sluice_in consume' -l registry -x -d 'The URL of the schema registry'
 complete -c sluice -n '__sluice_in consume' -s g -l group -x -a '(__sluice_names group)' -d 'Read as a member of this consumer group'
 complete -c sluice -n '__sluice_in consume' -l assignor -x -a 'range roundrobin cooperative-sticky' -d 'The partition assignment strategy'

@@ -156,6 +156,12 @@ const flags = {
   valueAs: optional(option("--value-as", string({ metavar: "TYPE" }), {
     description: message`Decode values; takes the same types as --key-as.`,
   })),
+  message: optional(option("--message", string({ metavar: "NAME" }), {
+    description: message`The Protobuf message type of the values, if the file of --value-as has several.`,
+  })),
+  keyMessage: optional(option("--key-message", string({ metavar: "NAME" }), {
+    description: message`The Protobuf message type of the keys, if the file of --key-as has several.`,
+  })),
   registry: registryFlag,
 };
 

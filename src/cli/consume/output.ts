@@ -18,6 +18,7 @@ import type {
   ReadableRecords,
   ReadAs,
 } from "../../tools/registry/reading/readable_records.ts";
+import { SchemaError } from "../../common/schemas/schema.ts";
 import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { openSchemasLazily } from "../../tools/access/schemas/later_sources.ts";
@@ -94,11 +95,17 @@ export class RecordOutput {
 
   async #readAsOf(part: RecordPart): Promise<ReadAs | undefined> {
     const text = this.#options[`${part}As`];
+    const [flag, message] = part === "key"
+      ? ["--key-message", this.#options.keyMessage]
+      : ["--message", this.#options.message];
+    const needsProtobuf = () => new UsageError(`${flag} requires --${part}-as with a .proto file`);
+    if (text === undefined && message !== undefined) throw needsProtobuf();
     if (text === undefined) return undefined;
     if (this.#readable === null) {
       throw new UsageError(`--${part}-as has no effect with --no-decode or --format raw`);
     }
     const type = PLAIN_TYPES.find((one) => one === text.toLowerCase());
+    if (type !== undefined && message !== undefined) throw needsProtobuf();
     if (type !== undefined) return type;
     if (!this.#context.platform.disk.exists(text)) {
       throw new UsageError(
@@ -107,7 +114,17 @@ export class RecordOutput {
       );
     }
     const { schemaOfFile } = await import("../shared/schemas/file_schema.ts");
-    return (await schemaOfFile(text, this.#schemas.sandbox, this.#context)).schema;
+    const { schema } = await schemaOfFile(text, this.#schemas.sandbox, this.#context);
+    if (message === undefined) {
+      // Protobuf data do not name their type, and usually parse as any other.
+      if (!(await schema.facts()).hasSeveralMessages) return { schema };
+      throw new UsageError(`--${part}-as: ${text} has several messages; name one with ${flag}`);
+    }
+    if (schema.source.type !== "PROTOBUF") throw needsProtobuf();
+    const indexes = await schema.indexesOf(message).catch((error) => {
+      throw error instanceof SchemaError ? new UsageError(`${flag}: ${error.message}`) : error;
+    });
+    return { schema, indexes };
   }
 
   /** Whether the number of records given by --count has been printed. */

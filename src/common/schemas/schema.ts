@@ -94,6 +94,8 @@ export interface Schema<Model = unknown> {
   readonly recordName: string | null;
   /** For Protobuf: whether the file has more than one top-level message. */
   readonly hasSeveralMessages?: boolean | undefined;
+  /** For Protobuf: the message indexes that precede the data of a message type. Throws if there is no such type. */
+  indexesOf?(message: string): Uint8Array;
   /** For Protobuf: returns the full name of the message type that `data` uses. Throws for invalid data. */
   recordNameIn?(data: Uint8Array): string;
   /** For Protobuf: returns the full name of a message, whose given name may omit the package; null if there is none. */

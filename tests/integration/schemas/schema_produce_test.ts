@@ -284,3 +284,23 @@ Deno.test("cli produce: a decoded export is refused if the target lacks its sche
   await to.done("produce orders --format json --schema DIR/order.avsc", exported);
   assert.equal(await to.done("consume orders --exit"), `{"id":7}\n`);
 });
+
+Deno.test("cli consume: a .proto file with several messages needs --message", async () => {
+  await using node = await startRestNode();
+  await using shell = await shellFor(node);
+  await shell.done(
+    "produce bare --no-register --schema DIR/order.proto --message Refund.Reason",
+    `{"text":"late"}\n`,
+  );
+  const consume = "consume bare --exit --value-as DIR/order.proto";
+  assert.equal(await shell.done(`${consume} --message Refund.Reason`), `{"text":"late"}\n`);
+  const refusals = [
+    [consume, /has several messages; name one with --message/],
+    [`${consume} --message Other`, /has no message "Other"/],
+    ["consume bare --exit --message Order", /--message requires --value-as/],
+  ] as const;
+  for (const [command, reason] of refusals) {
+    const { code, stdout, stderr } = await shell.run(command);
+    assert.deepEqual([code, stdout, reason.test(stderr)], [2, "", true], stderr);
+  }
+});

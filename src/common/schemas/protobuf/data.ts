@@ -48,6 +48,11 @@ function writerFor(type: DescMessage): ByteWriter {
   return writer;
 }
 
+/** The message indexes that precede the data of `type`. */
+export function indexesOf(type: DescMessage): Uint8Array {
+  return writerFor(type).toBytes();
+}
+
 /** Encodes a JSON text as a message of `type`, prefixed with the message indexes. Throws {@link SchemaError}. */
 export function encodeData(
   type: DescMessage,

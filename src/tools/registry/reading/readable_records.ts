@@ -102,8 +102,15 @@ export function decodedFields(part: RecordPart, decoded: Decoded | undefined): o
   };
 }
 
-/** How to read a key or value: as a plain type, or with a schema that the reader supplies. */
-export type ReadAs = PlainType | SandboxedSchema;
+/** A schema that the reader supplies. */
+interface GivenSchema {
+  readonly schema: SandboxedSchema;
+  /** For Protobuf: the indexes of the message type of data without a schema id. By default, those of the first. */
+  readonly indexes?: Uint8Array;
+}
+
+/** How to read a key or value: as a plain type, or with a schema. */
+export type ReadAs = PlainType | GivenSchema;
 
 /** Options for reading and decoding fetched records. */
 export interface Reading<Found extends FoundSchema> {
@@ -292,7 +299,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
             pending.push({
               record,
               part,
-              schema: chosen,
+              schema: chosen.schema,
               bytes: one,
               use: null,
               writer: index === 0 ? writer : undefined,
@@ -364,9 +371,13 @@ function hasNoSchemaId(record: FetchedRecord): boolean {
  * Data that seems to start with a schema id is tried twice: without those first bytes, and with them. The bytes may be
  * ordinary data that only looks like an id.
  */
-function readingsOf({ source }: SandboxedSchema, bytes: Uint8Array, named: SchemaData | null): Uint8Array[] {
+function readingsOf(
+  { schema: { source }, indexes = FIRST_MESSAGE }: GivenSchema,
+  bytes: Uint8Array,
+  named: SchemaData | null,
+): Uint8Array[] {
   if (named?.isInHeader) return [named.data];
-  const whole = source.type === "PROTOBUF" ? concatenate([FIRST_MESSAGE, bytes]) : bytes;
+  const whole = source.type === "PROTOBUF" ? concatenate([indexes, bytes]) : bytes;
   return named === null ? [whole] : [named.data, whole];
 }
 

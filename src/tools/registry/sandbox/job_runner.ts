@@ -104,6 +104,8 @@ function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema
       return schema[task.form] ?? null;
     case "cellTypes":
       return schema.cellTypes(task.message);
+    case "indexes":
+      return [...schema.indexesOf!(task.message)];
     case "tags":
       return tagsIn(schema);
     case "editTags":

@@ -53,6 +53,7 @@ export type Task =
   | { readonly kind: "facts" | "tags" | "isSameInFull" | "incompatibilities" }
   | { readonly kind: "form"; readonly form: Form }
   | { readonly kind: "cellTypes"; readonly message: string | undefined }
+  | { readonly kind: "indexes"; readonly message: string }
   | { readonly kind: "editTags"; readonly edit: TagEdit }
   | RecordTask;
 

@@ -75,6 +75,11 @@ export class SandboxedSchema {
     return this.#runInSandbox({ kind: "cellTypes", message });
   }
 
+  /** For Protobuf only. Rejects with `SchemaError` if the schema has no such message. */
+  async indexesOf(message: string): Promise<Uint8Array> {
+    return Uint8Array.from(await this.#runInSandbox<number[]>({ kind: "indexes", message }));
+  }
+
   tags(): Promise<EntityTags[]> {
     return this.#runInSandbox({ kind: "tags" });
   }

@@ -182,7 +182,9 @@ Deno.test("terminal control and bidirectional characters are escaped in decoded 
 Deno.test("readAs decodes a value as long, int, double or uuid, and reports a wrong length", async () => {
   const { asked, show } = world();
   const read = async (value: unknown, ...bytes: number[]) =>
-    (await show([Uint8Array.of(...bytes)], { readAs: { value } }))[0];
+    (await show([Uint8Array.of(...bytes)], {
+      readAs: { value: typeof value === "string" ? value : { schema: value } },
+    }))[0];
   assert.equal(await read("long", 0, 0, 0, 0, 1, 3, 0x66, 0x40), "17000000");
   assert.equal(await read("long", 0x7f, ...new Array(7).fill(0xff)), "9223372036854775807");
   assert.equal(await read("long", 1), "!invalid long of 1 bytes; expected 8 bytes");
@@ -209,7 +211,7 @@ Deno.test("decoding with a supplied schema that differs from the record's writer
     );
   const { show } = world({ schema: schemaOf(record("a", "b").replace(/\s/g, "")) });
   const read = (...names: string[]) =>
-    show([withId(1, 2, 4)], { readAs: { value: schemaOf(record(...names)) } });
+    show([withId(1, 2, 4)], { readAs: { value: { schema: schemaOf(record(...names)) } } });
   assert.deepEqual(await read("a", "b"), [`{"a":1,"b":2}`]);
   assert.match((await read("b", "a"))[0]!, /^{"b":1,"a":2}!it was written with schema 1, which differs/);
   assert.match((await read("a", "b", "c"))[0]!, /^!the given schema: .*; it was written with schema 1/);
