@@ -9,7 +9,7 @@ import { UsageError } from "../../common/core/errors.ts";
 import { parseMoment } from "../../common/core/text/moment.ts";
 import { defineCommand, type Details, type ValuesOf } from "../command.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
-import { FORMAT_NAMES, template } from "../shared/records/format_values.ts";
+import { isFormat, template } from "../shared/records/format_values.ts";
 import { registryFlag } from "../shared/schemas/registry_url.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import {
@@ -47,7 +47,7 @@ const SESSION_TIMEOUT_MS = 45_000;
 const groupFlags = {
   group: optional(option("-g", "--group", string({ metavar: "GROUP" }), {
     description:
-      message`Read as a member of this consumer group: start at its committed offsets, and commit the printed records. --from applies to partitions without a committed offset.`,
+      message`Read as a member of this consumer group: start at its committed offsets, and commit the printed records. A record that cannot be decoded or filtered stays uncommitted, and the command exits with 1. --from applies to partitions without a committed offset.`,
   })),
   assignor: withDefault(
     option("--assignor", choice(assignorNames, { metavar: "NAME" }), {
@@ -77,8 +77,7 @@ function parseShort(text: string): Short {
   if (range !== null) return range;
   const from = positionOf(text);
   if (from !== null) return { from };
-  // A template without a field would only print its own text for each record.
-  if (FORMAT_NAMES.includes(text) || text.replaceAll("%%", "").includes("%")) return { format: text };
+  if (isFormat(text)) return { format: text };
   throw new UsageError(
     `"${text}" is neither a format nor a position. Formats: json, raw, or a template such as %k=%v. ` +
       "Positions: start, end, an offset, -N, a range such as 2:5 or :end, or a time such as @-15m",

@@ -49,9 +49,25 @@ export function tellReset(
   sayLine(context, line).catch(() => {});
 }
 
+/**
+ * The parts whose decoded form is requested: by an option, or by a template that prints it. JSON output has the bytes of
+ * a key in any case, and a binary key often only looks like a schema id.
+ */
+function decodedPartsOf({ format, keyAs, valueAs }: ConsumeOptions): RecordPart[] {
+  const placeholders: readonly string[] = format.match(/%%|%[kv](?!\{(hex|base64)\})/g) ?? [];
+  return [
+    ...keyAs !== undefined || placeholders.includes("%k") ? ["key" as const] : [],
+    ...valueAs !== undefined || placeholders.includes("%v") || format === "json" ? ["value" as const] : [],
+  ];
+}
+
 export class RecordOutput {
   /** The offset after the last record that the latest {@link take} has buffered or skipped because of --filter. */
   printedUpTo = 0;
+  /** With --group: the error for the record at which {@link take} has stopped, because it could not be read. */
+  #stoppedAt: string | null = null;
+  /** With --group: the parts that must be decoded before their record is committed. */
+  readonly #decodedParts: readonly RecordPart[];
   /** For --latest-per-key: the only records to print. */
   selection: LatestSelection | null = null;
   readonly #print: RecordPrinter;
@@ -80,6 +96,7 @@ export class RecordOutput {
     this.#context = context;
     this.#schemas = openSchemasLazily(cluster, options, context);
     this.#left = options.count ?? Infinity;
+    this.#decodedParts = options.group === undefined ? [] : decodedPartsOf(options);
     const isUndecoded = options.undecoded || (options.format === "raw" && options.filter === undefined);
     this.#readable = isUndecoded ? null : readableRecordsOf(this.#schemas, context);
   }
@@ -127,13 +144,20 @@ export class RecordOutput {
     return { schema, indexes };
   }
 
-  /** Whether the number of records given by --count has been printed. */
+  /** Whether no further record will be printed: --count is reached, or a record could not be read for a group. */
   get isFull(): boolean {
-    return this.#left <= 0;
+    return this.#left <= 0 || this.#stoppedAt !== null;
   }
 
   /** Reports missing records after reading has stopped by itself, and resolves with the exit code. */
   async finish(): Promise<number> {
+    if (this.#stoppedAt !== null) {
+      return await complain(
+        this.#context,
+        this.#stoppedAt,
+        'the record was not committed; change --key-as or --value-as, pass --no-decode, or skip it with "sluice group reset"',
+      );
+    }
     if (this.isFull) return ExitCode.DONE;
     const { count, idleTimeoutMs } = this.#options;
     const unseen = this.selection?.unseen ?? 0;
@@ -174,6 +198,10 @@ export class RecordOutput {
       }
       if (isSelected?.(record.offset) === false) return true;
       const isMatch = this.#filter === null || this.#filter.matches(record, fetched.partition);
+      if (isMatch !== false && this.#stopsAt(record, fetched, { isFiltered: isMatch !== null })) {
+        upTo = record.offset;
+        return false;
+      }
       if (isMatch) {
         const transaction = stateAt?.(record.offset);
         this.#left--;
@@ -199,6 +227,23 @@ export class RecordOutput {
       });
     }
     return upTo;
+  }
+
+  /** A member of a group stops at a record that it cannot read, because a commit would skip that record for good. */
+  #stopsAt(
+    record: ReadableRecord,
+    place: TopicPartition,
+    { isFiltered }: { readonly isFiltered: boolean },
+  ): boolean {
+    if (this.#options.group === undefined) return false;
+    const decodedOf = (part: RecordPart) => part === "key" ? record.decodedKey : record.decodedValue;
+    const part = this.#decodedParts.find((one) => decodedOf(one)?.json === null);
+    if (part === undefined && isFiltered) return false;
+    const reason = part === undefined
+      ? `cannot evaluate --filter: ${unreadableOf(record, place.partition).problem}`
+      : `cannot decode the ${part}: ${decodedOf(part)!.problem}`;
+    this.#stoppedAt = `${keyOf(place)} offset ${record.offset}: ${reason}`;
+    return true;
   }
 
   /**

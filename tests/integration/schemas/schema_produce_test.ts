@@ -304,3 +304,25 @@ Deno.test("cli consume: a .proto file with several messages needs --message", as
     assert.deepEqual([code, stdout, reason.test(stderr)], [2, "", true], stderr);
   }
 });
+
+Deno.test("cli consume: a group commits no record that was not read as requested", async () => {
+  await using node = await startRestNode();
+  await using shell = await shellFor(node);
+  await shell.done("produce orders --schema DIR/order.avsc", `{"id":7}\n`);
+  const unknownId = Uint8Array.of(0, 0, 0, 0, 9, 2).toBase64();
+  await shell.done("produce orders --format json", `{"valueBase64":"${unknownId}"}\n`);
+  const attempts = [
+    ["--format jsonl", 2, 2],
+    ["--format 100%%", 2, 2],
+    ["--value-as long", 1, 2],
+    ["--format %v", 1, 1],
+    ["--format json", 1, 1],
+    ["--format %o --filter value.id>0", 1, 1],
+    ["--format %v{hex}", 0, 0],
+  ] as const;
+  for (const [at, [flags, code, left]] of attempts.entries()) {
+    const consume = `consume orders --group g${at} --exit`;
+    assert.equal((await shell.run(`${consume} ${flags}`)).code, code, flags);
+    assert.equal((await shell.done(`${consume} --format %o`)).split("\n").length - 1, left, flags);
+  }
+});

@@ -64,7 +64,7 @@ Deno.test("cli consume: records with a schema are printed as JSON, and all other
   };
   const decoded = `plain\n{"id":1}\n{"id":2}\n{"id":3}\n\0\0\0\0cx\n\0\0\0\0\x01\n`;
   assert.equal(await consume(), decoded);
-  assert.equal(await consume("--group", "g"), decoded);
+  assert.equal(await consume("--group", "g", "-n", "4"), `plain\n{"id":1}\n{"id":2}\n{"id":3}\n`);
   assert.equal(await consume("--registry", registryOf(node)), decoded);
   assert.equal(
     await consume("--format", "%k %v{hex}", "-n", "2"),

@@ -218,7 +218,7 @@ Deno.test("consume treats a -o value such as beginning or -3 as a start position
   assert.equal((await consume(fakeWith(values), "t -e -o -1 --format %v%v")).stdout, "cc\n");
   assert.equal((await consume(fakeWith(values), "t -e -o raw")).stdout, "abc");
   assert.equal(JSON.parse((await consume(fakeWith(["a"]), "t -e -o json")).stdout).value, "a");
-  assert.equal((await consume(fakeWith(values), "t -e --format end")).stdout, "end\nend\nend\n");
+  assert.equal((await consume(fakeWith(values), "t -e --format end")).code, 2);
   for (const word of ["begining", "table"]) {
     const { code, stderr } = await consume(fakeWith(values), `t -e -o ${word}`);
     assert.equal(code, 2);

@@ -3,17 +3,16 @@
 import { UsageError } from "../../../common/core/errors.ts";
 import { valueOf } from "../values/options.ts";
 
-/**
- * Format names that other tools use. Sluice rejects them with an error. Otherwise such a name would count as a
- * template, and the name itself would be printed for each record.
- */
-const OTHER_FORMATS = /^(avro|csv|protobuf|table|tsv|xml|ya?ml)$/i;
+export const FORMAT_NAMES = ["json", "raw"];
 
-function parseFormat(text: string): string {
-  if (!OTHER_FORMATS.test(text)) return text;
-  throw new UsageError(`invalid format "${text}"; expected json, raw, or a template such as %k=%v`);
+/** A template needs a placeholder. Otherwise a mistyped name of a format would be printed in place of each record. */
+export function isFormat(text: string): boolean {
+  return FORMAT_NAMES.includes(text) || text.replaceAll("%%", "").includes("%");
 }
 
-export const FORMAT_NAMES = ["json", "raw"];
+function parseFormat(text: string): string {
+  if (isFormat(text)) return text;
+  throw new UsageError(`invalid format "${text}"; expected json, raw, or a template such as %k=%v`);
+}
 
 export const template = valueOf("TEMPLATE", parseFormat);
