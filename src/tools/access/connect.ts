@@ -33,8 +33,10 @@ function bootstrapOf(
 ): readonly Address[] {
   if (options.bootstrap !== undefined) return options.bootstrap;
   if (configured !== null) return parseAddresses(configured.join());
-  const variable = process.env("SLUICE_BOOTSTRAP") ?? "";
-  if (variable === "") return DEFAULT_BOOTSTRAP;
+  const variable = process.env("SLUICE_BOOTSTRAP");
+  if (variable === undefined) return DEFAULT_BOOTSTRAP;
+  // A failed command substitution leaves the variable empty, and the default could be another cluster.
+  if (variable === "") throw new UsageError("SLUICE_BOOTSTRAP is empty; set it to HOST:PORT, or unset it");
   try {
     return parseAddresses(variable);
   } catch (error) {
@@ -76,7 +78,7 @@ export async function withClientConfig<O extends ConnectionOptions>(
     };
   }
   const clientConfig = options.clientConfig ?? (process.env("SLUICE_CLIENT_CONFIG") || undefined);
-  const isNamed = (options.bootstrap ?? clientConfig) !== undefined || process.env("SLUICE_BOOTSTRAP");
+  const isNamed = (options.bootstrap ?? clientConfig ?? process.env("SLUICE_BOOTSTRAP")) !== undefined;
   if (!isQuiet && isNamed && (options.bootstrap ?? options.clientConfig) === undefined) {
     await warnOfConflictingVariables(options, context);
   }

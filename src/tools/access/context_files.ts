@@ -60,7 +60,11 @@ export function mustExist(name: string, context: Caller): void {
  * The current context: the value of SLUICE_CONTEXT, or else the context that was chosen last. Null if there is none.
  */
 export function currentContext(context: Caller): string | null {
-  return context.process.env("SLUICE_CONTEXT") || savedContext(context);
+  const name = context.process.env("SLUICE_CONTEXT");
+  if (name === "") {
+    throw new UsageError("SLUICE_CONTEXT is empty; set it to the name of a context, or unset it");
+  }
+  return name ?? savedContext(context);
 }
 
 /** The context that was chosen last, or null. */

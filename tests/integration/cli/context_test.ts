@@ -7,7 +7,7 @@ import { runSluice } from "../../harness/sluice_command.ts";
 
 const directory = temporaryDirectory();
 const elsewhere = temporaryDirectory();
-const env = { HOME: directory, XDG_CONFIG_HOME: "", SLUICE_BOOTSTRAP: "" };
+const env = { HOME: directory, XDG_CONFIG_HOME: "" };
 const password = String.raw` b0b "\ #`;
 
 async function done(words: readonly string[], options: { cwd: string; env?: Record<string, string> }) {

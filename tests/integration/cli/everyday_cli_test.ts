@@ -9,8 +9,7 @@ const shared = sharedBroker();
 const home = temporaryDirectory();
 
 /** Runs a command that must do well, in a home directory of the test's own, and gives what it prints. */
-const done =
-  commands(null, { isProcess: true, env: { HOME: home, XDG_CONFIG_HOME: "", SLUICE_BOOTSTRAP: "" } }).output;
+const done = commands(null, { isProcess: true, env: { HOME: home, XDG_CONFIG_HOME: "" } }).output;
 
 Deno.test({
   name: "after context set, commands use that context until another context is selected",

@@ -211,3 +211,10 @@ Deno.test("every example on a help page is accepted by its command's parser", as
     }
   }
 });
+
+Deno.test("an empty SLUICE_BOOTSTRAP or SLUICE_CONTEXT is refused, and selects no other cluster", async () => {
+  for (const name of ["SLUICE_BOOTSTRAP", "SLUICE_CONTEXT"]) {
+    const { code, stderr } = await run("topic list --timeout 1ms", { [name]: "" });
+    assert.deepEqual([code, stderr.includes(`${name} is empty`)], [2, true], stderr);
+  }
+});
