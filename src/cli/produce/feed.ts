@@ -55,6 +55,8 @@ export interface Input {
   /** Encodes keys and values with their schemas; null if no schema is used. */
   readonly writer: RecordWriter | null;
   readonly placing: Placing;
+  /** Creates the topic and registers the schemas, once; null if both exist. Refused input must not cause that. */
+  readonly prepare: (() => Promise<void>) | null;
   readonly interrupts: Interrupts;
 }
 
@@ -68,6 +70,8 @@ export class Feeder {
   readonly #hasBareValues: boolean;
   /** The records that wait for batch encoding, by line number. Later records queue here too, to keep the order. */
   readonly #drafts = new Map<number, Draft>();
+  /** Whether no record has been valid yet, and the first one must wait for `prepare`. */
+  #mustPrepare: boolean;
   #lineNumber = 0;
   /** The number of the line whose record waits for a lookup or for --rate; undefined if there is none. */
   #waitingLine: number | undefined;
@@ -81,6 +85,7 @@ export class Feeder {
     this.#input = input;
     this.#delays = new Delays(sending.cluster);
     this.#producer = producer;
+    this.#mustPrepare = producer !== null && input.prepare !== null;
     const { options } = sending;
     this.#pace = options.rate === undefined || producer === null ? null : new Pace(options.rate);
     this.#hasBareValues = input.make === bareValue && input.lines.takeWhile !== undefined &&
@@ -106,6 +111,8 @@ export class Feeder {
       await interrupts.unlessInterrupted(this.#sendDrafts());
       if (this.#isStopped) break;
     }
+    const isEmpty = !this.#isStopped && this.#sending.tally.failed === 0;
+    if (this.#mustPrepare && isEmpty) await interrupts.unlessInterrupted(this.#input.prepare!());
     if (interrupts.asked && this.#producer !== null) await this.#reportUnsent();
   }
 
@@ -182,7 +189,9 @@ export class Feeder {
       throw error;
     }
     if (record === null) return undefined;
-    if (this.#drafts.size === 0 && isEncoded(record)) return this.#sendRateLimited(record, this.#lineNumber);
+    if (this.#drafts.size === 0 && isEncoded(record)) {
+      return this.#mustPrepare ? this.#sendFirst(record) : this.#sendRateLimited(record, this.#lineNumber);
+    }
     return this.#drafts.set(this.#lineNumber, record).size === LINES_PER_YIELD
       ? this.#sendDrafts()
       : undefined;
@@ -221,14 +230,36 @@ export class Feeder {
     const records = await writer!.write([...this.#drafts.values()]);
     for (const [index, record] of records.entries()) {
       if (this.#isStopped) return;
+      // The remaining drafts are encoded again, because their schemas have ids only now.
+      if (
+        this.#mustPrepare && typeof record !== "string" && await this.#preparesFor(record, numbers[index]!)
+      ) {
+        return await this.#sendDrafts();
+      }
       this.#drafts.delete(numbers[index]!);
       if (typeof record === "string") {
         this.#sending.tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
         continue;
       }
-      const wait = this.#sendRateLimited(record, numbers[index]!);
+      const wait = this.#mustPrepare ? undefined : this.#sendRateLimited(record, numbers[index]!);
       if (wait !== undefined) await wait;
     }
+  }
+
+  async #sendFirst(record: InputRecord): Promise<void> {
+    this.#waitingLine = this.#lineNumber;
+    if (!await this.#preparesFor(record, this.#lineNumber)) this.#waitingLine = undefined;
+    else if (!this.#isStopped) await this.#sendRateLimited(record, this.#lineNumber);
+  }
+
+  /** Calls `prepare` and resolves with true if a record is valid. Otherwise reports the record. */
+  async #preparesFor(given: InputRecord, lineNumber: number): Promise<boolean> {
+    await this.#input.placing.lookUp(given);
+    const record = this.#placed(given, lineNumber);
+    if (record === null || !this.#check(record, lineNumber) || this.#isStopped) return false;
+    await this.#input.prepare!();
+    this.#mustPrepare = false;
+    return true;
   }
 
   #sendRateLimited(record: InputRecord, lineNumber: number): Promise<void> | undefined {
@@ -245,19 +276,14 @@ export class Feeder {
 
   /** Partitions and sends a record, unless it would replace a newer one of the same import in a compacted topic. */
   #send(given: InputRecord): Promise<void> | undefined {
-    const { placing, warningCounts, lines } = this.#input;
+    const { placing, warningCounts } = this.#input;
     const lookUp = placing.lookUp(given);
     if (lookUp !== undefined) return lookUp.then(() => this.#isStopped ? undefined : this.#send(given));
-    let record: InputRecord;
-    try {
-      record = placing.placed(given);
-    } catch (error) {
-      if (!(error instanceof OperationError)) throw error;
-      return void (this.#sending.tally.inputError = `${lines.unit} ${this.#waitingLine}: ${error.message}`);
-    }
-    const lineNumber = this.#waitingLine;
+    const lineNumber = this.#waitingLine!;
+    const record = this.#placed(given, lineNumber);
+    if (record === null) return undefined;
     this.#waitingLine = undefined;
-    if (this.#producer === null) return this.#check(record, lineNumber!);
+    if (this.#producer === null) return void this.#check(record, lineNumber);
     if (placing.isSuperseded(record)) return void warningCounts.superseded++;
     if (record.warnings !== undefined) {
       for (const text of record.warnings) {
@@ -267,10 +293,23 @@ export class Feeder {
     return record.alsoIn === undefined ? this.#produce(record) : this.#produceInListedPartitions(record);
   }
 
-  #check(record: InputRecord, lineNumber: number): undefined {
+  /** Returns null, and ends the input, if the topic cannot take the record. */
+  #placed(given: InputRecord, lineNumber: number): InputRecord | null {
+    try {
+      return this.#input.placing.placed(given);
+    } catch (error) {
+      if (!(error instanceof OperationError)) throw error;
+      this.#sending.tally.inputError = `${this.#input.lines.unit} ${lineNumber}: ${error.message}`;
+      return null;
+    }
+  }
+
+  /** Returns false, and reports the record, if the brokers would refuse it. */
+  #check(record: InputRecord, lineNumber: number): boolean {
     const { rules, lines } = this.#input;
     const refusal = rules.refusalOf(record, this.#sending.context.platform.clock.wallMs());
     if (refusal !== null) this.#sending.tally.onFailure(`${lines.unit} ${lineNumber}: ${refusal}`);
+    return refusal === null;
   }
 
   async #produceInListedPartitions(record: InputRecord): Promise<void> {

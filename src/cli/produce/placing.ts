@@ -23,7 +23,7 @@ import type { ProduceOptions } from "./command.ts";
 const SCHEMA_MAGIC_BYTE = 0;
 
 interface Parts {
-  /** It must have the metadata of the topic. */
+  /** It must have the metadata of the topic, unless that does not exist yet. */
   readonly cluster: Cluster;
   readonly options: ProduceOptions;
   readonly configs: ReadonlyMap<string, string | null>;
@@ -59,8 +59,14 @@ export class Placing {
   }
 
   async #examine(): Promise<void> {
-    await this.#withRetries(() => this.#target.examine(this.#parts.configs));
+    if (this.#target.count === Infinity) this.#target.useConfigs(this.#parts.configs);
+    else await this.#withRetries(() => this.#target.examine(this.#parts.configs));
     this.#isExamined = true;
+  }
+
+  /** Called when a topic that was missing has been created. */
+  async onCreated(): Promise<void> {
+    if (this.#isExamined) await this.#examine();
   }
 
   /** Whether the topic has been found to have a schema, so that each record needs a check. */
@@ -100,7 +106,8 @@ export class Placing {
     const record = target.placed(checked, partition === undefined ? partitioner : "keep");
     const { hash = "java" } = record;
     if (
-      partitioner === undefined && target.count > 1 && this.#detectedPartitioner === undefined &&
+      partitioner === undefined && target.count > 1 && target.count < Infinity &&
+      this.#detectedPartitioner === undefined &&
       hash !== "java" &&
       target.partitionOf(record) !== given.partition
     ) {

@@ -1,10 +1,10 @@
 /**
  * Runs `sluice produce`: prepares the topic, the schemas and the producer, has feed.ts send the input, and reports the
  * result. A file is checked first, and an invalid one stores nothing. Otherwise a failed record does not stop the
- * others, but fails the command. With --transaction, any failure or interrupt aborts the transaction.
+ * others, but fails the command. The topic is created, and a schema registered, only for a valid record. With --transaction, any failure or interrupt aborts the transaction.
  */
 
-import { readableTopicConfigs } from "../../tools/admin/configs/operations.ts";
+import { newTopicDefaults, readableTopicConfigs } from "../../tools/admin/configs/operations.ts";
 import { isCompacted } from "../../tools/admin/records/input/target.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { isRetriable } from "../../client/errors.ts";
@@ -15,6 +15,8 @@ import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import { counted, humanBytes, withCommas } from "../../common/core/text/amounts.ts";
+import { ErrorCode } from "../../common/protocol/error_codes.ts";
+import { lazily } from "../../common/core/work/lazily.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import type { Random } from "../../common/platform/platform.ts";
 import { type CliContext, complain, ExitCode, say, sayLine, sayOnTerminal } from "../context.ts";
@@ -136,15 +138,13 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
   const warningCounts = noWarnings();
   let placing: Placing | undefined;
   try {
-    // The schemas come first, because the look-up of the topic may create it.
     if (writer !== null) await interrupts.unlessInterrupted(writer.open());
-    // A missing topic is reported before any input is read, and before a schema is registered for it.
-    await interrupts.unlessInterrupted(cluster.topic(options.topic, { allowAutoCreate: true }));
-    const configs = await interrupts.unlessInterrupted(readableTopicConfigs(cluster, options.topic));
-    if (configs === undefined) {
+    const topic = await interrupts.unlessInterrupted(lookUpTopic(sending));
+    if (topic === undefined) {
       await complain(context, "interrupted before a broker responded; nothing was sent");
       return true;
     }
+    const { configs, isMissing } = topic;
     const maxRecordBytes = Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
     const maxLineBytes = maxRecordBytes * (isConverted ? CONVERTED_LINE_FACTOR : 1);
     const hasSubject = hasRegistry ? (subject: string) => writer!.hasSubject(subject) : undefined;
@@ -156,7 +156,16 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       : undefined;
     if (placing === undefined || interrupts.asked) return true;
     const maxRequestBytes = Math.max(maxRecordBytes, MAX_RECORD_BYTES);
+    const prepare = lazily(async () => {
+      // The topic comes first, so that no schema is registered for a topic that the brokers do not create.
+      if (isMissing) {
+        await cluster.topic(options.topic, { allowAutoCreate: true });
+        await placing!.onCreated();
+      }
+      await writer?.register();
+    });
     const shared = {
+      prepare: isMissing || writer?.awaitsId("key") || writer?.awaitsId("value") ? prepare : null,
       maxLineBytes,
       rules: new BrokerRules(configs, { compression: options.compression, maxRequestBytes }),
       needsKeys: isCompacted(configs),
@@ -169,7 +178,8 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
       const lines = "read" in from ? await readLines(from, options, { maxBytes: maxLineBytes, csv }) : from;
       return { ...shared, lines, make: recordMaker(options, schemas, warningCounts), warningCounts };
     };
-    if (writer !== null) await interrupts.unlessInterrupted(writer.register());
+    // An exported record is checked against the partition of its key, which depends on the key's schema id.
+    if (options.format === "json" && writer!.awaitsId("key")) await interrupts.unlessInterrupted(prepare());
     // A transaction needs no check of the file in advance, because an error aborts all its records.
     if (isRereadableFile(source) && !options.transaction) {
       await checkFile(sending, (file) => inputOf(file, noWarnings()));
@@ -185,6 +195,21 @@ async function sendAll(sending: Sending, source: Source | Lines): Promise<boolea
     if (placing?.note !== undefined) await sayLine(context, placing.note);
     await printWarnings(warningCounts, context);
   }
+}
+
+/** Returns the configs of the topic. For a missing one, these are the configs that its creation would give it. */
+async function lookUpTopic({ cluster, options: { topic, partition = 0 } }: Sending) {
+  const [found] = (await cluster.refresh([topic])).topics;
+  const isUnknown = found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  const defaults = isUnknown ? await newTopicDefaults(cluster, topic) : null;
+  if (defaults === null) {
+    await cluster.topic(topic, { allowAutoCreate: true });
+    return { configs: await readableTopicConfigs(cluster, topic), isMissing: false };
+  }
+  if (partition < defaults.partitions) return { configs: defaults.configs, isMissing: true };
+  throw new CommandError(
+    `topic "${topic}" does not exist, and would be created without a partition ${partition}; create it first`,
+  );
 }
 
 /** Throws if a line of --file is invalid, because repeating a partly failed import would store the others twice. */

@@ -29,6 +29,8 @@ import { fieldError, OPTION_NAMES } from "../shared/records/json_record.ts";
 import { readableRecordsOf } from "../shared/schemas/readable.ts";
 
 const PARTY = "produce";
+/** Stands for the id of a schema until it is registered, so that a checked record has its final size. */
+const PROVISIONAL_ID = 2 ** 24 - 1;
 
 /** Encodes keys and values with the schemas of one `sluice produce` command. */
 export class RecordWriter {
@@ -102,8 +104,14 @@ export class RecordWriter {
 
   async #fromFile(file: string, part: RecordPart): Promise<Writer> {
     const { body, schema } = await schemaOfFile(file, this.#schemas.sandbox, this.#context);
-    if (!this.#options.unregistered) this.#bodies.set(part, body);
-    return { id: null, schema };
+    if (this.#options.unregistered) return { id: null, schema };
+    this.#bodies.set(part, body);
+    return { id: PROVISIONAL_ID, schema };
+  }
+
+  /** Whether a part has a schema that {@link register} has yet to register. Its records can only be checked. */
+  awaitsId(part: RecordPart): boolean {
+    return this.#bodies.has(part);
   }
 
   /** Registers the schemas from files. If a subject already has its schema, the existing id is used. */
@@ -111,6 +119,7 @@ export class RecordWriter {
     for (const [part, body] of this.#bodies) {
       const id = await this.#schemas.register(`${this.#options.topic}-${part}`, body);
       this.#writers.set(part, { ...this.#writers.get(part)!, id });
+      this.#bodies.delete(part);
     }
   }
 

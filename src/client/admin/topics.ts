@@ -55,6 +55,23 @@ export async function createTopics(
   }));
 }
 
+/** The partitions and configs that a topic would get by default; null if it cannot be created. Changes nothing. */
+export async function defaultsOfNewTopic(
+  cluster: Cluster,
+  name: string,
+): Promise<{ readonly partitions: number; readonly configs: Map<string, string | null> } | null> {
+  const { topics: [topic] } = await callController(cluster, createTopicsApi, {
+    topics: [{ name, numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }],
+    timeoutMs: cluster.options.requestTimeoutMs,
+    validateOnly: true,
+  });
+  if (topic?.errorCode !== ErrorCode.NONE || topic.numPartitions <= 0) return null;
+  return {
+    partitions: topic.numPartitions,
+    configs: new Map(topic.configs?.map(({ name, value }) => [name, value])),
+  };
+}
+
 /** Creates the topics that do not exist yet, and waits until they are in the metadata. Throws `BrokerError`. */
 export async function createMissingTopics(cluster: Cluster, topics: readonly NewTopic[]): Promise<void> {
   for (const outcome of await createTopics(cluster, topics)) {

@@ -163,7 +163,7 @@ Deno.test("produce stores nothing from a CSV file with a title above its header"
     const { code, stderr } = await run("produce titled --format csv", title + table);
     assert.notEqual(code, 0);
     assert.match(stderr, /if the first line is a title, remove it/);
-    assert.equal((await succeed("consume titled --exit")).stdout, "");
+    assert.match((await run("consume titled --exit")).stderr, /there is no such topic/);
   }
 });
 

@@ -326,3 +326,21 @@ Deno.test("cli consume: a group commits no record that was not read as requested
     assert.equal((await shell.done(`${consume} --format %o`)).split("\n").length - 1, left, flags);
   }
 });
+
+Deno.test("cli produce: refused input creates no topic and registers no schema", async () => {
+  await using node = await startRestNode();
+  await using shell = await shellFor(node);
+  const refused = [
+    ["--schema DIR/order.avsc", `{"id":"seven"}\n`],
+    ["--schema DIR/order.avsc --file DIR/order.proto", ""],
+    ["--format json", "no record\n"],
+    ["--format json", `{"value":"old","timestamp":1}\n`],
+    ["--partition 9", "a\n"],
+  ];
+  for (const [flags, input] of refused) {
+    assert.equal((await shell.run(`produce orders ${flags}`, input)).code, 1, flags);
+    assert.deepEqual([await shell.done("topic list"), await shell.done("schema list")], ["", ""], flags);
+  }
+  assert.equal((await shell.run("produce orders --schema DIR/order.avsc", `{"id":"x"}\n{"id":7}\n`)).code, 1);
+  assert.equal(await shell.done("consume orders --exit --format %v{hex}"), shown(1, "0e"));
+});

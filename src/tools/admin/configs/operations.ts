@@ -1,5 +1,6 @@
 /** The operations on the configs of topics, groups, one broker and all brokers. */
 
+import { defaultsOfNewTopic } from "../../../client/admin/topics.ts";
 import {
   type ConfigEntry,
   type ConfigResource,
@@ -139,6 +140,11 @@ export async function readableTopicConfigs(
 ): Promise<Map<string, string | null>> {
   const configs = await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }).catch(() => []);
   return new Map(configs.map(({ name, value }) => [name, value]));
+}
+
+/** What a missing topic would get at its creation; null if the brokers refuse it, or are too old to tell. */
+export function newTopicDefaults(cluster: Cluster, topic: string): ReturnType<typeof defaultsOfNewTopic> {
+  return defaultsOfNewTopic(cluster, topic).catch(() => null);
 }
 
 // Warns when a described config is not the same on every broker. DescribeConfigs for a topic or for the cluster-wide

@@ -128,14 +128,19 @@ export class Target {
     };
     const sampling = { config, part: "keyed", needsSample: true, onRecord } as const;
     const newest = this.#partitioning = await partitioningOf(client, topic, sampling);
-    this.#isCompacted = isCompacted(configs);
-    this.checkExpiry = expiryCheckOf(configs);
+    this.useConfigs(configs);
     if (this.count === 1) return;
     this.#whyUnknown = whyUnknown(newest, topic, this.#names);
     if (!this.#isCompacted || !this.#hasKeys) return;
     // The oldest keys do not select the partitioner. They may contradict the config, as after partitions were added.
     const oldest = await partitioningOf(client, topic, { config: "auto", part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
+  }
+
+  /** Applies the rules that need no records of the topic, which may not exist yet. */
+  useConfigs(configs: ReadonlyMap<string, string | null>): void {
+    this.#isCompacted = isCompacted(configs);
+    this.checkExpiry = expiryCheckOf(configs);
   }
 
   /** The number of partitions; infinite while the topic does not exist. */
