@@ -40,6 +40,11 @@ export class ClusterIdentity {
     };
   }
 
+  /** Null before the first connection. */
+  get clusterId(): string | null {
+    return this.#clusterId;
+  }
+
   /**
    * Returns the options for connections that reach only the present cluster. After a replacement, new connections with
    * these options fail.

@@ -20,6 +20,7 @@ export interface Encoding {
   readonly serdes: Serdes;
   /** The formats that the caller has named. */
   readonly formats: { readonly key?: unknown; readonly value?: unknown };
+  readonly schemas: { isForeign(serde: AnySerde): boolean };
   /** Gives a record its due time. */
   delayed(record: ProducerRecord, delay: Duration | Date): ProducerRecord;
   /** Adds the context of a trace. */
@@ -114,6 +115,11 @@ function encodeReceived(record: RecordToSend, source: Source, encoding: Encoding
     const mayKeep = raw !== null && (encoding.formats[part] === undefined || now === null);
     const isKept = mayKeep &&
       isSame(now, source.serdes[`${part}Serde`].deserialize(raw, source.topic, rawHeaders));
+    if (isKept && encoding.schemas.isForeign(source.serdes[`${part}Serde`])) {
+      throw new UsageError(
+        `send: the ${part} has a schema id of another cluster; pass { ${part}: "schema" } to encode it with a schema of this one`,
+      );
+    }
     return isKept ? raw : bytesOf(now, encoding.serdes[`${part}Serde`], encoding.topic);
   };
   const key = bytesOfPart("key");

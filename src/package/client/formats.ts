@@ -22,6 +22,7 @@ import {
 } from "../../stream/serdes/serde.ts";
 import { type ClientAccess, currentCaller } from "./access.ts";
 import { UnreadableError } from "./calls.ts";
+import type { ClusterIdentity } from "./cluster_identity.ts";
 import { headersWithSource } from "./source.ts";
 import { DEFAULT_SERDES } from "../../stream/serdes/default_formats.ts";
 
@@ -35,15 +36,20 @@ const RAW: Serdes = { keySerde: copiedBytes, valueSerde: copiedBytes };
 
 type Writer = NonNullable<SchemaFormat["writer"]>;
 
+/** The id of the cluster whose schema ids each serde resolves. */
+const schemaClusters = new WeakMap<AnySerde, string | null>();
+
 /** The serdes of one client. They cache the schemas that they have fetched. */
 export class ClientFormats {
   readonly #schemas: SchemaSource;
   readonly #withSchemas = new Map<string, AnySerde>();
   readonly #register: (subject: string, text: Exclude<Writer, number>) => Promise<number>;
+  readonly #identity: ClusterIdentity;
   #closeRegistry = () => {};
   readonly #forgetRegistry: () => void;
 
-  constructor({ cluster, settings }: ClientAccess) {
+  constructor({ cluster, settings, identity }: ClientAccess & { readonly identity: ClusterIdentity }) {
+    this.#identity = identity;
     const connect = async () => {
       const { registryOf } = await import("../../stream/launch/schemas.ts");
       const registry = registryOf(new Cluster(cluster), settings, await currentCaller());
@@ -63,6 +69,11 @@ export class ClientFormats {
   /** Returns the serdes for the given key and value formats. Throws {@link UsageError} for an invalid format. */
   serdes({ key, value }: Formats<unknown, unknown>, use: "serialize" | "deserialize"): Serdes {
     return { keySerde: this.#serde("key", key, use), valueSerde: this.#serde("value", value, use) };
+  }
+
+  /** Whether `serde` has read with the schemas of another cluster, whose ids may name other schemas in this one. */
+  isForeign(serde: AnySerde): boolean {
+    return schemaClusters.has(serde) && schemaClusters.get(serde) !== this.#identity.clusterId;
   }
 
   /** While the registry fails, topics without a schema must stay writable. */
@@ -101,6 +112,7 @@ export class ClientFormats {
     const known = this.#withSchemas.get(name) ??
       clientSerde(this.#schemasFor(writer), part, serde.schema);
     this.#withSchemas.set(name, known);
+    schemaClusters.set(known, this.#identity.clusterId);
     return known;
   }
 

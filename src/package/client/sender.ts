@@ -102,7 +102,7 @@ export class RecordSender {
       const delayMs = delayMsOf(delay, "send: delay", nowMs);
       return delays.delayed(record, delayMs, nowMs);
     };
-    const encoding = { topic, serdes, formats: options, delayed };
+    const encoding = { topic, serdes, formats: options, delayed, schemas: this.#parts.formats };
     progress.onCall();
     let sent;
     try {

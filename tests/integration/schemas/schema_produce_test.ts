@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { Buffer } from "node:buffer";
+import { connect } from "../../../src/package/client/client.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { Rest, type RestNode, startRestNode } from "../../harness/rest.ts";
@@ -343,4 +344,20 @@ Deno.test("cli produce: refused input creates no topic and registers no schema",
   }
   assert.equal((await shell.run("produce orders --schema DIR/order.avsc", `{"id":"x"}\n{"id":7}\n`)).code, 1);
   assert.equal(await shell.done("consume orders --exit --format %v{hex}"), shown(1, "0e"));
+});
+
+Deno.test("client: a record keeps its schema id only within its cluster", async () => {
+  await using source = await startRestNode();
+  await using target = await startRestNode();
+  await using shell = await shellFor(source);
+  await shell.done("produce orders --schema DIR/order.avsc", `{"id":7}\n`);
+  await using reader = await connect(bootstrapOf(source.address));
+  await using same = await connect(bootstrapOf(source.address));
+  await using other = await connect(bootstrapOf(target.address));
+  for await (const record of reader.consume("orders", { value: "schema" })) {
+    await same.send("copies", record);
+    await assert.rejects(other.send("copies", record), /schema id of another cluster/);
+    break;
+  }
+  assert.equal(await shell.done("consume copies --exit --format %v{hex}"), shown(1, "0e"));
 });
