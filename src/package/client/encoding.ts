@@ -12,7 +12,7 @@ import { typeOf } from "../../common/schemas/typed.ts";
 import { PARTITION } from "./calls.ts";
 import { type Source, sourceOf } from "./source.ts";
 import { RECORD_PARTS, type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
-import { typeHeaderOf } from "./default_formats.ts";
+import { typeHeaderOf } from "../../stream/serdes/default_formats.ts";
 
 /** What the records of one `send` have in common. */
 export interface Encoding {
@@ -20,6 +20,7 @@ export interface Encoding {
   readonly serdes: Serdes;
   /** The formats that the caller has named. */
   readonly formats: { readonly key?: unknown; readonly value?: unknown };
+  readonly schemas: { isForeign(serde: AnySerde): boolean };
   /** Gives a record its due time. */
   delayed(record: ProducerRecord, delay: Duration | Date): ProducerRecord;
   /** Adds the context of a trace. */
@@ -91,9 +92,7 @@ function withTypes(
   let { headers = NO_HEADERS } = encoded;
   for (const part of parts) {
     const bytes = encoded[part];
-    const header = bytes === null || formats[part] !== undefined
-      ? null
-      : typeHeaderOf(part, given[part], bytes);
+    const header = bytes === null || formats[part] !== undefined ? null : typeHeaderOf(part, given[part]);
     if (headers.length > 0) headers = headers.filter(({ key }) => key !== TYPE_HEADERS[part]);
     if (header !== null) headers = [...headers, header];
   }
@@ -116,6 +115,11 @@ function encodeReceived(record: RecordToSend, source: Source, encoding: Encoding
     const mayKeep = raw !== null && (encoding.formats[part] === undefined || now === null);
     const isKept = mayKeep &&
       isSame(now, source.serdes[`${part}Serde`].deserialize(raw, source.topic, rawHeaders));
+    if (isKept && encoding.schemas.isForeign(source.serdes[`${part}Serde`])) {
+      throw new UsageError(
+        `send: the ${part} has a schema id of another cluster; pass { ${part}: "schema" } to encode it with a schema of this one`,
+      );
+    }
     return isKept ? raw : bytesOf(now, encoding.serdes[`${part}Serde`], encoding.topic);
   };
   const key = bytesOfPart("key");

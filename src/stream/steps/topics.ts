@@ -3,6 +3,7 @@
 import { Deque } from "../../common/core/collections/deque.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { topicNameProblem } from "../../common/core/topic_names.ts";
+import { ownValueOf } from "../../common/schemas/json/values.ts";
 import { typeOf } from "../../common/schemas/typed.ts";
 import { SCHEMA_HEADERS, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
 import type { MakeStep, Node, Step, TopicName } from "../graph/node.ts";
@@ -18,6 +19,7 @@ import {
   type Serdes,
   textSerde,
 } from "../serdes/serde.ts";
+import { typeHeaderOf } from "../serdes/default_formats.ts";
 import { textOfBytes } from "../serdes/small_bytes.ts";
 import { isJson } from "../serdes/values.ts";
 import type { Origin, TaskParts } from "../task/task_parts.ts";
@@ -141,16 +143,19 @@ export const writing = (
   // timestamp.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const isRead = isTest?.() ?? false;
+  const statesType = !isInternal && !hasSourceValue && valueSerde === plainSerde;
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);
     if (timestamp > sent.ms) sent.ms = timestamp;
     const topic = topicOf(value, key);
     const keyBytes = hasSourceKey ? task.source.key : key === null ? null : keySerde.serialize(key, topic);
+    const kept = headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key));
+    const typeHeader = statesType && value !== null ? typeHeaderOf("value", value) : null;
     task.send(topic, {
       key: keyBytes,
       value: hasSourceValue ? task.source.value : value === null ? null : valueSerde.serialize(value, topic),
       timestamp,
-      headers: headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key)),
+      headers: typeHeader === null ? kept : [...kept, typeHeader],
       partition: partitionOf?.(value),
       partitioner: partitioner && placing(partitioner, value, key),
       partitionKey: key === null || partitionOf || partitioner
@@ -244,6 +249,7 @@ function whenReady(
 // or a number. So the choice depends on the value that the application wrote.
 
 const doubleJsonSerde: AnySerde = { ...jsonSerde, deserialize: (bytes) => JSON.parse(textOfBytes(bytes)) };
+const ownJsonSerde: AnySerde = { ...jsonSerde, deserialize: (bytes) => ownValueOf(textOfBytes(bytes)) };
 
 /** Returns the serde that reads the bytes that `serde` has made of `value`, without a guess and with all digits. */
 function exactSerdeOf(serde: AnySerde, value: unknown): AnySerde {
@@ -251,5 +257,5 @@ function exactSerdeOf(serde: AnySerde, value: unknown): AnySerde {
   if (serde === plainSerde && typeof value === "string") return textSerde;
   if (serde === plainSerde && isBytes(value)) return serdeOf("bytes");
   // A plain number stays one, however large it is.
-  return isJson(value) ? doubleJsonSerde : jsonSerde;
+  return isJson(value) ? doubleJsonSerde : ownJsonSerde;
 }

@@ -3,9 +3,10 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { Buffer } from "node:buffer";
+import { connect } from "../../../src/package/client/client.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { Rest, type RestNode, startRestNode } from "../../harness/rest.ts";
 
 const proto = `syntax = "proto3"; package acme;
 message Order { int32 id = 1; message Line { int32 n = 1; } }
@@ -21,6 +22,8 @@ async function shellFor({ node, address }: RestNode) {
     "order.avsc": avro,
     "order.json": json,
     "id.json": `{"type":"string"}`,
+    "account.proto":
+      `syntax = "proto3"; message Account { string id = 1; int64 spent = 2; int64 limit = 3; }`,
   };
   for (const [name, text] of Object.entries(files)) await Deno.writeTextFile(`${dir}/${name}`, text);
   const env = {
@@ -245,4 +248,116 @@ Deno.test("cli produce: warns if consumers would resolve the written schema id t
     foreign.stderr,
     /id 1 of ":.team:a-value" also identifies a different schema in another registry context/,
   );
+});
+
+Deno.test("a filter sees the 64-bit integers of Protobuf as numbers, and the output keeps them as strings", async () => {
+  await using node = await startRestNode();
+  await using shell = await shellFor(node);
+  const [over, under] = [
+    '{"id":"12","spent":"1200","limit":"900"}',
+    '{"id":"9","spent":"95","limit":"1000"}',
+  ];
+  // The records after the first are decoded on the fast path.
+  await shell.done("produce accounts --schema DIR/account.proto", `${over}\n${under}\n${over}\n`);
+  const rest = new Rest(`http://127.0.0.1:${node.node.httpAddress!.port}`);
+  for (const filter of ["value.spent>value.limit", "value.spent+100===1300", "value.id<'2'"]) {
+    assert.equal(await shell.done(`consume accounts --exit --filter ${filter}`), `${over}\n${over}\n`);
+    const { records } = await rest.done(
+      "GET",
+      `/topics/accounts/records?filter=${encodeURIComponent(filter)}`,
+    );
+    assert.deepEqual(records.map((one: { decodedValue: unknown }) => JSON.stringify(one.decodedValue)), [
+      over,
+      over,
+    ]);
+  }
+});
+
+Deno.test("cli produce: a decoded export is refused if the target lacks its schema id", async () => {
+  await using source = await startRestNode();
+  await using target = await startRestNode();
+  await using from = await shellFor(source);
+  await using to = await shellFor(target);
+  await from.done("produce orders --schema DIR/order.avsc", `{"id":7}\n`);
+  const exported = await from.done("consume orders --exit --format json");
+  const { code, stderr } = await to.run("produce orders --format json", exported);
+  assert.deepEqual([code, /schema 1, which was not found in this cluster/.test(stderr)], [1, true], stderr);
+  await to.done("produce orders --format json --schema DIR/order.avsc", exported);
+  assert.equal(await to.done("consume orders --exit"), `{"id":7}\n`);
+});
+
+Deno.test("cli consume: a .proto file with several messages needs --message", async () => {
+  await using node = await startRestNode();
+  await using shell = await shellFor(node);
+  await shell.done(
+    "produce bare --no-register --schema DIR/order.proto --message Refund.Reason",
+    `{"text":"late"}\n`,
+  );
+  const consume = "consume bare --exit --value-as DIR/order.proto";
+  assert.equal(await shell.done(`${consume} --message Refund.Reason`), `{"text":"late"}\n`);
+  const refusals = [
+    [consume, /has several messages; name one with --message/],
+    [`${consume} --message Other`, /has no message "Other"/],
+    ["consume bare --exit --message Order", /--message requires --value-as/],
+  ] as const;
+  for (const [command, reason] of refusals) {
+    const { code, stdout, stderr } = await shell.run(command);
+    assert.deepEqual([code, stdout, reason.test(stderr)], [2, "", true], stderr);
+  }
+});
+
+Deno.test("cli consume: a group commits no record that was not read as requested", async () => {
+  await using node = await startRestNode();
+  await using shell = await shellFor(node);
+  await shell.done("produce orders --schema DIR/order.avsc", `{"id":7}\n`);
+  const unknownId = Uint8Array.of(0, 0, 0, 0, 9, 2).toBase64();
+  await shell.done("produce orders --format json", `{"valueBase64":"${unknownId}"}\n`);
+  const attempts = [
+    ["--format jsonl", 2, 2],
+    ["--format 100%%", 2, 2],
+    ["--value-as long", 1, 2],
+    ["--format %v", 1, 1],
+    ["--format json", 1, 1],
+    ["--format %o --filter value.id>0", 1, 1],
+    ["--format %v{hex}", 0, 0],
+  ] as const;
+  for (const [at, [flags, code, left]] of attempts.entries()) {
+    const consume = `consume orders --group g${at} --exit`;
+    assert.equal((await shell.run(`${consume} ${flags}`)).code, code, flags);
+    assert.equal((await shell.done(`${consume} --format %o`)).split("\n").length - 1, left, flags);
+  }
+});
+
+Deno.test("cli produce: refused input creates no topic and registers no schema", async () => {
+  await using node = await startRestNode();
+  await using shell = await shellFor(node);
+  const refused = [
+    ["--schema DIR/order.avsc", `{"id":"seven"}\n`],
+    ["--schema DIR/order.avsc --file DIR/order.proto", ""],
+    ["--format json", "no record\n"],
+    ["--format json", `{"value":"old","timestamp":1}\n`],
+    ["--partition 9", "a\n"],
+  ];
+  for (const [flags, input] of refused) {
+    assert.equal((await shell.run(`produce orders ${flags}`, input)).code, 1, flags);
+    assert.deepEqual([await shell.done("topic list"), await shell.done("schema list")], ["", ""], flags);
+  }
+  assert.equal((await shell.run("produce orders --schema DIR/order.avsc", `{"id":"x"}\n{"id":7}\n`)).code, 1);
+  assert.equal(await shell.done("consume orders --exit --format %v{hex}"), shown(1, "0e"));
+});
+
+Deno.test("client: a record keeps its schema id only within its cluster", async () => {
+  await using source = await startRestNode();
+  await using target = await startRestNode();
+  await using shell = await shellFor(source);
+  await shell.done("produce orders --schema DIR/order.avsc", `{"id":7}\n`);
+  await using reader = await connect(bootstrapOf(source.address));
+  await using same = await connect(bootstrapOf(source.address));
+  await using other = await connect(bootstrapOf(target.address));
+  for await (const record of reader.consume("orders", { value: "schema" })) {
+    await same.send("copies", record);
+    await assert.rejects(other.send("copies", record), /schema id of another cluster/);
+    break;
+  }
+  assert.equal(await shell.done("consume copies --exit --format %v{hex}"), shown(1, "0e"));
 });

@@ -8,6 +8,7 @@ import { assert } from "../../../common/core/assert.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
 import type { LeaderEpoch, Offset } from "../../../common/core/ids.ts";
 import type { Disk, DiskFile } from "../../../common/platform/disk.ts";
+import { isLogFileName } from "../../log/files/file_names.ts";
 import type { OffsetAndEpoch } from "../../raft/types.ts";
 import { batches, type BatchView, verifyBatch } from "../../../common/records/batch.ts";
 import { recordsOf } from "../../../common/records/record.ts";
@@ -24,6 +25,12 @@ export interface SnapshotContent {
   /** The timestamp of the snapshot's last batch, in Unix milliseconds. */
   readonly timestampMs: number;
 }
+
+/**
+ * The id of the checkpoint that `kafka-storage format` writes. From Kafka 4.4 on it holds the bootstrap records. They are
+ * not committed state: the first leader copies them into the log.
+ */
+export const BOOTSTRAP_ID: OffsetAndEpoch = { offset: 0 as Offset, epoch: 0 as LeaderEpoch };
 
 export function snapshotName(id: OffsetAndEpoch): string {
   return `${String(id.offset).padStart(20, "0")}-${String(id.epoch).padStart(10, "0")}.checkpoint`;
@@ -103,7 +110,7 @@ export class SnapshotDownload {
   /** Removes incomplete downloads that an earlier process left behind. */
   removeLeftovers(): void {
     for (const { name } of this.#disk.list(this.#directory)) {
-      if (name.endsWith(PART_SUFFIX)) this.#disk.remove(`${this.#directory}/${name}`);
+      if (isLogFileName(name) && name.endsWith(PART_SUFFIX)) this.#disk.remove(`${this.#directory}/${name}`);
     }
   }
 

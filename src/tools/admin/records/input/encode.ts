@@ -27,6 +27,7 @@ import {
   type RecordPart,
   SCHEMA_HEADERS,
   type SchemaName,
+  TYPE_HEADERS,
   withId,
 } from "../../../../common/schemas/wire_format.ts";
 import { InvalidValue } from "../../schema.ts";
@@ -177,8 +178,8 @@ class PartEncoder {
   }
 
   /**
-   * Returns jobs that use the schema which the exported bytes name in this cluster. Without that schema, only unedited
-   * bytes can be stored.
+   * Returns jobs that use the schema which the exported bytes name in this cluster. Without that schema, they are
+   * refused, because the id would get the meaning of whichever schema is registered with it later.
    */
   async #editsAmong(exported: readonly Pending[]): Promise<Job[]> {
     const part = this.#part;
@@ -189,7 +190,13 @@ class PartEncoder {
       const [at, { json, schema: found, isAtLimit }] of (await this.#decode(exported)).entries()
     ) {
       const { index, given } = exported[at]!;
-      if (found === null || isAtLimit) {
+      if (found === null && !hasEditedJson(given.checksum, given.json)) {
+        // A consumer also leaves data undecoded that could be a plain number, although their schema exists.
+        const id = given.original!.schema;
+        const schema = await this.#encoding.schemas.schemaOf(id, part);
+        if (schema === null || typeof id !== "number") this.#set(index, this.#unknownSchemaError(given));
+        else jobs.push(await this.#jobOf({ index, given }, { id, schema }));
+      } else if (found === null || isAtLimit) {
         if (!coversJson(given.checksum)) {
           this.#results[index] = withWarning(this.#draftAt(index), unusedDecoded(part, names));
         }
@@ -274,6 +281,16 @@ class PartEncoder {
     );
   }
 
+  #unknownSchemaError({ original }: JsonPart): InvalidValue {
+    const part = this.#part;
+    return new InvalidValue(
+      `was decoded with schema ${
+        original!.schema
+      }, which was not found in this cluster; copy the schemas first with ` +
+        `"sluice schema export" and "sluice schema import", or pass ${this.#encoding.names[part]}`,
+    ).inside(decodedField(part));
+  }
+
   #wrongSchemaError(index: number, id: number | null, reason: string): InvalidValue {
     const part = this.#part;
     const { topic, names } = this.#encoding;
@@ -295,10 +312,13 @@ class PartEncoder {
       : { ...this.#draftAt(index), [this.#part]: result };
   }
 
-  /** New bytes do not have the previous schema, so a header that names it is removed. */
+  /** New bytes do not have the previous schema or type, so a header that names it is removed. */
   #setEncoded(index: number, bytes: Uint8Array): void {
     const draft = this.#draftAt(index);
-    const headers = draft.headers?.filter(({ key }) => key !== SCHEMA_HEADERS[this.#part]) ?? [];
+    const headers =
+      draft.headers?.filter(({ key }) =>
+        key !== SCHEMA_HEADERS[this.#part] && key !== TYPE_HEADERS[this.#part]
+      ) ?? [];
     this.#results[index] = { ...draft, headers, [this.#part]: bytes };
   }
 }
