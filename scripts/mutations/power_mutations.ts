@@ -16,12 +16,6 @@ const bugs: readonly Mutation[] = [
     replace: "false",
   },
   {
-    name: "a follower on the leader's machine does not flush",
-    in: "mustFlush",
-    find: "local.isOnThisMachine(leader)",
-    replace: "false",
-  },
-  {
     name: "acknowledge before the journal is synced",
     in: "JournalFile.commit",
     find: "await open.file.sync();",

@@ -154,7 +154,7 @@ export async function runPowerCut(host: Host, cut: PowerCut): Promise<PowerCutRe
   return { finding: world.findings.first, isPastEnd, virtualUs: world.scheduler.nowUs };
 }
 
-/** The last node to return is elected, and the former leader is not there to give it the records that it lacks. */
+/** The last node to return is elected while the former leader is down again. */
 async function returnOneByOne(world: World, [first, second, last]: readonly SimNode[]): Promise<void> {
   const steps = [
     () => first!.start(),
