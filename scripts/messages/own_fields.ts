@@ -244,6 +244,8 @@ export const ownFields: Readonly<Record<string, readonly string[]>> = {
     '}, { nullable: "12+", default: null, tag: OWN_TAGS }),',
     remoteFailure,
     'isRemoteFailure: bool("12+", { default: false, tag: OWN_TAGS + 1 }),',
+    "/** Sluice extension: tells a follower that the records have no delayed job. */",
+    'isUndelayed: bool("12+", { default: false, tag: OWN_TAGS + 2 }),',
   ],
   "ListOffsetsResponse.topics.partitions": [
     remoteFailure,

@@ -1,11 +1,13 @@
 /**
  * Checks that the records of a producer's batch are well-formed and as many as its header says. It also collects the
- * timestamp range, offset gaps and missing keys, which the caller judges. The check reads only lengths and deltas. It
- * is optimised for speed, because it runs for every produced record.
+ * timestamp range, offset gaps, missing keys and due times, which the caller judges. The check reads little more than
+ * lengths and deltas. It is optimised for speed, because it runs for every produced record.
  */
 
 import { DecodeError } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
+import { equalsAscii } from "../core/bytes/utf8.ts";
+import { DELIVER_AT_HEADER } from "./due_time.ts";
 import { VarintReader } from "./varint_reader.ts";
 
 /** The smallest value that does not fit in a two-byte varint. Nearly all varints of records are smaller. */
@@ -36,6 +38,8 @@ export class RecordWalk {
   isDense = true;
   /** Whether each record has a key. */
   hasKeys = true;
+  /** Whether a record has the header of a delayed job. */
+  hasDueTime = false;
 
   /** The position of the next record, and the number of records validated so far. */
   #at = 0;
@@ -48,6 +52,7 @@ export class RecordWalk {
     this.minTimestampDelta = Infinity;
     this.maxTimestampDelta = -Infinity;
     this.isDense = this.hasKeys = true;
+    this.hasDueTime = false;
   }
 
   /**
@@ -92,6 +97,7 @@ export class RecordWalk {
         at = passed.endAt;
         delta = passed.timestampDelta;
         if (!passed.hasKey) this.hasKeys = false;
+        if (passed.hasDueTime) this.hasDueTime = true;
         if (passed.offsetDelta !== index) this.isDense = false;
       }
       if (delta < least) least = delta;
@@ -138,7 +144,7 @@ function passRecord(
   payload: Uint8Array,
   at: number,
   index: number,
-): (PassedRecord & { readonly offsetDelta: number }) | null {
+): (PassedRecord & { readonly offsetDelta: number; readonly hasDueTime: boolean }) | null {
   const reader = new VarintReader(payload);
   reader.position = at;
   const length = reader.readVarint();
@@ -149,10 +155,12 @@ function passRecord(
   const offsetDelta = reader.readVarint();
   const bodyAt = reader.position;
   const keyLength = reader.readVarint();
-  const isWhole = skipNullable(reader, keyLength) && skipNullable(reader, reader.readVarint()) &&
-    skipHeaders(reader, endAt);
-  if (!isWhole || reader.position !== endAt) return null;
-  return { index, timestampDelta, offsetDelta, hasKey: keyLength >= 0, bodyAt, endAt, sizeBytes: length };
+  if (!skipNullable(reader, keyLength) || !skipNullable(reader, reader.readVarint())) return null;
+  const headers = skipHeaders(reader, payload, endAt);
+  if (headers === "malformed" || reader.position !== endAt) return null;
+  const hasKey = keyLength >= 0;
+  const hasDueTime = headers === "due time";
+  return { index, timestampDelta, offsetDelta, hasKey, hasDueTime, bodyAt, endAt, sizeBytes: length };
 }
 
 /** Skips a key or value of `length` bytes. A length of -1 means null. Returns false if the length is invalid. */
@@ -161,17 +169,24 @@ function skipNullable(reader: VarintReader, length: number): boolean {
   return length >= -1;
 }
 
-/** Skips the headers of a record that ends at `end`. Returns false if the headers do not fit in the record. */
-function skipHeaders(reader: VarintReader, end: number): boolean {
+/** Skips the headers of a record that ends at `end`. They are malformed if they do not fit in the record. */
+function skipHeaders(
+  reader: VarintReader,
+  payload: Uint8Array,
+  end: number,
+): "malformed" | "due time" | "other" {
   const count = reader.readVarint();
   // Each header takes at least two bytes, so the record's size limits the number of headers. This check keeps the loop
   // over the headers short.
-  if (count < 0 || count * 2 > end - reader.position) return false;
+  if (count < 0 || count * 2 > end - reader.position) return "malformed";
+  let hasDueTime = false;
   for (let left = count; left > 0; left--) {
     const keyLength = reader.readVarint();
-    if (keyLength < 0) return false;
+    if (keyLength < 0) return "malformed";
+    const keyAt = reader.position;
     reader.position += keyLength;
-    if (!skipNullable(reader, reader.readVarint())) return false;
+    hasDueTime ||= equalsAscii(DELIVER_AT_HEADER, payload, keyAt, reader.position);
+    if (!skipNullable(reader, reader.readVarint())) return "malformed";
   }
-  return true;
+  return hasDueTime ? "due time" : "other";
 }

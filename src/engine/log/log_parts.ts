@@ -116,6 +116,8 @@ export class LogState {
   /** All records below this offset are compacted. It is saved in `cleaner-offset-checkpoint`. */
   firstDirtyOffset: number;
   compaction: CompactionBounds;
+  /** See {@link PartitionLog.undelayedFrom}. It never decreases, so it stays true after a truncation or a failed write. */
+  undelayedFrom: number;
   /** Counts truncations, so that a read in progress can detect that the log was truncated. */
   truncations = 0;
   /**
@@ -129,6 +131,7 @@ export class LogState {
   constructor(offsets: LogOffsets, producers: ProducerState, options: { readonly clean: boolean }) {
     this.logStartOffset = offsets.logStartOffset;
     this.logEndOffset = offsets.logEndOffset;
+    this.undelayedFrom = offsets.logEndOffset;
     this.firstDirtyOffset = offsets.firstDirtyOffset;
     this.compaction = new CompactionBounds(offsets.compaction);
     if (offsets.compaction.deletionsEnd > offsets.logEndOffset) {
@@ -145,6 +148,11 @@ export class LogState {
   /** An offset outside the log is clamped to the log's start or end. */
   set highWatermark(offset: number) {
     this.#highWatermark = Math.min(Math.max(offset, this.logStartOffset), this.logEndOffset);
+  }
+
+  /** To be called before the log gets records below `endOffset` that may be delayed jobs. */
+  onPossibleDelayedJobs(endOffset: number): void {
+    if (endOffset > this.undelayedFrom) this.undelayedFrom = endOffset;
   }
 
   /** To be called after each change of the log's start or end. The order is broken only while a truncation runs. */

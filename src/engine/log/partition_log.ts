@@ -228,6 +228,13 @@ export class PartitionLog {
   get firstDirtyOffset(): number {
     return this.#state.firstDirtyOffset;
   }
+  /**
+   * No record from this offset on is a delayed job. A leader learns that when it validates records, and tells its
+   * followers. It is not saved, so nothing is known about the records that the log had when it was opened.
+   */
+  get undelayedFrom(): number {
+    return this.#state.undelayedFrom;
+  }
   get compaction(): SavedBounds {
     return this.#state.compaction.now;
   }

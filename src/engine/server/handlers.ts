@@ -27,8 +27,8 @@ export interface Pushes {
    * closes first. A connection keeps one such task at a time.
    */
   whenWritten(task: SoonTask): void;
-  /** Encodes and writes a response of version 0 at once. Call it only from a task of {@link whenWritten}. */
-  push(api: Api, body: unknown): void;
+  /** Encodes and writes a response at once. Call it only from a task of {@link whenWritten}. */
+  push(api: Api, version: number, body: unknown): void;
 }
 
 /** The connection on which a request arrived. */

@@ -122,6 +122,8 @@ export const fetchResponse = message("FetchResponse", {
         }, { nullable: "12+", default: null, tag: OWN_TAGS }),
         /** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from tiered storage. */
         isRemoteFailure: bool("12+", { default: false, tag: OWN_TAGS + 1 }),
+        /** Sluice extension: tells a follower that the records have no delayed job. */
+        isUndelayed: bool("12+", { default: false, tag: OWN_TAGS + 2 }),
       }),
     }),
     nodeEndpoints: array("16+", {

@@ -13,7 +13,7 @@ import { api, array, arrayOf, bool, int32, int64, message, records, uuid } from 
 export const PUSHED = -1;
 
 const forwardRequest = message("ForwardRequest", {
-  versions: "0",
+  versions: "0-1",
   flexible: "none",
   fields: {
     replicaId: int32("0+"),
@@ -38,13 +38,15 @@ const forwardRequest = message("ForwardRequest", {
 });
 
 const forwardResponse = message("ForwardResponse", {
-  versions: "0",
+  versions: "0-1",
   flexible: "none",
   fields: {
     flows: array("0+", {
       id: int32("0+"),
       highWatermark: int64("0+"),
       logStartOffset: int64("0+"),
+      /** Whether the leader knows that the records have no delayed job. */
+      isUndelayed: bool("1+", { default: false }),
       records: records("0+", { nullable: "0+" }),
     }),
     /** The flows that the leader has ended. The follower must fetch their partitions again. */

@@ -83,6 +83,8 @@ export interface PartitionRead {
   readonly isRemoteFailure?: true;
   /** How far the log is compacted. Only a follower that reads compacted records is told. */
   readonly compaction?: BatchSource["bounds"];
+  /** Whether the records are known to have no delayed job. Only a follower is told. */
+  readonly isUndelayed: boolean;
 }
 
 const NONE_ABORTED: PartitionRead["abortedTransactions"] = [];
@@ -328,6 +330,7 @@ function describe(
     replica: partition,
     errorCode: ErrorCode.NONE,
     readableTo: reader.endOf(partition),
+    isUndelayed: reader.isReplica && records !== null && records.baseOffset >= partition.log.undelayedFrom,
     highWatermark: partition.highWatermark,
     lastStableOffset: partition.lastStableOffset,
     logStartOffset: reader.isReplica ? partition.log.logStartOffset : partition.reportedStartOffset,
@@ -350,6 +353,7 @@ export function refusedRead(errorCode: number, replica: Partition | undefined): 
     divergingEpoch: undefined,
     preferredReadReplica: NO_NODE,
     isStored: false,
+    isUndelayed: false,
     abortedTransactions: null,
     records: null,
   };

@@ -380,6 +380,7 @@ function describe(
     abortedTransactions: read.abortedTransactions,
     records: read.records ?? NO_BYTES,
     compaction: read.compaction ?? null,
+    isUndelayed: read.isUndelayed,
     // Some other clients fail at a tagged field that they do not know.
     isRemoteFailure: read.isRemoteFailure === true && isSluiceClient(context.connection),
   };

@@ -9,7 +9,7 @@
 
 import { forward } from "../../../common/protocol/own/forward.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { type ConnectionInfo, NO_RESPONSE, type Pushes } from "../../server/handlers.ts";
+import { type ConnectionInfo, NO_RESPONSE, type Pushes, type RequestContext } from "../../server/handlers.ts";
 import { readsNearby } from "../fetch/readers.ts";
 import { Forwarder } from "../replication/forwarder.ts";
 import { brokerApi } from "./declaration.ts";
@@ -19,8 +19,8 @@ export const forwardApi = brokerApi(forward, {
   isEnabled: ({ config }) => config.get("replica.forwarding.enable"),
   serve({ access, config, replicas }) {
     const forwarders = new WeakMap<ConnectionInfo, Forwarder>();
-    const begin = (connection: ConnectionInfo, pushes: Pushes) => {
-      const made = new Forwarder({ replicas, pushes, isEager: readsNearby(config) });
+    const begin = ({ connection, apiVersion }: RequestContext, pushes: Pushes) => {
+      const made = new Forwarder({ replicas, pushes, apiVersion, isEager: readsNearby(config) });
       forwarders.set(connection, made);
       connection.onClose(() => made.close());
       return made;
@@ -30,7 +30,7 @@ export const forwardApi = brokerApi(forward, {
       const { pushes } = connection;
       if (pushes === undefined || !access.allows(context, ClusterPermission.CLUSTER_ACTION)) {
         connection.close();
-      } else (forwarders.get(connection) ?? begin(connection, pushes)).onRequest(request);
+      } else (forwarders.get(connection) ?? begin(context, pushes)).onRequest(request);
       return NO_RESPONSE;
     };
   },

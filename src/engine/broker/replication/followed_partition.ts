@@ -19,7 +19,7 @@ export type FetchedData = Decoded<typeof fetch["response"]>["responses"][number]
 
 /** The part of a partition's data that a Fetch response and a push from the leader (forwarding) have in common. */
 type ReplicatedData =
-  & Pick<FetchedData, "records" | "highWatermark" | "logStartOffset">
+  & Pick<FetchedData, "records" | "highWatermark" | "logStartOffset" | "isUndelayed">
   & Partial<Pick<FetchedData, "compaction">>;
 
 /** The outcome of applying a Fetch response to one partition. It determines what the fetcher does next. */
@@ -125,13 +125,15 @@ export class FollowedPartition {
   }
 
   /** Appends the received records and applies the leader's high watermark and log start offset. Synchronous. */
-  take({ records, highWatermark, logStartOffset, compaction: bounds = null }: ReplicatedData): Taken {
+  take(data: ReplicatedData): Taken {
+    const { records, highWatermark, logStartOffset, isUndelayed, compaction: bounds = null } = data;
     const { partition } = this;
     const { log } = partition;
     this.isCompared = true;
     this.warnings?.clear();
     if (records !== null && records.length > 0) {
-      let result = log.appendAsFollower(records, { highWatermark, leaderEpoch: this.leaderEpoch, bounds });
+      const source = { highWatermark, leaderEpoch: this.leaderEpoch, bounds, isUndelayed };
+      let result = log.appendAsFollower(records, source);
       if (result.error === "unexpected-offset") result = this.#appendRestOfLoss(records) ?? result;
       if (result.error !== null) return this.#refused(result);
       partition.onReplicated(records.length);

@@ -209,7 +209,7 @@ export class ForwardLink implements SoonTask {
     return Math.min(log.config.segmentBytes, log.earlyRollBytes) - log.active.sizeBytes;
   };
 
-  #append({ id, parts, highWatermark, logStartOffset }: ForwardedRun): void {
+  #append({ id, parts, highWatermark, logStartOffset, isUndelayed }: ForwardedRun): void {
     const flow = this.#find(id);
     if (flow === undefined) return;
     this.#quietMs = 0;
@@ -219,7 +219,9 @@ export class ForwardLink implements SoonTask {
     const records = parts.length === 0 ? null : joinBatches(parts);
     const isAppendable = log.logEndOffset === flow.endOffset && this.#canAppendNow(partition) &&
       this.#leavesNoGap(flow, records);
-    const taken = isAppendable ? followed.take({ records, highWatermark, logStartOffset }) : "retry";
+    const taken = isAppendable
+      ? followed.take({ records, highWatermark, logStartOffset, isUndelayed })
+      : "retry";
     if (taken === "retry" || taken === "failed") this.#giveBack(flow);
     else if (log.logEndOffset > flow.endOffset || log.logStartOffset > startBefore) {
       flow.endOffset = log.logEndOffset;

@@ -16,6 +16,8 @@ export interface ForwardedRun {
   sizeBytes: number;
   highWatermark: number;
   logStartOffset: number;
+  /** Whether the leader has stated for each part that it has no delayed job. */
+  isUndelayed: boolean;
 }
 
 /** Bounds the buffer in which the parts of a run are joined. */
@@ -36,11 +38,11 @@ export function forwardedRuns(
   for (let responseAt = 0; responseAt < responses.length; responseAt++) {
     const { flows } = responses[responseAt]!;
     for (let at = 0; at < flows.length; at++) {
-      const { id, records, highWatermark, logStartOffset } = flows[at]!;
+      const { id, records, highWatermark, logStartOffset, isUndelayed } = flows[at]!;
       let run = open?.get(id);
       if (run === undefined || run === null || !canExtend(run, records, freeBytes(id))) {
         const isFirst = run === undefined;
-        run = { id, parts: [], sizeBytes: 0, highWatermark, logStartOffset };
+        run = { id, parts: [], sizeBytes: 0, highWatermark, logStartOffset, isUndelayed: true };
         runs.push(run);
         open?.set(id, isFirst ? run : null);
       }
@@ -48,6 +50,7 @@ export function forwardedRuns(
       run.logStartOffset = logStartOffset;
       if (records === null) continue;
       run.parts.push(records);
+      run.isUndelayed &&= isUndelayed;
       run.sizeBytes += records.length;
     }
   }

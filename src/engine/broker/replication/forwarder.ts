@@ -29,6 +29,8 @@ type Request = Decoded<typeof forward.request>;
 interface ForwarderParts {
   readonly replicas: Pick<ReplicaManager, "findById" | "onHeard" | "quotas" | "counters">;
   readonly pushes: Pushes;
+  /** The version of the follower's requests, which the responses have too. */
+  readonly apiVersion: number;
   /** Whether the follower serves consumers, and so needs each high watermark at once. */
   readonly isEager: boolean;
 }
@@ -83,6 +85,7 @@ interface FlowUpdate {
   readonly id: number;
   readonly highWatermark: number;
   readonly logStartOffset: number;
+  readonly isUndelayed: boolean;
   readonly records: RecordsSource | null;
 }
 
@@ -194,7 +197,7 @@ export class Forwarder implements SoonTask {
     }
     const ended = this.#ended.length === 0 ? NO_FLOWS : this.#ended.splice(0);
     this.#isSendScheduled = false;
-    this.#parts.pushes.push(forward, { flows, ended });
+    this.#parts.pushes.push(forward, this.#parts.apiVersion, { flows, ended });
     if (this.#due.size > 0) this.#sendSoon();
   }
 
@@ -226,7 +229,14 @@ export class Forwarder implements SoonTask {
       replicas.counters.forwardedBytes += records.byteLength;
       countSent(replicas.quotas, partition.settings.throttled, records.byteLength);
     }
-    return { id, highWatermark: partition.highWatermark, logStartOffset: log.logStartOffset, records };
+    const isUndelayed = sentOffset >= log.undelayedFrom;
+    return {
+      id,
+      highWatermark: partition.highWatermark,
+      logStartOffset: log.logStartOffset,
+      isUndelayed,
+      records,
+    };
   }
 
   /** Ends a flow, and tells the follower. */

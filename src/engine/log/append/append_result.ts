@@ -67,6 +67,8 @@ export interface SoundRecords {
   readonly rewritten: Uint8Array | null;
   /** The largest timestamp of the records. */
   readonly maxTimestamp: Long;
+  /** Whether a record has the header of a delayed job. */
+  readonly hasDueTime: boolean;
 }
 
 export type AppendResult = Appended | AppendRefused;

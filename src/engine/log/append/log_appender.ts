@@ -92,6 +92,7 @@ export class LogAppender {
       offset += cursor.lastOffsetDelta + 1;
     }
     assert(offset === lastOffset + 1, "the batches take the offsets that the producer is told");
+    if (check.mayBeDelayed) this.#parts.state.onPossibleDelayedJobs(offset);
     cursor.restart();
     return this.#write(cursor) ??
       this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
@@ -129,6 +130,7 @@ export class LogAppender {
       return refuseFailure(this.#log, error);
     }
     this.#stamp(batch, baseOffset, options, nowMs);
+    if (check.mayBeDelayed) state.onPossibleDelayedJobs(lastOffset + 1);
     staged.add(batch);
     return this.#appended({ baseOffset, lastOffset, appendedAtMs: nowMs, duplicate: false });
   }
@@ -190,6 +192,7 @@ export class LogAppender {
     if (lastOffset - logEndOffset > MAX_RELATIVE_OFFSET) state.logEndOffset = baseOffset;
     const refusal = this.#rollIfNeeded(records.length, lastOffset, maxTimestamp);
     if (refusal !== null) return refusal;
+    if (source?.isUndelayed !== true) state.onPossibleDelayedJobs(lastOffset + 1);
     const failure = this.#write(new BatchCursor(records));
     if (failure !== null) return failure;
     state.compaction.onCopied(source, { from: logEndOffset, isFirst: logEndOffset <= state.logStartOffset });
@@ -381,6 +384,8 @@ class AppendCheck {
    * correction, or was corrected in place.
    */
   rewritten: Uint8Array | null = null;
+  /** Whether the batches may have a delayed job. Only the records of clients are inspected. */
+  mayBeDelayed = false;
 
   readonly #producers: ProducerState;
   readonly #sent = new SentRecords();
@@ -411,6 +416,7 @@ class AppendCheck {
     this.offsetsTaken = 0;
     this.maxTimestamp = -1;
     this.rewritten = null;
+    this.mayBeDelayed = false;
     if (this.#staged.size > 0) this.#staged.clear();
     const records = cursor.bytes;
     let several = false;
@@ -427,6 +433,7 @@ class AppendCheck {
         }
         this.rewritten = sent.rewritten;
       }
+      if (origin === "client" ? sent.hasDueTime : !cursor.isControl) this.mayBeDelayed = true;
       this.offsetsTaken += cursor.lastOffsetDelta + 1;
       const { maxTimestamp } = origin === "client" ? sent : cursor;
       if (maxTimestamp > this.maxTimestamp) this.maxTimestamp = maxTimestamp;
@@ -436,8 +443,8 @@ class AppendCheck {
   }
 
   /**
-   * Checks one batch of a client, but not against the state of its producer. Sets {@link maxTimestamp} and
-   * {@link rewritten}.
+   * Checks one batch of a client, but not against the state of its producer. Sets {@link maxTimestamp},
+   * {@link rewritten} and {@link mayBeDelayed}.
    */
   runOnContent(batch: BatchView, options: AppendOptions, nowMs: number): AppendRefused | null {
     const fault = verifyBatch(batch.bytes, batch.at, this.#verify);
@@ -447,6 +454,7 @@ class AppendCheck {
     const sent = options.checked ?? this.#sent;
     this.rewritten = sent.rewritten;
     this.maxTimestamp = sent.maxTimestamp;
+    this.mayBeDelayed = sent.hasDueTime;
     return problem;
   }
 

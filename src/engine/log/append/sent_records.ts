@@ -58,6 +58,7 @@ export async function checkInSlices(
 export class SentRecords implements SoundRecords {
   rewritten: Uint8Array | null = null;
   maxTimestamp: Long = NO_TIMESTAMP;
+  hasDueTime = false;
   readonly #walk = new RecordWalk();
 
   /**
@@ -147,7 +148,8 @@ export class SentRecords implements SoundRecords {
   }
 
   #accept(bytes: Uint8Array, from: number, { batch }: CheckInput): void {
-    const { isDense, maxTimestampDelta } = this.#walk;
+    const { isDense, maxTimestampDelta, hasDueTime } = this.#walk;
+    this.hasDueTime = hasDueTime;
     // With LogAppendTime all records of a batch have the same time.
     const hasAppendTime = batch.timestampType === "LogAppendTime";
     const most = hasAppendTime ? batch.maxTimestamp : addLongs(batch.baseTimestamp, maxTimestampDelta);

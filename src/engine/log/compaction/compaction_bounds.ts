@@ -33,6 +33,8 @@ export interface BatchSource {
   readonly leaderEpoch: number;
   /** Null if the source does not report its bounds, like Kafka and earlier releases. */
   readonly bounds: Pick<SavedBounds, "compactedTo" | "deletionsEnd"> | null;
+  /** True if the source states that the batches have no delayed job. */
+  readonly isUndelayed?: boolean;
 }
 
 /** Returns worst-case bounds for a log from which compaction may have removed anything below `offset`. */

@@ -498,6 +498,7 @@ class SegmentRepair {
     repaired.pins++;
     try {
       await this.#runSteps(this.#write(repaired, gaps));
+      this.#parts.state.onPossibleDelayedJobs(this.#log.endOf(this.#old));
       return this.#mayContinue && await swapSegments(this.#log, [this.#old], [repaired]);
     } finally {
       repaired.pins--;

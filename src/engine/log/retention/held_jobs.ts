@@ -1,7 +1,7 @@
 /**
  * Finds the first job of a log that retention and compaction must keep. If a share group holds the log, that is the
  * group's first unfinished job. Otherwise it is the first delayed job that is not due yet, because its first worker may
- * still start.
+ * still start. Only the records below {@link PartitionLog.undelayedFrom} are read in search of such a job.
  */
 
 import { Buffer } from "node:buffer";
@@ -64,9 +64,11 @@ export function heldFromCompaction(log: PartitionLog, budget?: ReadBudget): Prom
 }
 
 function* firstDelayedJob(log: PartitionLog, search: JobSearch, work: Work): Steps<HeldJob | null> {
-  const { to, dueFromMs, budget } = search;
+  const { dueFromMs, budget } = search;
   const { truncations, segments } = log;
   const from = Math.max(search.from, log.logStartOffset);
+  const to = Math.min(search.to, log.undelayedFrom);
+  if (from >= to) return null;
   const before = searched.get(log);
   const continues = before?.truncations === truncations && before.from <= from && from <= before.to &&
     before.latestDueMs < dueFromMs;

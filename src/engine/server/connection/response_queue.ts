@@ -175,10 +175,10 @@ export class ResponseQueue implements Pushes, SoonTask {
     }
   }
 
-  push(api: Api, body: unknown): void {
+  push(api: Api, version: number, body: unknown): void {
     assert(this.size === 0, "a pushed response waits behind no other");
     this.#times.nowMs = this.#tools.clock.monotonicMs();
-    const call = new Call(this.#tools.apis.route(api.key, 0)!, PUSHED, this.#connection);
+    const call = new Call(this.#tools.apis.route(api.key, version)!, PUSHED, this.#connection);
     call.receivedMs =
       call.startedMs =
       call.handledMs =
