@@ -51,6 +51,12 @@ const bugs: readonly Mutation[] = [
     ],
   },
   {
+    name: "remove a kept topic whose directories were not renamed yet",
+    in: "ReplicaManager.#discard",
+    find: "this.#parts.keptAs(log.topicId)",
+    replace: "undefined",
+  },
+  {
     name: "journal the appends to a segment whose name is not durable",
     in: "LogFlusher.pendingAppends",
     find: "const end = this.#durableEnd;",

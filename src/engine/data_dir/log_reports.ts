@@ -74,6 +74,9 @@ export class LogReports {
     this.#recovered++;
     this.#scannedBytes += event.scannedBytes;
     if (event.cutBytes === 0) return this.#logger.debug("recovered a log", fields);
+    if (event.wasUnsynced) {
+      return this.#logger.info("log recovery removed writes that a power failure had interrupted", fields);
+    }
     this.#logger.warn(
       "log recovery removed incomplete or damaged data from the end of a log; the records in that data " +
         "are lost on this replica",

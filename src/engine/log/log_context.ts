@@ -19,6 +19,8 @@ export type LogEvent =
     readonly log: string;
     readonly scannedBytes: number;
     readonly cutBytes: number;
+    /** Whether those bytes were not known to be synced, and the power may have failed. */
+    readonly wasUnsynced: boolean;
     readonly logEndOffset: number;
     readonly message: string;
   }

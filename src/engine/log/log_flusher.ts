@@ -28,6 +28,8 @@ interface FlushableLog {
   readonly name: string;
   /** The topic id, once its file is durable. */
   readonly savedTopicId: Uuid | null;
+  /** Makes the topic id durable, unless it is already. Throws DiskError. */
+  ensureTopicIdSaved(): Promise<void> | undefined;
   readonly logEndOffset: number;
   readonly active: Segment;
   readonly closed: boolean;
@@ -364,11 +366,17 @@ export class LogFlusher implements JournalWriter {
 
   /** Syncs the closed segments, and the active one if that was requested. Returns false if a retry is scheduled. */
   async #sync(): Promise<boolean> {
+    let hasBegun = false;
     let isSynced = false;
     try {
       // Waits for the next event-loop iteration, so that all requests that have arrived by then share one sync.
       await this.#context.timers.yield(true);
       if (this.#isStopped) return true;
+      // After a crash, a later topic with the same name would adopt the records of a log without an id.
+      const saving = this.#log.ensureTopicIdSaved();
+      if (saving !== undefined) await saving;
+      if (this.#isStopped) return true;
+      hasBegun = true;
       const generation = this.#generation;
       const sealed = this.#sealed.filter(({ isSynced }) => !isSynced);
       const active = this.#syncTo > this.syncedOffset ? this.#log.active : null;
@@ -394,8 +402,10 @@ export class LogFlusher implements JournalWriter {
       if (!(error instanceof DiskError)) throw error;
       // Ignores errors about files that were removed during this sync. The next sync does not include those files.
       if (isAboutRemoved(error)) return true;
-      // Waiting for a file descriptor is harmless, because the records are already in the file.
-      if (error.code === "too-many-files") return this.#retryLater(() => this.#startSync());
+      // Waiting is harmless while no sync has failed, because the records are already in the file.
+      if (hasBegun ? error.code === "too-many-files" : error.isTransient) {
+        return this.#retryLater(() => this.#startSync());
+      }
       // After a failed sync, the operating system may have discarded the unsynced records. So the log goes offline.
       const hasEntries = !isSynced && this.flushedOffset > this.syncedOffset && error.code !== "not-found";
       this.#log.fail(hasEntries ? this.#context.journal!.failWith(error) : error);

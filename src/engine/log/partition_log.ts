@@ -667,6 +667,12 @@ export class PartitionLog {
     }
   }
 
+  /** Saves the id that the log was created with; returns undefined if there is nothing to save. Throws DiskError. */
+  ensureTopicIdSaved(): Promise<void> | undefined {
+    const topicId = this.#topicId;
+    return topicId === null || topicId === this.#savedTopicId ? undefined : this.saveTopicId(topicId);
+  }
+
   /** Writes the id of the topic beside the log; resolves when it is durable. Throws DiskError. */
   async saveTopicId(topicId: Uuid): Promise<void> {
     // Waits for a running write of the same id, because two concurrent writes would use the same temporary file.

@@ -2,7 +2,7 @@
 
 import { ClientConnection } from "../../../src/client/connection/connection.ts";
 import { partitionForName } from "../../../src/common/core/bytes/java_hash.ts";
-import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
+import { hexOfUuid, ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import { OFFSETS_TOPIC } from "../../../src/common/core/topic_names.ts";
 import type { Platform } from "../../../src/common/platform/platform.ts";
 import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
@@ -14,8 +14,10 @@ import { createTopics } from "../../../src/common/protocol/messages/19_create_to
 import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_records.ts";
 import { batches } from "../../../src/common/records/batch.ts";
+import { DELETED_TOPIC_PREFIX, LOG_SUFFIX } from "../../../src/engine/log/files/file_names.ts";
 import { batch, valuesIn } from "../../harness/batches.ts";
 import type { SimCluster } from "../cluster/sim_cluster.ts";
+import type { Directory } from "../disk/directory.ts";
 import type { Findings } from "../findings.ts";
 
 const GROUP = "readers";
@@ -191,6 +193,23 @@ export class PowerClient {
       await this.#checkRecords({ ...this.#topics[0]!, name, id, records: new Map(), ...NOTHING_DELETED });
     }
     await this.#checkCommit();
+  }
+
+  /** Checks the data directory that had the only replica of each deleted topic. */
+  checkDeleted(data: Directory): void {
+    const files = [...data.files("")].map(([path, file]) => ({ path, bytes: file.view() }));
+    const valuesBelow = (suffix: string) =>
+      files.filter(({ path }) => path.includes(`${suffix}/`) && path.endsWith(LOG_SUFFIX))
+        .map(({ bytes }) => new TextDecoder().decode(bytes)).join();
+    for (const { name, id, records } of this.#topics) {
+      const hex = hexOfUuid(id);
+      const [strays, kept] = [valuesBelow("-stray"), valuesBelow(`${hex}-delete`)];
+      const values = [...records.values()];
+      const isKept = data.get(DELETED_TOPIC_PREFIX + hex) !== undefined;
+      const require = (holds: boolean, rule: string) => this.#findings.require(holds, rule, () => name);
+      require(!values.some((value) => strays.includes(value)), "a deleted topic leaves no stray records");
+      require(!isKept || values.every((value) => kept.includes(value)), "a kept topic has all its records");
+    }
   }
 
   async #checkRecords(topic: PromisedTopic): Promise<void> {

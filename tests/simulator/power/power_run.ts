@@ -8,6 +8,7 @@ import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import { type ClusterPlan, clusterSettings } from "../cluster/cluster_plan.ts";
 import { SimCluster } from "../cluster/sim_cluster.ts";
 import { SimNode } from "../cluster/sim_node.ts";
+import type { Directory } from "../disk/directory.ts";
 import type { Finding } from "../findings.ts";
 import { Prng } from "../prng.ts";
 import type { Host } from "../scheduler.ts";
@@ -63,6 +64,8 @@ export const SCENES = {
     const next = await client.create(alone.name, [victimId]);
     await Promise.all([client.produce(next), client.produce(replicated)]);
     await client.produce(next);
+    await client.delete(next);
+    await client.produce(await client.create(alone.name, [victimId]));
   },
 };
 
@@ -151,6 +154,9 @@ export async function runPowerCut(host: Host, cut: PowerCut): Promise<PowerCutRe
   );
   client.isInterrupted = false;
   await perform("the cluster serves", () => client.check());
+  // The logs of deleted topics are recovered in the background, and renamed afterwards.
+  await world.runFor(3e6);
+  client.checkDeleted(victims[0]!.machine.medium.root.get("data") as Directory);
   return { finding: world.findings.first, isPastEnd, virtualUs: world.scheduler.nowUs };
 }
 

@@ -133,6 +133,11 @@ export class KeptTopics {
     return this.#topics.get(topicId)?.note;
   }
 
+  /** The id in the names of a kept topic's directories; undefined if the topic is not kept. */
+  idOf(topicId: string): string | undefined {
+    return this.#topics.has(topicId) ? hexOfUuid(topicId) : undefined;
+  }
+
   /** The replicas of a note that are still on a disk. */
   replicasOf(note: DeletedTopicNote): KeptReplica[] {
     return note.replicas.filter(({ partition }) => this.#pathOf(note, partition) !== undefined);
@@ -158,7 +163,7 @@ export class KeptTopics {
     }
     this.#topics.set(topic.id, keptOf(note));
     this.#checkLater();
-    return hexOfUuid(topic.id);
+    return this.idOf(topic.id);
   }
 
   /** Frees the space of a topic. */

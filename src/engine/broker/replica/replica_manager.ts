@@ -62,6 +62,8 @@ export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> 
   readonly compactedElsewhere: (partition: Partition) => Promise<number>;
   /** Called when a log keeps failing to open, or its late check shows that it has moved to an offline directory. */
   readonly onAwaiting: (replica: Pick<Partition, "topicId" | "index">) => void;
+  /** Returns the id under which the logs of a deleted topic stay on the disk, if they do. */
+  readonly keptAs: (topicId: Uuid) => string | undefined;
   readonly events: ReplicaEvents;
 }
 
@@ -365,6 +367,8 @@ export class ReplicaManager {
     this.#knowsStrays = true;
     this.logs.onStarted();
     for (const log of [...this.logs.logs()]) this.#setStrayAside(log);
+    // The topic of a log that awaits its check is not known yet.
+    if (!this.logs.unchecked.isEmpty) return;
     const remaining = new Set(Array.from(this.logs.logs(), ({ topicId }) => topicId));
     for (const id of this.deletedTopics) if (!remaining.has(id)) this.deletedTopics.delete(id);
   }
@@ -406,8 +410,12 @@ export class ReplicaManager {
 
   #discard(topic: string, partition: number, { isReplaced = false } = {}): void {
     const log = this.logs.get(topic, partition)!;
-    const isDeleted = log.topicId !== null && this.deletedTopics.has(log.topicId);
-    if (isDeleted && this.logs.displacedBy(log) === undefined) return this.logs.delete(topic, partition);
+    // A crash may have come between the note of a kept topic and the renames of its directories.
+    const keptAs = log.topicId === null ? undefined : this.#parts.keptAs(log.topicId);
+    const isDeleted = keptAs !== undefined || log.topicId !== null && this.deletedTopics.has(log.topicId);
+    if (isDeleted && this.logs.displacedBy(log) === undefined) {
+      return this.logs.delete(topic, partition, { keptAs });
+    }
     const directory = this.logs.setAside(topic, partition, { isReplaced });
     const name = `${topic}-${partition}`;
     this.#parts.logger.warn(

@@ -45,6 +45,6 @@ export class NewTopicIds {
   }
 
   #saveOne(log: PartitionLog): Promise<void> {
-    return this.#scheduler.forLog(log, () => log.saveTopicId(log.topicId!));
+    return this.#scheduler.forLog(log, async () => await log.ensureTopicIdSaved());
   }
 }

@@ -68,6 +68,11 @@ export class UncheckedLogs {
     this.#parts = parts;
   }
 
+  /** Whether no log waits for its recovery. */
+  get isEmpty(): boolean {
+    return this.#logs.size === 0;
+  }
+
   /** How many logs in a data directory are still to be opened. */
   countIn(path: string): number {
     let count = 0;

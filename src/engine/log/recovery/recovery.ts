@@ -156,6 +156,7 @@ function* recoverSegments(
     log,
     scannedBytes,
     cutBytes,
+    wasUnsynced: !shutdown.hasAllWrites && nextOffset >= recoveryPoint,
     logEndOffset: nextOffset,
     message,
   });

@@ -88,6 +88,7 @@ async function topicToOpen(
     clock: time.clock,
     timers: time,
     hasFailed: () => false,
+    keptAs: () => undefined,
     untilUnneeded: () => Promise.resolve(),
     events: { ...noEvents, ...events },
   });
@@ -177,6 +178,7 @@ async function uncheckedTopic() {
     clock: time.clock,
     timers: time,
     hasFailed: () => false,
+    keptAs: () => undefined,
     untilUnneeded: () => unneeded.promise,
     events: { ...noEvents, onOpenedLate: ({ topicId }) => late.push(topicId) },
   });

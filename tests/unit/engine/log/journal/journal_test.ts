@@ -75,6 +75,16 @@ Deno.test("small appends to many logs share one sync, and survive a power cut", 
   assert.equal(after.disk.exists(JOURNAL), false);
 });
 
+Deno.test("no record is durable before its log's topic id, or a later topic could adopt it", async () => {
+  const { manager, disk, config } = await open();
+  const logs = Array.from(
+    { length: 100 },
+    (_, index) => manager.getOrCreate("a", index, { topicId: TOPIC_ID, config }),
+  );
+  assert.equal(await commit(logs.at(-1)!, "first"), true);
+  assert.equal((await open(disk.crash(loseAll))).manager.get("a", 99)!.topicId, TOPIC_ID);
+});
+
 Deno.test("a large append is synced in its segment, and later entries continue it", async () => {
   const { create, disk } = await open();
   const log = await create("a");
