@@ -287,7 +287,8 @@ export class SharePartition {
       // A time makes a range larger, and the stored state must fit into one record however the runs are divided.
       if (run.next !== RecordState.AVAILABLE || run.retryAtMs >= 0 || runs.length > MAX_RUNS) continue;
       const pauseMs = this.#backoffMsOf(run);
-      if (pauseMs > 0 && run.count > 0) run.retryAtMs = Math.ceil(now.wallMs + pauseMs);
+      // The wall clock counts whole milliseconds, so the next one keeps the pause from ending early.
+      if (pauseMs > 0 && run.count > 0) run.retryAtMs = Math.floor(now.wallMs + pauseMs) + 1;
     }
     const unfinished = window.count(({ next }) => !isFinal(next)) + window.waitingCount;
     const deliveryCompleteCount = Math.min(endOffset - startOffset - unfinished, 0x7fffffff);

@@ -362,11 +362,11 @@ Deno.test("a new leader keeps the end of a back-off and the reason of the failur
   world.store();
   const describe = () => world.leader.jobs(world.now).describe(world.records.get(0)!);
   const before = describe();
-  assert.deepEqual([before?.dueMs, before?.reason], [301, "the database is down"]);
+  assert.deepEqual([before?.dueMs, before?.reason], [302, "the database is down"]);
   world.nowMs += 200;
   world.failOver();
   assert.deepEqual([describe(), world.fetch("a", 1, true)], [before, []]);
-  world.nowMs += 100;
+  world.nowMs += 101;
   assert.deepEqual(world.fetch("a", 1, true), [0]);
 });
 
