@@ -352,7 +352,10 @@ export class Partition {
     if (isNeeded) this.#log.commit();
   }
 
-  /** Notes that a producer with `acks=0` or `acks=1` has stopped waiting for the records below `endOffset`. */
+  /**
+   * Notes that a producer does not wait for the records below `endOffset`: it uses `acks=0` or `acks=1`, or they end
+   * with the marker of its transaction.
+   */
   onAcknowledged(endOffset: number): void {
     this.#acknowledgedTo = Math.max(this.#acknowledgedTo, endOffset);
   }
