@@ -304,11 +304,10 @@ export class LogFlusher implements JournalWriter {
 
   /** Called when the log is empty and begins at `offset`. Nothing below that offset needs a flush any more. */
   restartAt(offset: number): void {
-    this.flushedOffset =
-      this.syncedOffset =
-      this.recoveryPoint =
-      this.settledOffset =
-        offset;
+    this.flushedOffset = offset;
+    this.syncedOffset = offset;
+    this.recoveryPoint = offset;
+    this.settledOffset = offset;
     this.onFileCreated({ newDirectory: false });
   }
 

@@ -135,7 +135,8 @@ Deno.test("corruption: a running leader whose segment has a bit flip copies the 
 });
 
 Deno.test("corruption: a killed leader recovers its lost log end from a follower that returns later", async () => {
-  await using cluster = await startBrokers();
+  // Brokers that share a machine would restore the end from their own journal.
+  await using cluster = await startBrokers({ "log.flush.before.ack": false });
   await fill(cluster, "t", [2, 3], 2);
   const inventory = `${logOf(cluster, 2, "t")}/.sluice_inventory`;
   await eventually(() => assert.match(Deno.readTextFileSync(inventory), /"open":\{"baseOffset":150,/));
