@@ -54,7 +54,7 @@ export interface StoreBackupParts {
 
 type Coordinator = Pick<GroupRunner, "partition" | "isLoaded">;
 
-/** The backup state of one coordinator: its stored versions, and its log end offset at the last backup. */
+/** The backup state of one coordinator: its stored versions, and its high watermark at the last backup. */
 interface OffsetBackup {
   readonly versions: StoredVersions;
   endOffset: number;
@@ -151,7 +151,10 @@ export class StoreBackup {
     this.#ends = ends.join();
   }
 
-  /** Backs up the offsets of a coordinator, unless its log end offset is unchanged since the last backup. */
+  /**
+   * Backs up the offsets of a coordinator, unless its high watermark is unchanged since the last backup. The log end
+   * offset would not do, because the coordinator shows an offset only once its record is committed.
+   */
   async #copyOffsets(
     coordinator: Coordinator,
     folderOf: (clusterId: string, partition: number) => BackupFolder,
@@ -159,13 +162,15 @@ export class StoreBackup {
   ): Promise<void> {
     const { partition, isLoaded } = coordinator;
     const { clusterId, platform } = this.#parts;
-    const endOffset = partition.log.logEndOffset;
+    const endOffset = partition.log.highWatermark;
     let copied = this.#offsetBackups.get(coordinator);
     if (copied === undefined) {
       const versions = new StoredVersions(this.#parts, folderOf(clusterId, partition.index));
       this.#offsetBackups.set(coordinator, copied = { versions, endOffset: 0 });
     }
     if (this.#isStopped || !isLoaded || endOffset === copied.endOffset) return;
+    // The coordinator learns of a new high watermark through promises, which settle first.
+    await platform.timers.yield();
     const bytes = await encodePositions(records, platform);
     // Drops the result if the coordinator was unloaded during the encoding, because groups may be missing from it.
     if (this.#isStopped || !coordinator.isLoaded) return;
