@@ -71,6 +71,8 @@ Deno.test("a replicated record and its waiting fetch allocate few objects, and n
     form: "controllers",
     nodes: 2,
     voters: 1,
+    // The two nodes stand for two machines, where a copy replaces the sync.
+    configs: { "log.flush.before.ack": false },
     node: () => ({
       prefix: ["env", "BUN_JSC_useGC=0", "BUN_JSC_useDFGJIT=0"],
       program: [...bun.command, "--preload", PROBE, programs["bun"]!.at(-1)!],
