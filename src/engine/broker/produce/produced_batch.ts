@@ -239,9 +239,14 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
     }
   }
 
-  /** Gives up waiting for replicas. Does nothing if the batch has its result already. */
+  /**
+   * Gives up waiting for replicas. Does nothing if the batch has its result already. As in Kafka, the request's timeout
+   * does not apply to the disk of an only replica.
+   */
   onTimeout(): void {
-    this.#finish(ErrorCode.REQUEST_TIMED_OUT);
+    if (this.#isPending && this.partition.state.replicas.length > 1) {
+      this.#finish(ErrorCode.REQUEST_TIMED_OUT);
+    }
   }
 
   async #awaitFlush(): Promise<void> {
