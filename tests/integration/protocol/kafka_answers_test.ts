@@ -134,7 +134,7 @@ const meant: readonly RegExp[] = [
   /abortedTransactions: Kafka \[\], here null/,
   // Configs that Kafka does not have.
   /\.configs\[(key\.partitioner|retention\.disk\.percent|max\.decompressed\.batch\.bytes)\]: Kafka has none/,
-  /\.configs\[(deletion\.protection|restore\.running|restore\.time\.ms)\]: Kafka has none/,
+  /\.configs\[(deletion\.protection|flush\.before\.ack|restore\.running|restore\.time\.ms)\]: Kafka has none/,
   /\.configs\[((confluent|redpanda)\.(key|value)\.[\w.]+|schema\.data\.validation)\]: Kafka has none/,
   // Kafka sorts the permissions of a resource by their random ids.
   /^DescribeAcls\.resources\[wire\]\.acls\[\d\]\.principal: Kafka "User:v\d", here "User:v\d"/,
