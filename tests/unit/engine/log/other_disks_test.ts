@@ -43,7 +43,10 @@ for (const flushMs of [0, 5_000]) {
     const disk = new CrashDisk();
     const { manager, log, time, folders } = await withOrders(disk);
     const slow = Promise.withResolvers<void>();
-    disk.pause = () => slow.promise;
+    // A first flush saves the topic id, which ends with a sync of the directory. The segment's sync then is slow.
+    disk.onOperation = (operation) => {
+      if (operation === "sync directory") disk.pause = () => slow.promise;
+    };
     const flushed = log.flush();
     await settle();
     const freed: string[] = [];
