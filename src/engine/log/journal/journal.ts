@@ -81,8 +81,8 @@ export class Journal {
   #current = new Generation();
   /** The generations that a checkpoint has yet to erase. */
   #closed: Generation[] = [];
-  /** Set after an error. No entries are added until a checkpoint has removed the file. */
-  #isBroken = false;
+  /** Set after an error and before a close. No entries are added until a checkpoint has removed the file. */
+  #mustRemove = false;
   #isStopped = false;
 
   constructor(parts: JournalParts) {
@@ -129,7 +129,7 @@ export class Journal {
   /** Adds an entry to the running round. Returns false if the journal cannot take it. Throws DiskError. */
   #copy(writer: JournalWriter, appends: PendingAppends): boolean {
     const sizeBytes = entryBytes(appends);
-    if (sizeBytes > MAX_ENTRY_BYTES || this.#isBroken || this.#isStopped) return false;
+    if (sizeBytes > MAX_ENTRY_BYTES || this.#mustRemove || this.#isStopped) return false;
     const { blocks, writers, segments } = this.#current;
     let block = blocks.at(-1);
     if (block === undefined || block.usedBytes + sizeBytes > BLOCK_BYTES) {
@@ -148,7 +148,7 @@ export class Journal {
 
   #onError(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
-    this.#isBroken = true;
+    this.#mustRemove = true;
     this.#file.discardRound();
     if (error.code !== "io" || this.#isStopped) return;
     this.stop();
@@ -184,10 +184,10 @@ export class Journal {
   async #checkpoint(): Promise<void> {
     if (this.#current.blocks.length > 0) this.#closed.push(this.#current);
     this.#current = new Generation();
-    if (this.#closed.length === 0 && !this.#isBroken) return;
-    const wasBroken = this.#isBroken;
+    if (this.#closed.length === 0 && !this.#mustRemove) return;
+    const mustRemove = this.#mustRemove;
     await this.#syncSegments(this.#closed);
-    if (wasBroken) await this.#removeFile();
+    if (mustRemove) await this.#removeFile();
     else if (!await this.#tryErase(this.#closed.flatMap(({ blocks }) => blocks))) await this.#checkpoint();
     this.#closed = [];
   }
@@ -199,7 +199,7 @@ export class Journal {
     this.#mustRun();
   }
 
-  /** Returns false if the journal has broken, for example because a copy-on-write file system is full. */
+  /** Returns false if the file must be removed instead, for example because a copy-on-write file system is full. */
   async #tryErase(blocks: readonly Block[]): Promise<boolean> {
     try {
       // One block at a time, because the sync of a round also waits for these zeros.
@@ -217,7 +217,7 @@ export class Journal {
   async #removeFile(): Promise<void> {
     assert(this.#current.blocks.length === 0, "a journal is removed only when the segments have its entries");
     await this.#file.remove();
-    this.#isBroken = false;
+    this.#mustRemove = false;
   }
 
   /** After a stop, the entries may be the only durable copy of some records. */
@@ -229,8 +229,7 @@ export class Journal {
   /** Syncs the segments that have entries, and removes the file, unless the journal is stopped. Throws DiskError. */
   async close(): Promise<void> {
     try {
-      // A broken journal takes no entries, and is removed instead of erased.
-      this.#isBroken = true;
+      this.#mustRemove = true;
       if (this.#file.exists && !this.#isStopped) await this.#checkpoints.run();
     } finally {
       this.stop();
