@@ -37,7 +37,8 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   #stepping = false;
   #nextToken = 1;
   #unloaded = false;
-  #loaded = false;
+  /** The log end offset when the log was replayed; null until then. */
+  #loadedOffset: number | null = null;
 
   constructor(parts: RunnerParts) {
     this.#parts = parts;
@@ -82,7 +83,12 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
   }
 
   get isLoaded(): boolean {
-    return this.#loaded && !this.#unloaded;
+    return this.#loadedOffset !== null && !this.#unloaded;
+  }
+
+  /** The shard's committed state includes the records below this offset, and no others. */
+  get appliedOffset(): number {
+    return Math.max(this.#loadedOffset ?? 0, this.#writer.committedOffset);
   }
 
   /** Replays the partition's log; requests get COORDINATOR_LOAD_IN_PROGRESS until the replay is done. */
@@ -106,7 +112,7 @@ export abstract class ShardRunner<Event, Request extends { readonly token: numbe
       // Retries loading later if the loaded records could not be committed. Either the disk has failed, or this broker
       // has lost the leadership and does not know it yet.
       if (!isCommitted) return await this.#loadLater();
-      this.#loaded = true;
+      this.#loadedOffset = endOffset;
       this.notice({ type: "loaded" });
       if (records > 0) {
         const ms = Math.round(clock.monotonicMs() - startMs);

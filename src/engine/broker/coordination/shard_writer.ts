@@ -55,6 +55,8 @@ const MAX_BATCH_BYTES = 512 * 1024;
 const REFUSAL_DELAY_MS = 1_000;
 
 export class ShardWriter<Record> {
+  /** The end of the last append that the shard has been told is committed. */
+  committedOffset = 0;
   readonly #parts: RunnerParts;
   readonly #shard: WrittenShard<Record>;
   readonly #builder = new BatchBuilder();
@@ -241,14 +243,19 @@ export class ShardWriter<Record> {
 
   #awaitCommitted(appendId: number, endOffset: number): void {
     const replicated = this.#parts.partition.replicated(endOffset);
-    if (replicated === true) this.#shard.notice({ type: "appended", appendId });
+    if (replicated === true) this.#onCommitted(appendId, endOffset);
     else {
       void replicated.then((reached) => {
         // `reached` is false if it is unknown whether the records were committed. The shard is then not notified, and
         // its own timeout ends the wait.
-        if (reached) this.#shard.notice({ type: "appended", appendId });
+        if (reached) this.#onCommitted(appendId, endOffset);
       });
     }
+  }
+
+  #onCommitted(appendId: number, endOffset: number): void {
+    this.committedOffset = Math.max(this.committedOffset, endOffset);
+    this.#shard.notice({ type: "appended", appendId });
   }
 
   #failAll(appends: readonly ShardAppend<Record>[], errorCode: number): void {

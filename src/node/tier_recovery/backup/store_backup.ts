@@ -52,9 +52,9 @@ export interface StoreBackupParts {
   readonly logger: Logger;
 }
 
-type Coordinator = Pick<GroupRunner, "partition" | "isLoaded">;
+type Coordinator = Pick<GroupRunner, "partition" | "isLoaded" | "appliedOffset">;
 
-/** The backup state of one coordinator: its stored versions, and its high watermark at the last backup. */
+/** The backup state of one coordinator: its stored versions, and its applied offset at the last backup. */
 interface OffsetBackup {
   readonly versions: StoredVersions;
   endOffset: number;
@@ -151,26 +151,20 @@ export class StoreBackup {
     this.#ends = ends.join();
   }
 
-  /**
-   * Backs up the offsets of a coordinator, unless its high watermark is unchanged since the last backup. The log end
-   * offset would not do, because the coordinator shows an offset only once its record is committed.
-   */
+  /** Backs up the offsets of a coordinator, unless it has applied no records since the last backup. */
   async #copyOffsets(
     coordinator: Coordinator,
     folderOf: (clusterId: string, partition: number) => BackupFolder,
     records: Iterable<KeyValue>,
   ): Promise<void> {
-    const { partition, isLoaded } = coordinator;
+    const { partition, isLoaded, appliedOffset: endOffset } = coordinator;
     const { clusterId, platform } = this.#parts;
-    const endOffset = partition.log.highWatermark;
     let copied = this.#offsetBackups.get(coordinator);
     if (copied === undefined) {
       const versions = new StoredVersions(this.#parts, folderOf(clusterId, partition.index));
       this.#offsetBackups.set(coordinator, copied = { versions, endOffset: 0 });
     }
     if (this.#isStopped || !isLoaded || endOffset === copied.endOffset) return;
-    // The coordinator learns of a new high watermark through promises, which settle first.
-    await platform.timers.yield();
     const bytes = await encodePositions(records, platform);
     // Drops the result if the coordinator was unloaded during the encoding, because groups may be missing from it.
     if (this.#isStopped || !coordinator.isLoaded) return;
