@@ -241,12 +241,13 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
 
   /**
    * Gives up waiting for replicas. Does nothing if the batch has its result already. As in Kafka, the request's timeout
-   * does not apply to the disk of an only replica.
+   * does not apply to the leader's own sync.
    */
   onTimeout(): void {
-    if (this.#isPending && this.partition.state.replicas.length > 1) {
-      this.#finish(ErrorCode.REQUEST_TIMED_OUT);
-    }
+    if (!this.#isPending) return;
+    const giveUp = () => this.#finish(ErrorCode.REQUEST_TIMED_OUT);
+    if (this.partition.acksNeedFlush) void this.partition.flushed(this.offset).then(giveUp);
+    else giveUp();
   }
 
   async #awaitFlush(): Promise<void> {
