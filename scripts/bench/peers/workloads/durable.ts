@@ -5,7 +5,7 @@ import type { Figures } from "../figures.ts";
 import { PYTHON } from "../load_client.ts";
 import type { Peer } from "../peer.ts";
 import { untilBrokers } from "../probe.ts";
-import { cpuSeconds, runClient, WARM_COMPILER_SHARE, watchCompilerShare } from "../process.ts";
+import { COMPILERS, cpuSeconds, runClient, WARM_COMPILER_SHARE, watchCompilerShare } from "../process.ts";
 import type { Timing } from "../steady_load.ts";
 import { withTopic } from "../topics.ts";
 import { inDirectory, type LifeWorkload } from "./life.ts";
@@ -27,7 +27,7 @@ async function measure(
   load: DurableLoad,
   seconds: number,
 ): Promise<Required<Pick<Figures, "recordsPerSecond" | "cpuPerRecordUs" | "p99Ms" | "compilerPercent">>> {
-  const [cpuBefore, compilerShare] = [cpuSeconds([node.pid]), watchCompilerShare([node.pid])];
+  const [cpuBefore, compilerShare] = [cpuSeconds([node.pid]), watchCompilerShare([node.pid], COMPILERS)];
   const words = [node.bootstrap, node.topic, load.callers, load.recordBytes, load.lingerMs, seconds];
   const args = ["-B", `${import.meta.dirname}/../clients/callers.py`, ...words.map(String)];
   const result = JSON.parse(await runClient(PYTHON, args, { timeoutMs: seconds * 1000 + START_TIMEOUT_MS }));
