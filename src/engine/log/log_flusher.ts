@@ -15,7 +15,7 @@ import { CLEANED_SUFFIX, LEADER_EPOCH_CHECKPOINT, offsetPath, SNAPSHOT_SUFFIX } 
 import type { LeaderEpochCache } from "./files/leader_epoch_cache.ts";
 import { join, parentOf } from "./files/paths.ts";
 import type { JournalWriter, PendingAppends } from "./journal/journal.ts";
-import { encodeLabel } from "./journal/journal_format.ts";
+import { encodeLabel, RecentBytes } from "./journal/journal_format.ts";
 import { isAboutRemoved, type Segment } from "./segments/segment.ts";
 import type { LogContext } from "./log_context.ts";
 
@@ -69,6 +69,8 @@ interface DurableEnd {
   position: number;
   /** The segment's name in the journal, once it was needed. */
   label?: Uint8Array;
+  /** The segment's last bytes, once the journal has needed any. */
+  recent?: RecentBytes;
 }
 
 interface Waiter {
@@ -127,11 +129,10 @@ export class LogFlusher implements JournalWriter {
     this.#context = context;
     this.#log = log;
     this.#options = options;
-    this.flushedOffset =
-      this.syncedOffset =
-      this.recoveryPoint =
-      this.settledOffset =
-        options.recoveryPoint;
+    this.flushedOffset = options.recoveryPoint;
+    this.syncedOffset = options.recoveryPoint;
+    this.recoveryPoint = options.recoveryPoint;
+    this.settledOffset = options.recoveryPoint;
     this.lastSyncMs = context.clock.monotonicMs();
   }
 
@@ -167,6 +168,12 @@ export class LogFlusher implements JournalWriter {
     const memoryBytes = this.#sealed.reduce((sum, each) => sum + (each.snapshot?.memoryBytes ?? 0), 0);
     if (memoryBytes > UNSAVED_SNAPSHOTS_BYTES) snapshot?.spill();
     this.#startSync();
+  }
+
+  /** Called when `bytes` were appended to the active segment at `position`. */
+  onAppended(bytes: Uint8Array, position: number): void {
+    const end = this.#durableEnd;
+    end?.recent?.add(bytes, position, end.position);
   }
 
   /** Starts to make everything below `offset` durable. */
@@ -207,7 +214,8 @@ export class LogFlusher implements JournalWriter {
     if (topicId === null || from === segment.sizeBytes) return null;
     assert(segment === this.#log.active, "the journal gets only appends to the active segment");
     const label = end.label ??= encodeLabel({ topicId, log, baseOffset: segment.baseOffset });
-    return { segment, label, from, to: segment.sizeBytes, endOffset };
+    const recent = end.recent ??= new RecentBytes();
+    return { segment, label, recent, from, to: segment.sizeBytes, endOffset };
   }
 
   syncPending(): void {

@@ -312,6 +312,7 @@ export class LogAppender {
     }
     state.clean = false;
     segments.onWritten(records.length);
+    flusher.onAppended(records, position);
     if (this.#log.config.cleanupCompact) this.#context.activity.compactableBytes += records.length;
     const isCached = tail.append(records, segment, { position, baseOffset: cursor.baseOffset });
     while (cursor.next()) {

@@ -42,6 +42,7 @@ export interface AppendedRange {
   readonly label: Uint8Array;
   readonly from: number;
   readonly to: number;
+  readonly recent: RecentBytes;
 }
 
 export interface JournalEntry {
@@ -64,6 +65,38 @@ export function entryBytes({ label, from, to }: AppendedRange): number {
   return HEADER_BYTES + label.length + Math.min(from, MAX_OVERLAP_BYTES) + to - from;
 }
 
+/** For larger entries, the read of the segment is a small part of the cost. */
+const RECENT_BYTES = 2048;
+
+/** A copy of the end of a segment, so that a small entry needs no system call to read its bytes back. */
+export class RecentBytes {
+  readonly #bytes = new Uint8Array(RECENT_BYTES);
+  /** The copy holds the segment's bytes between these positions. */
+  #from = 0;
+  #to = 0;
+
+  /** Adds the bytes that were written at `position`. The next entry begins at `entryFrom` or later. */
+  add(bytes: Uint8Array, position: number, entryFrom: number): void {
+    if (position !== this.#to) this.#from = position;
+    this.#to = position + bytes.length;
+    if (this.#to - this.#from > RECENT_BYTES) {
+      const from = Math.max(this.#from, entryFrom - MAX_OVERLAP_BYTES);
+      if (this.#to - from > RECENT_BYTES) return void (this.#from = this.#to);
+      this.#bytes.copyWithin(0, from - this.#from, position - this.#from);
+      this.#from = from;
+    }
+    this.#bytes.set(bytes, position - this.#from);
+  }
+
+  /** Fills `target` with the segment's bytes from `position` on. Returns false if the copy lacks some of them. */
+  copyTo(target: Uint8Array, position: number): boolean {
+    if (position < this.#from || position + target.length > this.#to) return false;
+    const at = position - this.#from;
+    target.set(this.#bytes.subarray(at, at + target.length));
+    return true;
+  }
+}
+
 /** Builds the entries of one write in a buffer that is reused. */
 export class EntryBuffer {
   #sizeBytes = 0;
@@ -81,12 +114,13 @@ export class EntryBuffer {
 
   /** Adds an entry with a range of `segment`. Throws DiskError; then nothing is added. */
   add(range: AppendedRange, segment: DiskFile): void {
-    const { label, from, to } = range;
+    const { label, from, to, recent } = range;
     const at = this.#sizeBytes;
     const end = at + entryBytes(range);
     const overlapBytes = Math.min(from, MAX_OVERLAP_BYTES);
     const content = this.#bytes.subarray(at + HEADER_BYTES + label.length, end);
-    if (segment.readNow(content, from - overlapBytes) < content.length) {
+    const position = from - overlapBytes;
+    if (!recent.copyTo(content, position) && segment.readNow(content, position) < content.length) {
       throw new DiskError(
         "not-found",
         segment.path,

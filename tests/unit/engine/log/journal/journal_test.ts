@@ -97,6 +97,33 @@ Deno.test("a large append is synced in its segment, and later entries continue i
   assert.deepEqual(valuesOf((await open(disk.crash(loseAll))).disk), ["first", large, "small"]);
 });
 
+Deno.test("steady small appends reach the journal without a read of their segment", async () => {
+  const { create, disk } = await open();
+  const log = await create("a");
+  for (const value of ["second", "third"]) await commit(log, value);
+  const reads: string[] = [];
+  disk.onOperation = (operation, path) => void (operation === "read" && reads.push(path));
+  for (let count = 0; count < 50; count++) await commit(log, "x".repeat(300));
+  assert.deepEqual(reads, []);
+});
+
+Deno.test("appends of any sizes survive a power cut, however they fall into rounds", async () => {
+  for (const seed of seeds({ gate: 10, long: 300 })) {
+    const prng = new Prng(seed);
+    const { create, disk } = await open();
+    const log = await create("a");
+    const values = ["first"];
+    const commits: Promise<boolean>[] = [];
+    while (values.length < 100) {
+      values.push(`${values.length} `.padEnd(prng.below(prng.pick([20, 700, 3000])), "x"));
+      commits.push(commit(log, values.at(-1)!));
+      for (let turns = prng.below(30); turns > 0; turns--) await Promise.resolve();
+    }
+    await Promise.all(commits);
+    assert.deepEqual(valuesOf((await open(disk.crash(loseAll))).disk), values, `seed ${seed}`);
+  }
+});
+
 Deno.test("the journal reuses its blocks, and does not outgrow 16 MiB", async () => {
   const { create, disk } = await open();
   const log = await create("a");
