@@ -113,6 +113,8 @@ export class LogFlusher implements JournalWriter {
   #copiedGeneration = 0;
   #copiedSync: Promise<void> = Promise.resolve();
   #syncing: Promise<void> | null = null;
+  /** Ends the last wait for write-back. */
+  #endDrain: (() => void) | null = null;
   #saving: Promise<void> | null = null;
   /** Whether a sync has ended since the derived files were last saved. */
   #mustSave = false;
@@ -355,7 +357,8 @@ export class LogFlusher implements JournalWriter {
   }
 
   #startSync(): void {
-    const isDue = this.#syncTo > this.syncedOffset || this.#sealed.at(-1)?.isSynced === false;
+    if (this.#isSyncAwaited) this.#endDrain?.();
+    const isDue = this.#isSyncAwaited || this.#sealed.at(-1)?.isSynced === false;
     if (this.#syncing !== null || this.#isStopped || !isDue) return;
     this.#syncing = this.#context.pool.flushes.run(() => this.#sync()).then((mayGoOn) => {
       this.#syncing = null;
@@ -386,7 +389,7 @@ export class LogFlusher implements JournalWriter {
       hasBegun = true;
       const generation = this.#generation;
       const sealed = this.#sealed.filter(({ isSynced }) => !isSynced);
-      const active = this.#syncTo > this.syncedOffset ? this.#log.active : null;
+      const active = this.#isSyncAwaited ? this.#log.active : null;
       const endOffset = active === null ? sealed.at(-1)?.endOffset ?? 0 : this.#log.logEndOffset;
       const position = active?.sizeBytes ?? 0;
       await this.#syncSegments(sealed, active);
@@ -429,11 +432,23 @@ export class LogFlusher implements JournalWriter {
     // Each sync is timed by itself. A saturated disk takes long for all of them, but is not failing.
     const { latency } = this.#context;
     for (const { segment } of sealed) {
-      // Unless a caller is waiting, lets the paced write-back finish first, so that the sync does not flood the disk.
-      if (active === null) await segment.drained();
+      if (!this.#isSyncAwaited) await this.#drain(segment);
       await latency.time(segment.sync());
     }
     if (active !== null) await latency.time(active.withFile((file) => file.sync()));
+  }
+
+  /** Whether a caller waits for a sync. */
+  get #isSyncAwaited(): boolean {
+    return this.#syncTo > this.syncedOffset;
+  }
+
+  /** Lets the paced write-back finish first, so that a sync does not flood the disk. Ends when a caller waits. */
+  #drain(segment: Segment): Promise<void> {
+    return new Promise((resolve) => {
+      this.#endDrain = resolve;
+      void Promise.resolve(segment.drained()).then(resolve);
+    });
   }
 
   /** Makes the names of new files durable. Throws DiskError. */

@@ -124,6 +124,18 @@ Deno.test("appends of any sizes survive a power cut, however they fall into roun
   }
 });
 
+Deno.test("a commit after a roll does not wait for the paced write-back of the closed segment", async () => {
+  for (const isAfterPause of [false, true]) {
+    const { create } = await open(Object.assign(new CrashDisk(), { writeBackBytes: 4096 }));
+    const log = await create("a");
+    await commit(log, "x".repeat(10_000));
+    log.roll();
+    if (isAfterPause) await settle();
+    // No time passes, so the write-back does not begin.
+    assert.equal(await Promise.race([commit(log, "next"), settle()]), true);
+  }
+});
+
 Deno.test("the journal reuses its blocks, and does not outgrow 16 MiB", async () => {
   const { create, disk } = await open();
   const log = await create("a");
