@@ -435,7 +435,7 @@ export class LogFlusher implements JournalWriter {
       if (!this.#isSyncAwaited) await this.#drain(segment);
       await latency.time(segment.sync());
     }
-    if (active !== null) await latency.time(active.withFile((file) => file.sync()));
+    if (active !== null) await latency.time(active.sync());
   }
 
   /** Whether a caller waits for a sync. */

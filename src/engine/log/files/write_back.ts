@@ -137,6 +137,16 @@ export class WriteBack {
     this.#beginRounds();
   }
 
+  /** Drops the waiting pieces below `position`, because a sync has written them. */
+  onSynced(file: GrowingFile, position: number): void {
+    const pieces = this.#waiting.get(file);
+    if (pieces === undefined) return;
+    const written = Math.floor(position / this.#pieceBytes);
+    if (written >= pieces.to) return this.forget(file);
+    this.#waitingPieces -= Math.max(0, written - pieces.from);
+    pieces.from = Math.max(pieces.from, written);
+  }
+
   #beginRounds(): void {
     while (this.#waitingPieces >= this.#roundPieces && this.#rounds < MAX_ROUNDS) void this.#runRound();
     assert((this.#waitingPieces > 0) === (this.#waiting.size > 0), "only waiting files have waiting pieces");

@@ -270,7 +270,10 @@ export class Segment implements Poolable, GrowingFile {
 
   /** Makes the batches durable, unless the segment is deleted. Throws DiskError. */
   async sync(): Promise<void> {
-    if (!this.deleted) await this.withFile((file) => file.sync());
+    if (this.deleted) return;
+    const { sizeBytes } = this;
+    await this.withFile((file) => file.sync());
+    this.#writeBack?.onSynced(this, sizeBytes);
   }
 
   /**

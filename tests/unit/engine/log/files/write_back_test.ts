@@ -112,6 +112,21 @@ Deno.test("with write-back disabled, no write-back request is issued and no appe
   assert.equal(volume.requests, 0);
 });
 
+Deno.test("pieces that a sync has written need no write-back", async () => {
+  const [disk, time] = [diskOf(16), new ManualTime()];
+  const writeBack = new WriteBack({ disk, clock: time.clock, timers: time });
+  const context = { ...logContext(disk).context, writeBack };
+  const log = createLog(context, { directory: "/t-0", config: tinyConfig, topicId: null });
+  log.append(batchOf(["x"]), { leaderEpoch: 0 });
+  const syncedPieces = Math.floor(log.active.sizeBytes / 16);
+  const syncing = log.active.sync();
+  log.append(batchOf(["y"]), { leaderEpoch: 0 });
+  await syncing;
+  assert.equal(writeBack.backlogBytes, (Math.floor(log.active.sizeBytes / 16) - syncedPieces) * 16);
+  await log.active.sync();
+  assert.equal(writeBack.backlogBytes, 0);
+});
+
 // Linux reports a failed write once. A sync after the write-back would succeed, although the records are gone.
 Deno.test("a failed write-back takes the log offline before its records count as durable", async () => {
   const [disk, time] = [diskOf(16), new ManualTime()];
