@@ -25,7 +25,7 @@ import { type AppendedRange, BLOCK_BYTES, EntryBuffer, entryBytes } from "./jour
 /** The file gets its blocks when they are first needed, and never more than these 16 MiB. */
 const MAX_BLOCKS = 64;
 /** From about this size on, writing the bytes twice costs more than a sync of their segment. */
-const MAX_ENTRY_BYTES = 64 * 1024;
+const MAX_ENTRY_BYTES = 128 * 1024;
 /** More syncs would occupy all I/O threads of the runtime, and the rounds would wait behind them. */
 const SYNCS_AT_ONCE = 3;
 
