@@ -62,7 +62,7 @@ const disks: readonly Mutation[] = [
   {
     name: "acknowledge without a sync",
     in: "LogFlusher.#syncSegments",
-    find: "if (active !== null) await latency.time(active.withFile((file) => file.sync()));",
+    find: "if (active !== null) await latency.time(active.sync());",
     replace: "",
   },
   {
@@ -86,8 +86,8 @@ const disks: readonly Mutation[] = [
     seconds: 30,
     seeds: 60,
     in: "LogFlusher.#syncSegments",
-    find: "await latency.time(active.withFile((file) => file.sync()));",
-    replace: "await latency.time(active.withFile((file) => file.sync())).catch(() => {});",
+    find: "await latency.time(active.sync());",
+    replace: "await latency.time(active.sync()).catch(() => {});",
     and: [{
       in: "JournalFile.commit",
       find: "await open.file.sync();",
