@@ -103,9 +103,13 @@ test(
     await dialog(page).getByLabel("Before").fill("yesterday");
     await shows(page, "dialog .field:has(input) [role=alert]", 'invalid position "yesterday"');
     await dialog(page).getByLabel("Before").fill("-6");
-    await shows(page, "dialog", /group "behind" would lose unread records.*This deletes up to 29 records/s);
+    await shows(
+      page,
+      "dialog",
+      /group "behind" would lose unread records.*Up to 29 records will be deleted/s,
+    );
     await submit(page, "Delete records", { "Type trimmed to confirm": "trimmed" });
-    await shows(page, ".notice", "Deleted up to 29 records in 1 partition.");
+    await shows(page, ".notice", "Up to 29 records were deleted");
     await shows(page, ".panel", "6 matches");
     await press(page, "Delete");
     await shows(page, "dialog", 'groups "ahead", "behind" would lose unread records');
@@ -157,6 +161,21 @@ test("a reset covers whole topics, and a group's offsets can be sorted", async (
   );
 });
 
+test("deleting the group of an application with stores is refused until it is forced", async (rest, open) => {
+  for (const topic of ["counted", "counter-sluice-application", "counter-counts-changelog"]) {
+    await rest.done("POST", `/topics/${topic}`, { partitions: 1 });
+  }
+  await produce(rest, "counted", 3, () => ({ value: "v" }));
+  await reset(rest, "counter", { to: "latest", topics: [{ topic: "counted" }] });
+  const page = await open("#/groups/counter");
+  await press(page, "Delete");
+  await shows(page, "dialog footer [role=alert]", "count twice");
+  assert.ok(await button(page, "Confirm deletion").isDisabled());
+  await dialog(page).getByText("More options").click();
+  await dialog(page).getByLabel("Force").check();
+  await shows(page, "dialog footer", /3 records will be read again.*may count records twice/);
+});
+
 test("dead jobs can be inspected beyond the first hundred, and redriven by selection", async (_, open) => {
   using client = await WireClient.connect(shared.broker.address);
   await createTopic(client, "dlq.many", { configs: { "errors.deadletterqueue.group.enable": "true" } });
@@ -176,9 +195,9 @@ test("dead jobs can be inspected beyond the first hundred, and redriven by selec
   await shows(page, "tr", /@120.*dead.*job 120.*\d{4}-\d\d-\d\d/);
   for (const offset of [120, 129]) await page.getByLabel(`Select ${name(offset)}`).check();
   await press(page, "Redrive selected");
-  await shows(page, "dialog footer", "This creates 2 records.");
+  await shows(page, "dialog footer", "2 dead jobs will be redriven.");
   await submit(page, "Redrive");
-  await shows(page, ".notice", "Created 2 records.");
+  await shows(page, ".notice", "2 dead jobs were redriven.");
   await page.getByRole("link", { name: name(120) }).waitFor({ state: "detached" });
   assert.equal(
     await commands(shared.broker).output(`consume ${queue.topic} --from 130 --exit`),

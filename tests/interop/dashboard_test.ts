@@ -243,7 +243,7 @@ async function staleShiftFollowsTheForm(page: Page, url: string): Promise<void> 
   await page.getByRole("button", { name: "Reset offsets" }).click();
   await dialog(page).getByLabel("Shift").fill("7");
   await shows(page, "dialog td", /0 -> 7\b/);
-  await shows(page, "dialog p", /This changes \d offsets?, so up to \d+ records are skipped/);
+  await shows(page, "dialog p", /Up to \d+ records will be skipped/);
   await post("consumer-groups/nobody/reset", { offsets: [{ topic: "made-here", partition: 0, offset: 20 }] });
   await dialog(page).getByLabel("Type nobody to confirm").fill("nobody");
   await dialog(page).getByRole("button", { name: "Reset", exact: true }).click();

@@ -139,7 +139,7 @@ async function restoreOneTopic(
   const { topic, as: name = topic, dryRun } = options;
   const problem = topicNameProblem(name);
   if (problem !== null) throw new UsageError(`--as: ${problem}`);
-  if (holdsOwnState(name) && (name !== SCHEMAS_TOPIC || topic !== name)) {
+  if (holdsOwnState(name) && name !== SCHEMAS_TOPIC) {
     throw new UsageError(`topic "${name}" is internal, and is restored only with --data-dir`);
   }
   const saved = point.topics.find((one) => one.name === topic)!;

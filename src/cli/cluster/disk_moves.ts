@@ -19,15 +19,18 @@ import { readEarlierThrottles } from "../../tools/admin/cluster/throttles.ts";
  * Starts the moves, or previews them in a dry run. With a throttle or --wait, waits for them, ends the throttle, and
  * fails if a replica is in another directory than requested. Resolves with the exit code.
  */
-export async function moveReplicas(moves: readonly DirectoryMove[], moving: Moving): Promise<number> {
-  const { cluster, context, throttle, wait, dryRun } = moving;
+export async function moveReplicas(
+  moves: readonly DirectoryMove[],
+  moving: Moving & { readonly force: boolean },
+): Promise<number> {
+  const { cluster, context, throttle, wait, force, dryRun } = moving;
   if (moves.length === 0) return ExitCode.DONE;
   const brokers = [...new Set(moves.map((one) => one.brokerId))];
   const ending = throttle === undefined
     ? { input: null, warnings: [] }
     : await readEarlierThrottles(cluster, { brokers }, { isThrottled: true });
   await warn(context, ending.warnings);
-  const code = await runPlan(await moveBetweenDisks.plan(cluster, { moves, throttle }), moving);
+  const code = await runPlan(await moveBetweenDisks.plan(cluster, { moves, throttle, force }), moving);
   if (dryRun || (!wait && throttle === undefined)) return code;
   const wantedReplicas = new Set(moves.map((one) => `${one.brokerId} ${keyOf(one)}`));
   let directories: readonly LogDir[] = [];

@@ -10,7 +10,7 @@ import { ExitCode, warn } from "../context.ts";
 import { message, multiple, option, valueOf } from "../shared/values/options.ts";
 import { printResult, sizeCell } from "../shared/terminal/output.ts";
 import { moveReplicas } from "./disk_moves.ts";
-import { moveFlags } from "../shared/moves/flags.ts";
+import { forceFlag, moveFlags } from "../shared/moves/flags.ts";
 
 /** Parses a move in the format `TOPIC:PARTITION=BROKER:DIRECTORY`. */
 export function parseDirectoryWanted(text: string): DirectoryMove {
@@ -38,6 +38,7 @@ export const disksCommand = defineCommand({
       ),
     ),
     ...moveFlags,
+    force: forceFlag,
     dryRun: dryRunFlag,
   },
   sharedOptions: resultFlags,
@@ -52,6 +53,7 @@ export const disksCommand = defineCommand({
     if (moves.length === 0 && (wait || throttle !== undefined)) {
       throw new UsageError("--wait and --throttle require --move");
     }
+    if (moves.length === 0 && options.force) throw new UsageError("--force requires --move");
     return await withCluster(options, context, async (cluster) => {
       if (moves.length > 0) return await moveReplicas(moves, { ...options, cluster, context });
       const { directories, warnings } = await describeLogDirs.run(cluster, {});

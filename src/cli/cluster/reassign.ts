@@ -107,13 +107,16 @@ export const reassignCommand = defineCommand({
       if (!options.execute || options.dryRun) {
         await previewMoves(plan, moving);
         if (directories.length > 0) {
-          await sayPreviewWarnings(await moveBetweenDisks.plan(cluster, { moves: directories }), moving);
+          await sayPreviewWarnings(
+            await moveBetweenDisks.plan(cluster, { moves: directories, force: options.force }),
+            moving,
+          );
         }
         return await sayOnTerminal(context, "", hint(plan.facts, directories.length));
       }
       if (directories.length > 0 && plan.facts.length > 0) {
         // A partition's brokers and its directories are one move, so a refusal of either must stop both.
-        const { steps } = await moveBetweenDisks.plan(cluster, { moves: directories });
+        const { steps } = await moveBetweenDisks.plan(cluster, { moves: directories, force: options.force });
         await mustBeAccepted(cluster, [...steps, ...plan.steps]);
       }
       // Requests the directory moves first, so that new replicas are created in the requested directory.

@@ -72,6 +72,7 @@ export const resetCommand = defineCommand({
       options,
       context,
       showsDryRun: true,
+      saysEffects: true,
       async show({ moves, warnings }) {
         // A dry run has printed them as the caveats of its plan.
         if (!options.dryRun) await warn(context, warnings);
@@ -85,7 +86,7 @@ export const resetCommand = defineCommand({
         });
       },
     });
-    if (options.dryRun) await say(context, "dry run: nothing was changed\n");
+    if (options.dryRun) await say(context, "dry run: the reset was not applied\n");
   },
 });
 

@@ -5,7 +5,7 @@ import { CommandError } from "../../common/core/command_error.ts";
 import { longOf, printExact } from "../../common/core/text/exact_json.ts";
 import { defineCommand } from "../command.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { connectionFlags, dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
+import { connectionFlags, dryRunFlag, forceFlag, resultFlags } from "../shared/connection/flags.ts";
 import { ExitCode, print, sayLine, sayOnTerminal, warn } from "../context.ts";
 import { fileFlag, readImport } from "../shared/terminal/input.ts";
 import { argument, message, option, string } from "../shared/values/options.ts";
@@ -48,6 +48,7 @@ export const exportCommand = defineCommand({
 export const importCommand = defineCommand({
   options: {
     file: fileFlag,
+    force: forceFlag,
     dryRun: dryRunFlag,
   },
   sharedOptions: resultFlags,
@@ -61,7 +62,12 @@ export const importCommand = defineCommand({
       parse: parsePosition,
     });
     const show = () => sayOnTerminal(context, `${positions.length} positions`);
-    return await runChange(importOffsets, { offsets: positions }, { options, context, show }).catch(
+    return await runChange(importOffsets, { offsets: positions, force: options.force }, {
+      options,
+      context,
+      show,
+      saysEffects: true,
+    }).catch(
       async (error) => {
         // Scripts use a dry run to check a file where there is no cluster.
         if (!options.dryRun || !(error instanceof CommandError) || error.exitCode !== ExitCode.UNREACHABLE) {
@@ -78,6 +84,7 @@ export const cloneCommand = commandOf(cloneGroup, {
   options: {
     group: argument(string({ metavar: "GROUP" })),
     to: option("--to", string({ metavar: "NAME" }), { description: message`The name of the new group.` }),
+    force: forceFlag,
   },
   description: message`Creates a group with the committed offsets of another.`,
   examples: [["sluice group clone billing --to billing-test", "A new group that continues where billing is"]],

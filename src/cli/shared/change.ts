@@ -9,6 +9,7 @@ import type { ConnectionOptions } from "../../tools/access/options.ts";
 import { readLine } from "../../tools/access/password.ts";
 import { withCaveats } from "../../tools/admin/access/caveats.ts";
 import { type Change, changeText, RISK_TEXTS, summaryOf } from "../../tools/admin/change.ts";
+import { effectsText } from "../../tools/admin/effects.ts";
 import type { ChangeOperation, GivenInput } from "../../tools/admin/operation.ts";
 import {
   carryOut,
@@ -39,6 +40,8 @@ export interface Showing<Output> {
   readonly showsDryRun?: boolean;
   /** The line that a terminal gets for each change that was made. */
   said?(change: Change): string;
+  /** Whether a terminal gets the effects of the changes that were made. */
+  readonly saysEffects?: boolean;
   /** The error code of a refusal that is no failure, as with --if-exists. */
   readonly ignoredCode?: number | false;
   /** Whether a refused change of an independent step is only a warning. */
@@ -106,6 +109,8 @@ export async function runPlan<Output>(
       ...accepted.map(({ change }) => showing.said!(change)),
     );
   }
+  const effects = effectsText(accepted.map(({ change }) => change), { isDone: true });
+  if (!dryRun && showing.saysEffects && effects !== null) await sayOnTerminal(context, effects);
   const errors = unignored.flatMap(({ error }) => error ?? []);
   const messages = new Set(errors.map(({ message }) => message));
   if (showing.warnsOfRefusals) {

@@ -1,6 +1,7 @@
 /** `sluice stream reset`. */
 
-import { deleteGroup, membersInWords } from "../../tools/admin/groups/change.ts";
+import { planGroupDeletion } from "../../tools/admin/groups/change.ts";
+import { membersInWords } from "../../tools/admin/groups/offset_step.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { UnreachableError } from "../../client/errors.ts";
 import { queriesTopic } from "../../client/stream_queries.ts";
@@ -43,7 +44,7 @@ export const resetCommand = defineCommand({
       if (group === null && topics.length === 0) throw new CommandError(`there is no application "${id}"`);
       // Deletes the group before the topics. If an instance has just started, the coordinator refuses to delete the
       // group. The reset then stops before any topic is deleted.
-      const plans = group === null ? [] : [await deleteGroup.plan(cluster, { group: id })];
+      const plans = group === null ? [] : [await planGroupDeletion(cluster, id, { deletesStores: true })];
       if (topics.length > 0) plans.push(await deleteTopics.plan(cluster, { topics }));
       const plan = planOf(
         ...plans.flatMap(({ steps }) => steps).map((one) => ({ ...one, isIndependent: false })),

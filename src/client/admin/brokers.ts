@@ -11,7 +11,8 @@ import { callController, type Outcome } from "./call.ts";
 import { type BrokerDescription } from "./cluster.ts";
 import { alterConfigs, brokerConfigValue, ResourceType } from "./configs.ts";
 
-const CORDON = "cordoned.log.dirs";
+/** The config with the log directories of a broker that take no new replicas; "*" stands for all. */
+export const CORDON = "cordoned.log.dirs";
 /** The config with which the cluster marks a removed node. */
 const REMOVED = "cluster.removed";
 

@@ -173,10 +173,13 @@ async function withUnseen(
   return [...committed, ...unseen.map((place) => ({ ...place, offset: 0, leaderEpoch: -1, metadata: "" }))];
 }
 
-interface Bounds {
+export interface Bounds {
   readonly start: number;
   readonly end: number;
 }
+
+/** Returns the bounds of a partition; undefined if they are unknown. */
+export type BoundsAt = (place: TopicPartition) => Bounds | undefined;
 
 /** Members may keep the partitions of a deleted topic until their next rebalance. They have nothing to read there. */
 const DELETED: Bounds = { start: 0, end: 0 };
@@ -185,7 +188,7 @@ const DELETED: Bounds = { start: 0, end: 0 };
 export async function boundsOf(
   cluster: Cluster,
   places: readonly TopicPartition[],
-): Promise<(place: TopicPartition) => Bounds | undefined> {
+): Promise<BoundsAt> {
   const topics = [...new Set(places.map(({ topic }) => topic))];
   const found = topics.length > 0 ? (await cluster.refresh(topics)).topics : [];
   const deleted = new Set(

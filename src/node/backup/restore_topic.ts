@@ -16,6 +16,7 @@ import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { restoreRecords } from "../../common/protocol/own/backups.ts";
 import type { Encodable } from "../../common/protocol/schema.ts";
 import { BatchCursor, NO_PRODUCER_ID, setProducer } from "../../common/records/batch.ts";
+import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
 import type { SavedTopic } from "./point.ts";
 import { restoredConfigs } from "./restore.ts";
 
@@ -105,6 +106,11 @@ async function createRestoring(
   saved: RestoredTopic,
   { cluster, name, dryRun, warn }: TopicOptions,
 ): Promise<string> {
+  if (holdsOwnState(name) && name !== saved.name) {
+    throw new CommandError(
+      `topic "${name}" is internal, and cannot get the records of topic "${saved.name}"`,
+    );
+  }
   await cluster.refresh([]);
   for (const brokerId of cluster.brokers.keys()) {
     if ((await cluster.connectionTo(brokerId)).versionsOf(restoreRecords)) continue;

@@ -11,9 +11,9 @@ import {
   roomOfBrokers,
 } from "../../client/admin/deleted_topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
-import { mustSucceed } from "../../client/errors.ts";
+import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
-import { GroupAdmin } from "../../client/group/group_admin.ts";
+import { GroupAdmin, type GroupDescription } from "../../client/group/group_admin.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { textOf } from "../../common/core/bytes/bytes.ts";
 import { sum } from "../../common/core/collections/lists.ts";
@@ -29,6 +29,9 @@ import type {
   KeptReplica,
 } from "../../common/protocol/records/deleted_topic.ts";
 import { AclOperation } from "../../common/security/acl/names.ts";
+import { offsetSteps, readGroup } from "../../tools/admin/groups/offset_step.ts";
+import { queueOf } from "../../tools/admin/groups/redrive_position.ts";
+import { carryOut } from "../../tools/admin/plan.ts";
 import { restoreTopic, type TopicOptions } from "./restore_topic.ts";
 import { logOf } from "./saved_batches.ts";
 
@@ -74,7 +77,10 @@ export async function undelete(
       logOf(chunksOf(cluster, deleted, { replica, onRead }), { ...replica, undone: [] }, cluster.options),
   }));
   const all = groupsOf(notes);
-  const hasMembers = await mapConcurrently(all, ({ group }) => checkGroup(cluster, topic, group));
+  const described = await mapConcurrently(all, ({ group }) => checkGroup(cluster, topic, group));
+  const hasMembers = described.map(({ members }) => members.length > 0);
+  const queues = await mapConcurrently(described, (group) => queueOf(cluster, group));
+  const positions = new Set(all.filter((_, index) => queues[index] !== null));
   const groups = all.filter((_, index) => !hasMembers[index]);
   const losses = [
     ...lossesOf(notes, replicas),
@@ -112,7 +118,8 @@ export async function undelete(
   return {
     deletedMs: deleted.deletedMs,
     partitions: replicas.length,
-    groups: groups.filter((_, index) => !refusals[index]).map(({ group }) => group).sort(),
+    groups: groups.filter((one, index) => !refusals[index] && !positions.has(one)).map(({ group }) => group)
+      .sort(),
     problems,
   };
 }
@@ -129,14 +136,14 @@ function groupsOf(notes: readonly BrokerNote[]): KeptGroup[] {
   ];
 }
 
-/** Returns whether a group has members. Throws if the user may not set its offsets. */
-async function checkGroup(cluster: Cluster, topic: string, group: string): Promise<boolean> {
+/** Describes a group. Throws if the user may not set its offsets. */
+async function checkGroup(cluster: Cluster, topic: string, group: string): Promise<GroupDescription> {
   if ((await groupPermissions(cluster, group))(AclOperation.READ) === false) {
     throw new CommandError(
       `cannot undelete topic "${topic}": restoring the offsets of group "${group}" needs READ on it`,
     );
   }
-  return (await new GroupAdmin(cluster, group).describe()).members.length > 0;
+  return await new GroupAdmin(cluster, group).describe();
 }
 
 function lostOffsetsText({ group, offsets }: KeptGroup, reason: string): string {
@@ -241,11 +248,15 @@ async function* chunksOf(
 
 /** Returns why the offsets of a group are refused; null if they are committed. */
 async function commit(cluster: Cluster, topic: string, kept: KeptGroup): Promise<string | null> {
-  const results = await new GroupAdmin(cluster, kept.group)
-    .commit(kept.offsets.map((one) => ({ ...one, topic })), kept.protocolType);
-  const refused = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
-  if (refused === undefined) return null;
-  const { errorCode } = refused;
-  const reason = errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? "it has members" : errorInfo(errorCode).name;
+  const steps = await offsetSteps(cluster, await readGroup(cluster, kept.group), {
+    action: "commit",
+    type: kept.protocolType,
+    offsets: kept.offsets.map((one) => ({ ...one, topic })),
+    isRestore: true,
+  });
+  const error = (await carryOut(cluster, { steps })).find(({ error }) => error !== null)?.error;
+  if (!error) return null;
+  if (!(error instanceof BrokerError)) throw error;
+  const reason = error.code === ErrorCode.UNKNOWN_MEMBER_ID ? "it has members" : errorInfo(error.code).name;
   return `${lostOffsetsText(kept, reason)}, which "sluice group reset" can set`;
 }

@@ -25,6 +25,7 @@ import {
   storeApplications,
 } from "../../client/stream_applications.ts";
 import { changeOperation, type Declaration, operation } from "./operation.ts";
+import { effect } from "./effects.ts";
 import { OperationError } from "./errors.ts";
 import {
   boolean,
@@ -227,6 +228,7 @@ export async function pauseStepsOf(cluster: Cluster, user: string): Promise<Step
       kind: "program",
       name,
       details: [`pause, because it runs as ${user}`],
+      effects: effect("application-paused"),
     };
     const pausing = step(change, () => storeApplications(cluster, [pause(name, true)]));
     return { ...needing([TopicPermission.WRITE, APPLICATIONS_TOPIC], pausing), isIndependent: true };
@@ -245,7 +247,7 @@ function changedFlags(before: ApplicationFlags, after: ApplicationFlags): string
 
 function applicationChange(
   declaration: Pick<Declaration<never, void>, "name" | "route" | "summary">,
-  change: Pick<Change, "action" | "details">,
+  change: Pick<Change, "action" | "details" | "effects">,
   recordsFor: (program: Application) => readonly ApplicationRecord[],
 ) {
   return changeOperation({
@@ -280,7 +282,7 @@ export const pauseProgram = applicationChange(
     route: "POST /programs/{program}/pause",
     summary: "Stops an application until it is resumed",
   },
-  { action: "change", details: ["pause"] },
+  { action: "change", details: ["pause"], effects: effect("application-paused") },
   ({ name }) => [pause(name, true)],
 );
 
@@ -290,7 +292,7 @@ export const resumeProgram = applicationChange(
     route: "POST /programs/{program}/resume",
     summary: "Runs a paused application again",
   },
-  { action: "change", details: ["resume"] },
+  { action: "change", details: ["resume"], effects: effect("application-resumed") },
   ({ name }) => [pause(name, false)],
 );
 

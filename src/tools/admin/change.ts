@@ -1,8 +1,8 @@
 /** The changes of a plan and their results, as previews, errors and the log of changes show them. */
 
-import { sum } from "../../common/core/collections/lists.ts";
 import { counted } from "../../common/core/text/amounts.ts";
 import type { changeResult, shownPlanSchema } from "./change_schema.ts";
+import { effectsText, listed, sentenceOf } from "./effects.ts";
 import type { Infer } from "./schema.ts";
 
 export type ChangeResult = Infer<typeof changeResult>;
@@ -27,63 +27,37 @@ export function loggedText(result: ChangeResult): string {
   return changeText(result) + (result.outcome === "unknown" ? " (outcome unknown)" : "");
 }
 
-/** The words in the details of changes that {@link summaryOf} reads. The first three follow a count. */
-export const DETAIL_WORDS = {
-  readAgain: "read again",
-  skipped: "skipped",
-  sentBack: "sent back",
-  unchanged: "no change",
-  noRecords: "none",
-} as const;
-
-const listed = (parts: readonly string[]) =>
-  parts.length < 2 ? parts.join() : `${parts.slice(0, -1).join(", ")} and ${parts.at(-1)}`;
-
-/** Adds up the counts of the details that end with `words`. */
-function totalOf(changes: readonly Change[], words: string): number {
-  const details = changes.flatMap((one) => one.details).filter((detail) => detail.endsWith(` ${words}`));
-  return sum(details.map((detail) => parseInt(detail)));
-}
+/** The detail of a change with which nothing happens. Such a change also has an empty list of effects. */
+export const NO_CHANGE = "no change";
 
 /** The kind of a change in the words of the manual. The API calls a stream application a program. */
 export const kindText = (kind: string) => kind === "program" ? "application" : kind;
 
-/** Names what changes of one action and kind apply to, such as "3 offsets". */
+/** Names what changes of one action and kind apply to, such as "3 topics". */
 function objectOf(changes: readonly Change[]): string {
-  const { action, kind } = changes[0]!;
+  const { kind } = changes[0]!;
   if (kind === "config") return "the configs of all brokers";
   if (kind === "acl") return counted(changes.length, "ACL");
-  const names = new Set(changes.map(({ name }) => name)).size;
-  if (kind !== "records") return counted(names, kindText(kind));
-  if (action === "create") return counted(totalOf(changes, DETAIL_WORDS.sentBack), "record");
-  // Compaction and transactions leave offsets without a record, so the count is an upper bound.
-  const offsets = sum(
-    changes.flatMap(({ details }) => details).map((detail) => {
-      const [, from, to = from] = /^offsets? (\d+)(?: to (\d+))?/.exec(detail) ?? [];
-      return from === undefined ? 0 : Number(to) - Number(from) + 1;
-    }),
-  );
-  return offsets === 0 ? "records" : `up to ${counted(offsets, "record")} in ${counted(names, "partition")}`;
+  return kind === "records" ? kind : counted(new Set(changes.map(({ name }) => name)).size, kindText(kind));
+}
+
+/** Whether a summary names a change. Its effects replace it, unless it concerns a whole topic, group or cluster. */
+function isNamed({ kind, effects }: Change): boolean {
+  return effects === undefined || (effects.length > 0 && ["topic", "group", "config"].includes(kind));
 }
 
 /**
- * Sums up a plan in one sentence, for the commands and the dashboard: "This changes 3 offsets, so up to 1200 records are
- * read again." With `isDone`, the sentence reports a plan that has run.
+ * Sums up a plan for the commands and the dashboard: "This deletes 1 topic. About 3 MiB will be freed." With `isDone`,
+ * the text reports a plan that has run.
  */
-export function summaryOf(all: readonly Change[], { isDone = false } = {}): string {
-  const changes = all.filter(({ details }) =>
-    details.at(-1) !== DETAIL_WORDS.unchanged && details[0] !== DETAIL_WORDS.noRecords
-  );
-  if (changes.length === 0) return isDone ? "Nothing was changed." : "This changes nothing.";
-  const actions = [...Map.groupBy(changes, ({ action, kind }) => `${action} ${kind}`).values()]
+export function summaryOf(changes: readonly Change[], { isDone = false } = {}): string {
+  const actions = [
+    ...Map.groupBy(changes.filter(isNamed), ({ action, kind }) => `${action} ${kind}`).values(),
+  ]
     .map((same) => `${same[0]!.action}${isDone ? "d" : "s"} ${objectOf(same)}`);
-  const offsets = changes.filter(({ kind }) => kind === "offset");
-  const effects = [DETAIL_WORDS.readAgain, DETAIL_WORDS.skipped].flatMap((effect) => {
-    const records = totalOf(offsets, effect);
-    return records === 0
-      ? []
-      : `up to ${counted(records, "record")} ${records === 1 ? "is" : "are"} ${effect}`;
-  });
-  const text = `${listed(actions)}${effects.length > 0 ? `, so ${listed(effects)}` : ""}.`;
-  return isDone ? text[0]!.toUpperCase() + text.slice(1) : `This ${text}`;
+  const sentences = [
+    actions.length === 0 ? null : sentenceOf(`${isDone ? "" : "this "}${listed(actions)}`),
+    effectsText(changes, { isDone }),
+  ].filter((text) => text !== null);
+  return sentences.join(" ") || (isDone ? "Nothing was changed." : "This changes nothing.");
 }

@@ -121,12 +121,12 @@ export function needing(need: Need, step: Step): Step {
 }
 
 /**
- * Adds details to the changes of a step that only its preview shows, because they are costly to find and are no part of
- * the plan. `detailsOf` returns them for each change.
+ * Adds details and effects to the changes of a step that only its preview shows, because they are costly to find and are
+ * no part of the plan. `detailsOf` returns them for each change.
  */
 export function withPreviewDetails(
   step: Step,
-  detailsOf: () => Promise<readonly (readonly string[])[]>,
+  detailsOf: () => Promise<readonly Pick<Change, "details" | "effects">[]>,
 ): Step {
   const check = async () => {
     const attempts = await step.check!();
@@ -134,7 +134,7 @@ export function withPreviewDetails(
     const more = await detailsOf();
     return attempts.map(({ change, ...attempt }, index) => ({
       ...attempt,
-      change: { ...change, details: [...change.details, ...more[index]!] },
+      change: { ...change, ...more[index], details: [...change.details, ...more[index]!.details] },
     }));
   };
   return { ...step, check };
@@ -183,11 +183,11 @@ export function changesIn({ steps }: Pick<Plan<unknown>, "steps">): Change[] {
 /** `idInput` may contain a password, so a guess at an id must cost as much as a guess at a SCRAM credential. */
 const ID_ITERATIONS = 4_096;
 
-/** Identifies a plan by its changes and their `idInput`. Sizes do not count, because they keep changing. */
+/** Identifies a plan by its changes and their `idInput`. Sizes and effects do not count, because they keep changing. */
 export function idOf(plan: Plan<unknown>): string {
   const text = printExact(
     plan.steps.map(({ changes, pinnedChanges = changes, idInput = null }) => [
-      pinnedChanges.map(({ sizeBytes: _size, copyBytes: _copy, ...change }) => change),
+      pinnedChanges.map(({ sizeBytes: _size, copyBytes: _copy, effects: _effects, ...change }) => change),
       idInput,
     ]),
   );

@@ -228,7 +228,7 @@ Deno.test("an offset reset reports the skipped records, without counting transac
     await sluice(`group reset marking --topic marked --to ${from}`);
     return (await sluice(`group reset marking --topic marked --to ${to} --dry-run`)).stderr;
   };
-  const unchanged = "dry run: nothing was changed\n";
+  const unchanged = "dry run: the reset was not applied\n";
   assert.deepEqual([await preview(3, "end"), await preview(1, "2")], [unchanged, unchanged]);
   assert.equal(
     await preview(1, "3"),

@@ -232,6 +232,7 @@ Deno.test("a request with ifPlan is refused and returns the new plan if the clus
     kind: "offset",
     name: "staler stale-0",
     details: ["1 -> 4", "3 skipped"],
+    effects: [{ kind: "records-skipped", amount: 3 }],
     risk: "data",
     outcome: "planned",
   }]);

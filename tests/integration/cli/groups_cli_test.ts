@@ -209,7 +209,7 @@ cliTest(
       done("group", "reset", group, ...(more.length > 0 ? more : ["--all-topics"]), "--to", to);
     const dry = await sluice(["group", "reset", group, "--topic", topic, "--to", "5", "--dry-run"]);
     assert.deepEqual(moves(dry.stdout), ["0: - to 5 (new)", "1: - to 5 (new)"]);
-    assert.match(dry.stderr, /dry run: nothing was changed/);
+    assert.match(dry.stderr, /dry run: the reset was not applied/);
     assert.equal((await sluice(["group", "describe", group])).code, 1, "no group came of it");
 
     assert.deepEqual(moves(await reset("5", "--topic", topic)), ["0: - to 5 (new)", "1: - to 5 (new)"]);

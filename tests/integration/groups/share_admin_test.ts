@@ -119,7 +119,7 @@ test("group redrive --job resends only the chosen jobs, and a later redrive send
   const preview = await commands(shared.broker).run(`group redrive ${queue.groupId} --dry-run`, {
     isTerminal: true,
   });
-  assert.match(preview.stderr, /^This creates 4 records\.$/m);
+  assert.match(preview.stderr, /^4 dead jobs will be redriven\.$/m);
   const repeated = await run(`redrive ${queue.groupId}${flagsOf([1, 2])}`);
   assert.match(repeated.stderr, /has no dead job \S+@2\n/);
   assert.deepEqual([await sent(flagsOf([0])), await dead()], [1, [1, 3, 5]]);
@@ -165,7 +165,7 @@ test("a job that is not due yet gives a queue no time lag, and a reset skips onl
       isTerminal: true,
     },
   );
-  assert.match(preview.stderr, /up to 1 record is skipped/);
+  assert.match(preview.stderr, /Up to 1 job will be skipped/);
 });
 
 test("group redrive --job refuses a name that two dead jobs share, and takes the full name of one", async (client) => {
@@ -308,7 +308,10 @@ test("group redrive resends exactly the planned dead-letter records, and on a fa
   );
   await deleteBelow(client, letters, 1);
   const other = await newQueue(client, { "errors.deadletterqueue.topic.name": letters });
-  await group(`reset ${other.groupId}.redrive --topic ${letters} --to start`);
+  await group(
+    "import",
+    JSON.stringify({ group: `${other.groupId}.redrive`, topic: letters, partition: 0, offset: 1 }),
+  );
   await deleteBelow(client, letters, 2);
   assert.equal(await group(`redrive ${other.groupId}`), `${letters}\t0\t0\t0\n`, "a warning is no row");
 });

@@ -111,7 +111,7 @@ test("concurrent redrives send each job once, and their offsets cannot be delete
   await Promise.all([1, 2, 3].map(() => runCommand(["group", "redrive", group, ...words])));
   assert.match(
     (await runCommand(["group", "delete", `${group}.redrive`, ...words])).stderr,
-    /delete topic "dlq.* first/,
+    /it is deleted with the queue/,
   );
   assert.equal((await kafka.admin.redriveGroup({ group })).sent, 0);
   assert.equal((await runCommand(["consume", topic, "--exit", ...words])).stdout, "1\n2\n3\n1\n2\n3\n");

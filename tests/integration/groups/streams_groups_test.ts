@@ -159,7 +159,7 @@ test("streams groups: a changed topology gets INVALID_REQUEST until the group is
   const after = await threadOf(client, "changed", { topology: topologyOf({ sourceTopics: ["changed"] }) });
   assert.equal((await after.beat(client)).errorCode, ErrorCode.INVALID_REQUEST);
   const { stdout: offsets } = await sluice("export changed");
-  await sluice("delete changed");
+  await sluice("delete changed --force");
   await sluice("import", offsets);
   assert.equal((await after.beat(client)).errorCode, ErrorCode.NONE);
   assert.equal((await json("describe changed"))[0].partitions[0].committedOffset, 2);

@@ -187,3 +187,22 @@ Deno.test("log directories: moving a replica to another log directory during wri
   await createTopic(client, "later");
   assert.equal(await dirs(), "2+0 0+0");
 });
+
+Deno.test("log directories: a move that makes a disk limit delete records needs --force", async () => {
+  const [first, second] = [temporaryDirectory(), temporaryDirectory()];
+  const configs = {
+    "log.retention.disk.percent": "0.0000000001",
+    "log.retention.check.interval.ms": 3_600_000,
+  };
+  await using broker = await startBroker({ dataDir: `${first},${second}`, configs });
+  const { run, succeed } = commands(broker);
+  await succeed("produce t", `${"x".repeat(999)}\n`.repeat(100));
+  const plan = `${first}/plan.json`;
+  const partitions = [{ topic: "t", partition: 0, replicas: [1], log_dirs: [second] }];
+  Deno.writeTextFileSync(plan, JSON.stringify({ version: 1, partitions }));
+  for (const move of [`cluster disks -m t:0=1:${second}`, `cluster reassign -f ${plan} --execute`]) {
+    const { code, stderr } = await run(move);
+    assert.deepEqual([code, /would delete records of t-0.*--force/s.test(stderr)], [1, true], stderr);
+    await succeed(`${move} --force --dry-run`);
+  }
+});

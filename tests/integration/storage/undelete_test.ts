@@ -10,6 +10,7 @@ import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { deletedTopics } from "../../../src/common/protocol/own/backups.ts";
 import { connect } from "../../../src/package/client/client.ts";
+import type { Change } from "../../../src/tools/admin/change.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { startCluster } from "../../harness/cluster.ts";
@@ -336,4 +337,27 @@ Deno.test("an undelete aborts a transaction that was open at the deletion only w
   assert.match(await output("topic undelete t --force --dry-run"), /^would undelete topic t/);
   await succeed("topic undelete t --force");
   assert.equal(await output("consume t --from start --exit"), "before\n");
+});
+
+Deno.test("an undelete does not put a topic's records into an internal topic", async () => {
+  await using broker = await startBroker({ configs: KEPT });
+  const { succeed, run } = commands(broker);
+  await succeed("produce t --value a");
+  await succeed("topic delete t");
+  assert.match((await run("topic undelete t --as _schemas")).stderr, /"_schemas" is internal/);
+});
+
+Deno.test("the plan of a deletion says whether the topic's bytes are kept or freed", async () => {
+  await using broker = await startBroker({ configs: KEPT });
+  const { succeed, output } = commands(broker);
+  const effectsOf = async (flags: string) =>
+    (JSON.parse(await output(`topic delete t ${flags} -o json`)) as Change[]).flatMap(({ effects = [] }) =>
+      effects
+    );
+  await succeed("produce t --value a");
+  const { amount } = (await effectsOf("--dry-run"))[0]!;
+  assert.deepEqual(await effectsOf("--dry-run"), [{ kind: "bytes-kept", amount }]);
+  assert.deepEqual(await effectsOf("--dry-run --purge"), [{ kind: "bytes-freed", amount }]);
+  await succeed("config set delete.topic.keep.ms=0 --all-brokers");
+  await becomes(async () => (await effectsOf("--dry-run"))[0]?.kind, "bytes-freed");
 });

@@ -119,7 +119,7 @@ requires(BROWSER).test(
     ) {
       await page.goto(`${dashboard.url}/${hash}`);
       await click(action);
-      await page.getByText(/This changes .*2 partitions/).waitFor();
+      await page.getByText(/2 reassignments will be started/).waitFor();
       assert.equal(await replicasOn2(), before);
       await click("Start");
       await shows(page, ".notice", "The reassignments have started");

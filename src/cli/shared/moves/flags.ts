@@ -13,5 +13,5 @@ export const moveFlags = {
 
 export const forceFlag = toggle(
   "--force",
-  message`Continue even if a broker with a shorter retention would delete records.`,
+  message`Continue even if a broker with a shorter retention or a smaller disk would delete records.`,
 );

@@ -149,6 +149,7 @@ export class GroupCoordinator {
             redrivenTopicOf(metadata.image, groupId) === topic
             ? Infinity
             : offsetsHeldUntilMs(metadata.image, topic),
+        tracksRedrives: (groupId, topic) => redrivenTopicOf(metadata.image, groupId) === topic,
         commitOriginOf: (clientId, topic) => mirroredCommitOrigin(metadata.image, { clientId, topic }),
       }),
       newUuid: () => javaUuidFromRandom((length) => random.bytes(length)),

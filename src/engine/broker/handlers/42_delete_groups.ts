@@ -6,7 +6,7 @@ import { deleteGroups } from "../../../common/protocol/messages/42_delete_groups
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
 import { succeeded } from "../../server/access/audit_log.ts";
 import { eachGroup } from "../../server/refusals.ts";
-import { deleteGroup } from "../groups/delete_group.ts";
+import { deleteGroup, deleteRedrivePosition } from "../groups/delete_group.ts";
 import { redrivenTopicOf } from "../groups/group_coordinator.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -23,11 +23,9 @@ export const deleteGroupsApi = brokerApi(deleteGroups, {
         if (!broker.access.allows(context, GroupPermission.DELETE, groupId)) {
           return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
         }
-        const topic = redrivenTopicOf(broker.metadata.image, groupId);
-        if (topic === null) return deleteGroup(broker, groupId);
-        const errorMessage =
-          `without its offsets, a redrive would repeat finished jobs; delete topic "${topic}" first`;
-        return { groupId, errorCode: ErrorCode.POLICY_VIOLATION, errorMessage };
+        return redrivenTopicOf(broker.metadata.image, groupId) === null
+          ? deleteGroup(broker, groupId)
+          : deleteRedrivePosition(broker, groupId);
       };
       return { results: yield* mapInGroups([...new Set(request.groupsNames)], remove) };
     },

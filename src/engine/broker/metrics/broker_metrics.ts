@@ -39,6 +39,7 @@ import type { Long } from "../../../common/core/bytes/long.ts";
 import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Segment } from "../../log/segments/segment.ts";
+import { redrivenTopicOf } from "../groups/group_coordinator.ts";
 
 export interface MeasuredParts {
   readonly nodeId: NodeId;
@@ -156,6 +157,10 @@ export class BrokerMetrics {
       if (!runner.isLoaded) continue;
       for (const summary of runner.shard.summaries()) {
         const { group } = summary;
+        // The position of a queue's redrives has no consumers, so its lag means nothing.
+        if (!group.protocolType && redrivenTopicOf(this.broker.metadata.image, group.groupId) !== null) {
+          continue;
+        }
         const partitions: GroupPartitionSample[] = [];
         for (const one of this.#lags(summary, nowMs)) {
           if (partitions.push(one) % PARTITIONS_AT_ONCE === 0) yield null;

@@ -102,9 +102,17 @@ export class LeaderCalls {
     return group && group.topicNames.includes(topic);
   }
 
+  /** Whether the share group is known not to exist. Null as for {@link isAssigned}. */
+  async isMissing(groupId: string): Promise<boolean | null> {
+    const group = await this.#describeGroup(groupId, { wantsTopicNames: true });
+    return group && group.errorCode === ErrorCode.GROUP_ID_NOT_FOUND;
+  }
+
   async #describeGroup(groupId: string, { wantsTopicNames }: { readonly wantsTopicNames: boolean }) {
     const topic = this.#broker.metadata.topic(OFFSETS_TOPIC);
-    if (topic === undefined) return { members: [], topicNames: [] as string[] };
+    if (topic === undefined) {
+      return { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, members: [], topicNames: [] as string[] };
+    }
     const response = await this.#send(
       { topic, index: partitionForName(groupId, topic.partitions.length) },
       { api: shareGroupDescribe, local: "describeGroup" },

@@ -87,6 +87,8 @@ export interface GroupConfig {
   readonly offsetsRetentionCheckIntervalMs: number;
   /** The wall-clock time before which the retention period of a group's offsets in a topic does not start; -1 for none. */
   readonly offsetsHeldUntilMs: (groupId: string, topic: string) => number;
+  /** Whether a group's offsets in a topic are the position of a queue's redrives. */
+  readonly tracksRedrives: (groupId: string, topic: string) => boolean;
   /** Whether a client is a mirror or a local client, if `topic` is being mirrored; otherwise null. */
   readonly commitOriginOf: (clientId: string | null, topic: string) => "mirror" | "local" | null;
   readonly consumer: ConsumerGroupConfig;

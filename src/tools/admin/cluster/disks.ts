@@ -28,6 +28,7 @@ import {
 import { remoteStorage } from "../topics/partitions.ts";
 import { checkBrokers, leftOutText, otherBrokers, runningBrokers } from "./brokers.ts";
 import { diskLosses } from "./disk_limits.ts";
+import { force, refuseLosses } from "./move_losses.ts";
 import { throttle, throttleStep } from "./moves.ts";
 import { type Outcome } from "../../../client/admin/call.ts";
 
@@ -88,14 +89,19 @@ export const moveBetweenDisks = changeOperation({
   summary: "Begins to move replicas to other log directories of their brokers",
   description: "A replica that its broker does not have yet will be created in the directory.",
   needs: [ClusterPermission.ALTER],
-  input: { moves: list(directoryMove, { minItems: 1, maxItems: 100_000 }), throttle },
-  async plan(cluster, { moves, throttle }) {
+  input: { moves: list(directoryMove, { minItems: 1, maxItems: 100_000 }), throttle, force },
+  async plan(cluster, { moves, throttle, force }) {
     const byBroker = Map.groupBy(moves, (one) => one.brokerId);
     checkBrokers(byBroker.keys(), await runningBrokers(cluster, undefined));
     const directories = await client.describeLogDirs(cluster, moves);
     const steps: Step[] = [];
     for (const [id, some] of byBroker) {
-      steps.push(...await diskMoveSteps(cluster, some, directories.filter((one) => one.brokerId === id)));
+      steps.push(
+        ...await diskMoveSteps(cluster, some, {
+          directories: directories.filter((one) => one.brokerId === id),
+          force,
+        }),
+      );
     }
     if (throttle === undefined) return planOf(...steps);
     return planOf(
@@ -107,11 +113,14 @@ export const moveBetweenDisks = changeOperation({
   },
 });
 
-/** The step that starts moves on one broker, which has these `directories`. */
+/** The step that starts moves on one broker, which has these `directories`. Without `force`, throws if records would be lost. */
 async function diskMoveSteps(
   cluster: Cluster,
   moves: readonly DirectoryMove[],
-  directories: readonly client.LogDirDescription[],
+  { directories, force }: {
+    readonly directories: readonly client.LogDirDescription[];
+    readonly force: boolean;
+  },
 ): Promise<Step[]> {
   const placed = new Set(
     directories.flatMap(({ path, replicas }) => replicas.map((one) => `${keyOf(one)} ${path}`)),
@@ -120,6 +129,7 @@ async function diskMoveSteps(
   const unfit = await movesWithoutSpace(cluster, copied, directories);
   const arrivals = copied.filter((one) => !unfit.has(one)).map((one) => ({ ...one, sourceId: one.brokerId }));
   const { losses, unchecked } = await diskLosses(cluster, directories.length > 0 ? arrivals : []);
+  refuseLosses(losses, { force });
   const warnings = new Map([...losses].map(([one, warning]) => [keyOf(one), warning]));
   const changes = moves.map((one): Change => ({
     action: "change",

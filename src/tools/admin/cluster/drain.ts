@@ -13,6 +13,7 @@ import {
   planDrain,
 } from "../../../common/placement/balance_plan.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
+import { effect } from "../effects.ts";
 import { brokerId } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
@@ -78,7 +79,13 @@ export function cordonStep(cluster: Cluster, broker: number, isCordoned: boolean
   return needing(
     [ClusterPermission.ALTER_CONFIGS],
     step(
-      { action: "change", kind: "broker", name: String(broker), details: [action] },
+      {
+        action: "change",
+        kind: "broker",
+        name: String(broker),
+        details: [action],
+        effects: effect(isCordoned ? "broker-cordoned" : "broker-uncordoned"),
+      },
       async () =>
         mustSucceed(`cannot ${action} on broker ${broker}`, await cordonBroker(cluster, broker, isCordoned)),
     ),

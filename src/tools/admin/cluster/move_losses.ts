@@ -6,6 +6,7 @@
 import { type ConfigEntry, ResourceType } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
 import { counted } from "../../../common/core/text/amounts.ts";
 import { readableConfigs } from "../configs/known_configs.ts";
 import { decidesLoss, lossesOf } from "../../../common/config/changes/losses.ts";
@@ -22,7 +23,9 @@ export interface MoveLosses {
 }
 
 export const force = withDefault(
-  boolean({ description: "Continue even if a broker with a shorter retention would delete records." }),
+  boolean({
+    description: "Continue even if a broker with a shorter retention or a smaller disk would delete records.",
+  }),
   false,
 );
 
@@ -65,22 +68,29 @@ export async function moveLosses(
     const move = arrivals.get(arrival)!;
     warnings.set(move, [warnings.get(move) ?? [], loss].flat().join("; "));
   }
-  const [first] = warnings;
-  if (first !== undefined && !force) {
-    const more = warnings.size > 1 ? ` and ${counted(warnings.size - 1, "other partition")}` : "";
-    throw new OperationError(
-      "conflict",
-      `the change would delete records of ${keyOf(first[0])}${more}: ${first[1]}`,
-      force === false
-        ? "To accept the loss, pass --force to the command, or force=true to the operation."
-        : undefined,
-    );
-  }
+  refuseLosses(warnings, { force });
   for (const id of ofDisks.unchecked) unchecked.add(id);
   const ids = [...unchecked].sort((a, b) => a - b).join(", ");
   const caveat =
     `not checked: whether the new brokers keep fewer records; cannot read the configs on broker ${ids}`;
   return { warnings, caveat: unchecked.size > 0 ? caveat : undefined };
+}
+
+/** Throws if any move has a warning of lost records, unless `force` is true. */
+export function refuseLosses(
+  warnings: ReadonlyMap<TopicPartition, string>,
+  { force }: { readonly force?: boolean | undefined },
+): void {
+  const [first] = warnings;
+  if (first === undefined || force) return;
+  const more = warnings.size > 1 ? ` and ${counted(warnings.size - 1, "other partition")}` : "";
+  throw new OperationError(
+    "conflict",
+    `the change would delete records of ${keyOf(first[0])}${more}: ${first[1]}`,
+    force === false
+      ? "To accept the loss, pass --force to the command, or force=true to the operation."
+      : undefined,
+  );
 }
 
 function valuesOf(entries: readonly ConfigEntry[]): string {

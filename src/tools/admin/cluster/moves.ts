@@ -20,6 +20,7 @@ import { humanBytes } from "../../../common/core/text/amounts.ts";
 import type { PartitionMove } from "../../../common/placement/balance_plan.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Change } from "../change.ts";
+import { effect } from "../effects.ts";
 import { OperationError } from "../errors.ts";
 import { partitionIndex, warningsOf } from "../fields.ts";
 import { batch, changesIn, errorOf, errorsByName, type Step } from "../plan.ts";
@@ -161,6 +162,7 @@ export async function moveSteps(
       details: [
         to === null ? "cancel its reassignment" : `replicas: ${from.join() || "unknown"} -> ${to.join()}`,
       ],
+      effects: effect(to === null ? "reassignments-cancelled" : "reassignments-started"),
       ...sizeBytes !== null && to !== null && { sizeBytes, copyBytes: bytesToCopy(move)! },
       ...to !== null && to.length < from.length && { risk: "data" },
       ...warning !== undefined && { risk: "data", warning },

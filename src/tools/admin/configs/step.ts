@@ -3,6 +3,7 @@
  * without secrets, and warns of data loss, per-broker overrides and changes that have no effect.
  */
 
+import { CORDON } from "../../../client/admin/brokers.ts";
 import {
   alterConfigs,
   type ConfigChange,
@@ -28,13 +29,14 @@ import { DeadLetterConfig } from "../../../common/core/dead_letters.ts";
 import { counted } from "../../../common/core/text/amounts.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { type Change, DETAIL_WORDS } from "../change.ts";
+import { type Change, NO_CHANGE } from "../change.ts";
+import { type Effect, effect } from "../effects.ts";
 import { OperationError } from "../errors.ts";
 import { letterRanges } from "../groups/letters.ts";
 import { type Step, step } from "../plan.ts";
-import { deletionExtents, extentDetails, holdWarnings } from "../topics/deletion_preview.ts";
+import { deletionExtents, extentDetails, freedBy, holdWarnings } from "../topics/deletion_preview.ts";
 import { guardOwnState, inheritanceWarning, OWN_STATE_TOPICS } from "../topics/own_state.ts";
-import { keptOffsets, overtakenGroups } from "../topics/readers.ts";
+import { keptOffsets, overtakenGroups, stateTexts } from "../topics/readers.ts";
 import { configsOn, type KnownConfigs, knownConfigs } from "./known_configs.ts";
 import { sentValue, tableOf } from "./values.ts";
 
@@ -144,12 +146,13 @@ export async function configStep(
   const isSetAlready = ({ name, value, isSecret }: WantedConfig) =>
     !isSecret && value !== null &&
     known.now?.some((one) => one.name === name && one.source === source && one.value === value);
+  const isSame = sent.length > 0 && sent.every(isSetAlready);
   const change: Change = {
     action: "change",
     ...source === "cluster" ? { kind: "config", name: "all brokers" } : { kind: source, name: resource.name },
     details: [
       ...sent.map((config) => detailOf(config, { ...known, ...options, resource })),
-      ...sent.length > 0 && sent.every(isSetAlready) ? [DETAIL_WORDS.unchanged] : [],
+      ...isSame ? [NO_CHANGE] : [],
     ],
     ...resource.type === ResourceType.BROKER && sent.some(({ name }) => ACCESS_CONFIGS.test(name)) &&
       { risk: "access" },
@@ -161,7 +164,13 @@ export async function configStep(
       `cannot ${options.action ?? "set the configs of"} ${resourceText(resource)}`,
       withoutSecrets(await alterConfigs(cluster, resource, sent, { validateOnly }), sent),
     );
-  const measured = { ...change, details: [...change.details, ...effects?.details ?? []] };
+  const isCordoned = source === "broker" && sent.some(({ name, value }) => name === CORDON && value === "*");
+  const results = isSame ? [] : [...effects?.freed ?? [], ...isCordoned ? effect("broker-cordoned") : []];
+  const measured = {
+    ...change,
+    details: [...change.details, ...effects?.details ?? []],
+    ...(isSame || results.length > 0) && { effects: results },
+  };
   return {
     ...step(measured, () => send(false), () => send(true)),
     // The extent of a deletion keeps changing, so the id of the plan does not depend on it.
@@ -360,6 +369,7 @@ interface RetentionEffects {
   readonly warnings: readonly string[];
   /** How many bytes and which time range are deleted, if that is known. */
   readonly details: readonly string[];
+  readonly freed: readonly Effect[];
 }
 
 /** Called while a config change of a topic, a broker or all brokers is planned, if `edit` can delete records. */
@@ -405,11 +415,12 @@ async function retentionEffects(
     brokerId: isTopic || resource.name === "" ? undefined : Number(resource.name),
   });
   const replicas = [...extents.values()].flat();
-  const deletesRecords = [...kept.values()].some(({ size }) => size > 0) ||
-    replicas.some(({ firstMs }) => firstMs >= 0);
+  const losing = [...kept].flatMap(([topic, { size }]) => size > 0 ? [topic] : []);
+  const deletesRecords = losing.length > 0 || replicas.some(({ firstMs }) => firstMs >= 0);
   const unknown = [...kept.values()].flatMap((offsets) => [...offsets.values()]).filter((one) =>
     one === null
   );
+  const stateTextOf = await stateTexts(cluster, losing);
   const retentionMs = isTopic ? limits[0]?.ms ?? Infinity : Infinity;
   return {
     isHarmless: !deletesRecords && retentionMs >= PLAUSIBLE_MS && retentionMs < Infinity,
@@ -417,8 +428,10 @@ async function retentionEffects(
       ...deletesRecords ? await overtakenGroups(cluster, { kept, extents }) : [],
       ...holdWarnings(replicas),
     ],
+    freed: freedBy(replicas),
     details: [
       ...extentDetails(replicas),
+      ...new Set(losing.flatMap((topic) => stateTextOf(topic) ?? [])),
       ...unknown.length === 0
         ? []
         : [`an unknown amount goes from ${counted(unknown.length, "unavailable partition")}`],

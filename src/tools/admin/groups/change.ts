@@ -1,21 +1,12 @@
-/**
- * The operations that reset the offsets of a consumer or share group, delete a group, and delete its offsets of one
- * topic. `commitSteps` also serves the import and cloning of offsets.
- */
+/** The operations that reset the offsets of a consumer or share group, delete a group, and delete its offsets of one topic. */
 
 import type { Cluster } from "../../../client/cluster.ts";
-import { BrokerError, mustSucceed } from "../../../client/errors.ts";
-import {
-  DEAD,
-  GroupAdmin,
-  type GroupDescription,
-  type GroupMember,
-} from "../../../client/group/group_admin.ts";
-import type { CommittedOffset, OffsetToCommit } from "../../../client/group/group_offsets.ts";
+import { BrokerError } from "../../../client/errors.ts";
+import { DEAD, GroupAdmin, type GroupDescription } from "../../../client/group/group_admin.ts";
+import type { CommittedOffset } from "../../../client/group/group_offsets.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { comparePlaces, partitionsByTopic, type TopicPartition } from "../../../client/leaders.ts";
-import { applicationTopic } from "../../../common/core/topic_names.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import {
@@ -47,11 +38,9 @@ import {
   withDefault,
 } from "../schema.ts";
 import { partitionsOf } from "../topics/partitions.ts";
-import { type Change, DETAIL_WORDS } from "../change.ts";
-import { batch, changesIn, errorOf, needing, planOf, type Step, step } from "../plan.ts";
-import { nextTimestamp } from "./next_timestamp.ts";
-import { subtractLongs } from "../../../common/core/bytes/long.ts";
-import { FETCHES, mapConcurrently } from "../../../common/core/work/concurrently.ts";
+import { changesIn, type Plan, planOf, step } from "../plan.ts";
+import { force, groupDeletion, offsetSteps, readGroup, refuseActive } from "./offset_step.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 
 const chosenTopic = struct({ topic: topicName, partitions: partitionIndexes });
 
@@ -97,12 +86,7 @@ export const resetGroup = changeOperation({
       maxItems: 100_000,
     })),
     share: withDefault(boolean({ description: "If the group does not exist, create a share group." }), false),
-    force: withDefault(
-      boolean({
-        description: "Move a stream application with stores backward, although records then count twice.",
-      }),
-      false,
-    ),
+    force,
     dryRun: withDefault(boolean({ description: "Only show what would change." }), false),
   },
   output: struct({ groupId: string(), dryRun: boolean(), moves: list(move), warnings }),
@@ -117,14 +101,13 @@ export const resetGroup = changeOperation({
       throw new OperationError("invalid", 'exactly one of "to" and "shift" is required, or "offsets" alone');
     }
     const topics = offsets === undefined ? input.topics : partitionsByTopic(offsets);
-    const admin = new GroupAdmin(cluster, group);
-    const description = await admin.describe();
+    const state = await readGroup(cluster, group);
+    const { description, committed } = state;
     refuseActive(description);
     const type = share && description.state === DEAD ? SHARE_PROTOCOL : description.protocolType;
     if (share && type !== SHARE_PROTOCOL) {
       throw new OperationError("conflict", `"${group}" is not a share group`);
     }
-    const committed = await admin.committed(type);
     const places = topics === undefined
       ? await committedPlaces(cluster, group, committed, { wholeTopics: shift === undefined })
       : await chosenPlaces(cluster, topics);
@@ -145,16 +128,17 @@ export const resetGroup = changeOperation({
       return { topic, partition, before, after, startOffset, endOffset };
     }).sort(comparePlaces);
     const planned = moves.map(({ topic, partition, after }) => ({ topic, partition, offset: after }));
-    const ranges = new Map(moves.map((one) => [keyOf(one), one]));
-    await mapConcurrently(moves, async (one) => {
-      if (await skipsNoRecord(cluster, one)) ranges.set(keyOf(one), { ...one, startOffset: one.after });
-    }, FETCHES);
+    const bounds = new Map(moves.map((one) => [keyOf(one), { start: one.startOffset, end: one.endOffset }]));
     const caveat = topics === undefined && await mayMissTopics(cluster)
       ? `the reset of group "${group}" may be incomplete: it covers only the topics that this user is authorized to see`
       : undefined;
-    const isRewound = planned.some((one) => one.offset < (now!.get(keyOf(one)) ?? 0));
-    if (isRewound && !force) await mustBeStateless(cluster, description);
-    const steps = commitSteps(cluster, { group, type, offsets: planned, committed, ranges });
+    const steps = await offsetSteps(cluster, state, {
+      action: "commit",
+      type,
+      offsets: planned,
+      force,
+      boundsAt: (place) => bounds.get(keyOf(place)),
+    });
     const risky = new Set(changesIn({ steps }).filter(({ risk }) => risk === "data").map(({ name }) => name));
     const marked = moves.map((one) =>
       risky.has(`${group} ${keyOf(one)}`) ? { ...one, risk: "data" as const } : one
@@ -167,150 +151,29 @@ export const resetGroup = changeOperation({
   },
 });
 
-/**
- * The longest forward reset that is searched for records, which costs fetches. A longer one is assumed to skip some.
- */
-const MAX_GAP = 100;
-
-/** Whether a move forward passes only markers and aborted records, as it does for a group that has read everything. */
-async function skipsNoRecord(cluster: Cluster, one: Infer<typeof move>): Promise<boolean> {
-  const offset = Math.max(one.startOffset, Number(one.before ?? Infinity));
-  if (one.after <= offset || one.after > offset + MAX_GAP) return false;
-  return (await nextTimestamp(cluster, one, { offset, endOffset: one.after })).timestamp === Infinity;
-}
-
 /** Only a streams group has its topology on the broker. For other groups, the name of the topic decides. */
 function isRepartitionTopic({ groupId, internalTopics }: GroupDescription, topic: string): boolean {
   return internalTopics?.repartitions.includes(topic) ??
     (topic.startsWith(`${groupId}-`) && topic.endsWith("-repartition"));
 }
 
-/** Throws if the group is a stream application, of Sluice or Kafka Streams, and one of its changelog topics exists. */
-async function mustBeStateless(
+/** Plans the deletion of a group. `deletesStores` says that the same plan deletes the stores of its application. */
+export async function planGroupDeletion(
   cluster: Cluster,
-  { groupId, internalTopics }: GroupDescription,
-): Promise<void> {
-  const names = (await cluster.refresh(internalTopics?.changelogs ?? null)).topics
-    .flatMap(({ name, partitions }) => partitions.length > 0 ? name ?? [] : []);
-  const isSluice = names.includes(applicationTopic(groupId));
-  const isChangelog = (name: string) => name.startsWith(`${groupId}-`) && name.endsWith("-changelog");
-  if (!(internalTopics === undefined ? isSluice && names.some(isChangelog) : names.length > 0)) return;
-  const reset = isSluice
-    ? `run "sluice stream reset ${groupId}"`
-    : "delete its internal topics and the state.dir of each instance";
-  throw new OperationError(
-    "conflict",
-    `the stores of the application "${groupId}" would keep their contents, so records that are read again would count ` +
-      `twice; to start with empty stores, ${reset}, or else pass --force`,
-  );
-}
-
-const STOP_MEMBERS = 'stop its consumers first, and remove killed ones with "sluice group remove-member"';
-const HAS_MEMBERS = `the group has active members; ${STOP_MEMBERS}`;
-const COMMIT_REFUSALS: Readonly<Record<number, string>> = {
-  [ErrorCode.UNKNOWN_MEMBER_ID]: HAS_MEMBERS,
-  [ErrorCode.NON_EMPTY_GROUP]: HAS_MEMBERS,
-  [ErrorCode.OFFSET_METADATA_TOO_LARGE]: "its metadata is longer than the broker's offset.metadata.max.bytes",
-};
-
-/**
- * The step that commits offsets for a group without members. `committed` has its current offsets. Of several offsets
- * for one partition, the last one counts. `warningOf` returns what is odd about an offset.
- */
-export function commitSteps(
-  cluster: Cluster,
-  { group, type, offsets: given, committed, ranges, warningOf, maxMetadataLength = Infinity }: {
-    readonly group: string;
-    readonly type: string | undefined;
-    readonly offsets: readonly OffsetToCommit[];
-    readonly committed: readonly CommittedOffset[];
-    /** The offset range of each partition, by `keyOf`. Offsets outside it do not count as skipped or read again. */
-    readonly ranges?: ReadonlyMap<string, { readonly startOffset: number; readonly endOffset: number }>;
-    readonly warningOf?: (offset: OffsetToCommit) => string | undefined;
-    readonly maxMetadataLength?: number | undefined;
-  },
-): Step[] {
-  const now = new Map(committed.map((one) => [keyOf(one), one]));
-  const byPartition = Map.groupBy(given, keyOf);
-  const offsets = [...byPartition.values()].map((same) => same.at(-1)!);
-  const changes = offsets.map((one): Change => {
-    const { offset: before, lag } = now.get(keyOf(one)) ?? {};
-    const { startOffset = 0, endOffset = Infinity } = ranges?.get(keyOf(one)) ?? {};
-    // In a share group, a lag below the rest of the log means that some later records are already acknowledged.
-    const forgets = type === SHARE_PROTOCOL && before !== undefined && one.offset < endOffset &&
-      Number(before) + (lag ?? 0) < endOffset;
-    const { size } = new Set(byPartition.get(keyOf(one))!.map(({ offset }) => offset));
-    const warning = [
-      size > 1 && `the input has ${size} different offsets, and the last one counts`,
-      forgets && `jobs from offset ${one.offset} on that are finished or cancelled will run again`,
-      warningOf?.(one),
-    ].filter(Boolean).join("; ");
-    const subject = {
-      kind: "offset",
-      name: `${group} ${keyOf(one)}`,
-      ...warning !== "" && { warning },
-    };
-    if (before === undefined) return { action: "create", ...subject, details: [`${one.offset}`] };
-    const by = subtractLongs(
-      one.offset,
-      before < startOffset ? startOffset : before > endOffset ? endOffset : before,
-    );
-    const isSame = subtractLongs(one.offset, before) === 0;
-    // A share group skips at most its lag, because its other records are finished.
-    const unfinished = type === SHARE_PROTOCOL ? lag ?? Infinity : Infinity;
-    const meaning = by > 0
-      ? `${by > unfinished ? unfinished : by} ${DETAIL_WORDS.skipped}`
-      : by < 0
-      ? `${-by} ${DETAIL_WORDS.readAgain}`
-      : isSame
-      ? DETAIL_WORDS.unchanged
-      : "no records between them";
-    return {
-      action: "change",
-      ...subject,
-      details: [`${before} -> ${one.offset}`, meaning],
-      ...by > 0 && { risk: "data" },
-    };
-  });
-  const admin = new GroupAdmin(cluster, group);
-  const refusalOf = (one: OffsetToCommit, errorCode: number) =>
-    errorOf(`set ${keyOf(one)} of group "${group}"`, {
-      errorCode,
-      errorMessage: COMMIT_REFUSALS[errorCode] ?? null,
-    });
-  const run = async () => {
-    const responses = await admin.commit(offsets, type);
-    // Brokers respond for a group of another type as for a missing one.
-    if (responses.every(({ errorCode }) => errorCode === ErrorCode.GROUP_ID_NOT_FOUND)) {
-      refuseOtherType(await admin.describe(), type);
-    }
-    const codes = new Map(responses.map((one) => [keyOf(one), one.errorCode]));
-    return offsets.map((one) => refusalOf(one, codes.get(keyOf(one)) ?? ErrorCode.UNKNOWN_SERVER_ERROR));
-  };
-  const check = async () => {
-    const description = await admin.describe();
-    refuseOtherType(description, type);
-    refuseActive(description);
-    await cluster.refresh([...new Set(offsets.map(({ topic }) => topic))]);
-    return offsets.map((one) =>
-      refusalOf(
-        one,
-        !cluster.known(one.topic)?.partitions[one.partition]
-          ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-          : (one.metadata?.length ?? 0) > maxMetadataLength
-          ? ErrorCode.OFFSET_METADATA_TOO_LARGE
-          : ErrorCode.NONE,
-      )
-    );
-  };
-  return batch(changes, run, {
-    check,
-    needs: (index) => [[GroupPermission.READ, group], [TopicPermission.READ, offsets[index]!.topic]],
-    idInput: [
-      type === SHARE_PROTOCOL,
-      offsets.map(({ topic, metadata }) => [cluster.known(topic)?.topicId, metadata]),
-    ],
-  });
+  group: string,
+  options: { readonly force?: boolean; readonly deletesStores?: boolean },
+): Promise<Plan> {
+  try {
+    const state = await readGroup(cluster, group);
+    return planOf(...await offsetSteps(cluster, state, { action: "delete group", ...options }));
+  } catch (error) {
+    if (!(error instanceof BrokerError) || error.retriable) throw error;
+    // The refusal counts for this group alone, because a command may delete several.
+    const isDenied = error.code === ErrorCode.GROUP_AUTHORIZATION_FAILED;
+    const refuse = () =>
+      Promise.reject(isDenied ? new BrokerError(`cannot delete group "${group}"`, error.code) : error);
+    return planOf({ ...step(groupDeletion(group), refuse, refuse), isIndependent: true });
+  }
 }
 
 export const deleteGroup = changeOperation({
@@ -318,46 +181,11 @@ export const deleteGroup = changeOperation({
   route: "DELETE /consumer-groups/{group}",
   tag: "Consumer groups",
   summary: "Deletes a group with its committed offsets",
-  description: "The group must have no members.",
+  description: "The group must have no members. A share group also loses the position of its redrives.",
   needs: [GroupPermission.DELETE],
-  input: { group: groupId },
+  input: { group: groupId, force },
   waitsFor: "coordinator",
-  async plan(cluster, { group }) {
-    const admin = new GroupAdmin(cluster, group);
-    const action = `cannot delete group "${group}"`;
-    const refuseMembers = ({ members }: GroupDescription) =>
-      new BrokerError(
-        action,
-        ErrorCode.NON_EMPTY_GROUP,
-        `it has ${membersInWords(members)}; ${STOP_MEMBERS}`,
-      );
-    const run = async () => {
-      const outcome = await admin.delete();
-      if (outcome.errorCode === ErrorCode.NON_EMPTY_GROUP) throw refuseMembers(await admin.describe());
-      mustSucceed(action, outcome);
-    };
-    const check = async () => {
-      const description = await admin.describe();
-      if (description.members.length > 0) throw refuseMembers(description);
-      if (description.state === DEAD) throw new BrokerError(action, ErrorCode.GROUP_ID_NOT_FOUND);
-    };
-    const details = ["with all its offsets"];
-    const change: Change = { action: "delete", kind: "group", name: group, details, risk: "data" };
-    // A group has no id of its own, so its offsets tell it from a later one of the same name.
-    const idInput = await admin.describe().then(({ protocolType }) => admin.committed(protocolType)).then(
-      (all) => all.map((one) => `${keyOf(one)}@${one.offset}`).sort(),
-      (error) => {
-        // The step meets the same refusal, and reports it for this group alone.
-        if (error instanceof BrokerError) return null;
-        throw error;
-      },
-    );
-    return planOf({
-      ...needing([GroupPermission.DELETE, group], step(change, run, check)),
-      idInput,
-      isIndependent: true,
-    });
-  },
+  plan: (cluster, { group, force }) => planGroupDeletion(cluster, group, { force }),
 });
 
 export const deleteGroupOffsets = changeOperation({
@@ -367,90 +195,28 @@ export const deleteGroupOffsets = changeOperation({
   summary: "Deletes a group's committed offsets of one topic",
   description: "No member may read the topic. The group keeps its offsets of other topics.",
   needs: [GroupPermission.DELETE, TopicPermission.READ],
-  input: { group: groupId, topic: topicName, partitions: partitionIndexes },
+  input: { group: groupId, topic: topicName, partitions: partitionIndexes, force },
   waitsFor: "coordinator",
-  async plan(cluster, { group, topic, partitions = [] }) {
-    const admin = new GroupAdmin(cluster, group);
-    const { protocolType, members } = await admin.describe();
-    if (protocolType === SHARE_PROTOCOL && partitions.length > 0) {
+  async plan(cluster, { group, topic, partitions = [], force }) {
+    const state = await readGroup(cluster, group);
+    const isQueue = state.description.protocolType === SHARE_PROTOCOL;
+    if (isQueue && partitions.length > 0) {
       throw new OperationError("invalid", "a share group can lose only the offsets of a whole topic");
     }
-    const committed = (await admin.committed(protocolType)).filter((one) =>
+    const committed = state.committed.filter((one) =>
       one.topic === topic && (partitions.length === 0 || partitions.includes(one.partition))
     ).sort(comparePlaces);
-    const action = `delete the offsets of topic "${topic}" in group "${group}"`;
     // A share group holds a topic that was created again, although it has no offsets of it yet.
-    const isOnlyHeld = committed.length === 0 && protocolType === SHARE_PROTOCOL &&
-      (await admin.subscribedTopics()).includes(topic);
-    const places = isOnlyHeld
-      ? (await cluster.topic(topic)).partitions.map(({ index }) => ({
-        topic,
-        partition: index,
-        offset: "none",
-      }))
-      : committed;
+    const isOnlyHeld = committed.length === 0 && isQueue &&
+      (await new GroupAdmin(cluster, group).subscribedTopics()).includes(topic);
+    const places = isOnlyHeld ? await partitionsOf(cluster, topic) : committed;
     if (places.length === 0) {
-      throw new BrokerError(`cannot ${action}`, ErrorCode.GROUP_ID_NOT_FOUND, "there are none");
+      const action = `cannot delete the offsets of topic "${topic}" in group "${group}"`;
+      throw new BrokerError(action, ErrorCode.GROUP_ID_NOT_FOUND, "there are none");
     }
-    const readers = members.filter(({ assigned }) => protocolType === SHARE_PROTOCOL || assigned?.has(topic));
-    if (readers.length > 0) {
-      throw new BrokerError(
-        `cannot ${action}`,
-        ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC,
-        `it has ${membersInWords(readers)}; ${STOP_MEMBERS}`,
-      );
-    }
-    const changes = places.map((one): Change => (
-      {
-        action: "delete",
-        kind: "offset",
-        name: `${group} ${keyOf(one)}`,
-        details: [`${one.offset}`],
-        risk: "data",
-      }
-    ));
-    const run = async () =>
-      (await admin.deleteOffsets(places, protocolType)).map((one) => errorOf(action, one));
-    return planOf(
-      ...batch(changes, run, {
-        needs: () => [[GroupPermission.DELETE, group], [TopicPermission.READ, topic]],
-      }),
-    );
+    return planOf(...await offsetSteps(cluster, state, { action: "delete offsets", topic, places, force }));
   },
 });
-
-/** Formats the members of a group for an error message: "2 members: web (10.0.0.1), web (10.0.0.2)". */
-export function membersInWords(members: readonly Pick<GroupMember, "clientId" | "host">[]): string {
-  const shown = members.slice(0, 5).map(({ clientId, host }) => `${clientId || "a client"} (${host})`);
-  const more = members.length > shown.length ? `, ${members.length - shown.length} more` : "";
-  return `${members.length} member${members.length === 1 ? "" : "s"}: ${shown.join(", ")}${more}`;
-}
-
-/**
- * Throws if the group is active. A reset would have no effect, because running members continue from their own
- * positions, not from the committed offsets.
- */
-function refuseActive({ groupId, state, members }: GroupDescription): void {
-  if (members.length === 0 && (state === "Empty" || state === DEAD)) return;
-  throw new BrokerError(
-    `cannot reset group "${groupId}"`,
-    ErrorCode.NON_EMPTY_GROUP,
-    `it is ${state} with ${membersInWords(members)}; ${STOP_MEMBERS}`,
-  );
-}
-
-/** Throws if the group exists, and cannot have offsets of this `type`. */
-function refuseOtherType({ groupId, state, protocolType }: GroupDescription, type: string | undefined): void {
-  const isShare = protocolType === SHARE_PROTOCOL;
-  if (state === DEAD || isShare === (type === SHARE_PROTOCOL)) return;
-  throw new BrokerError(
-    `cannot set the offsets of group "${groupId}"`,
-    ErrorCode.GROUP_ID_NOT_FOUND,
-    isShare
-      ? `"${groupId}" is a share group, but the offsets are those of a consumer group`
-      : `"${groupId}" is not a share group, but the offsets are those of one`,
-  );
-}
 
 /**
  * Returns the partitions for which the group has a committed offset, and with `wholeTopics` also the other partitions of

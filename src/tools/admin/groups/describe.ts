@@ -12,7 +12,6 @@ import {
   type GroupDescription,
   type GroupListing,
   type GroupMember,
-  listGroups as groupsOf,
 } from "../../../client/group/group_admin.ts";
 import { boundsOf, lagOf, lagsOf, type PartitionLag } from "../../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
@@ -49,6 +48,7 @@ import { refusalText } from "./diagnosis/members.ts";
 import { uncommittedPartitions } from "./diagnosis/offsets.ts";
 import { firstDueJob } from "./jobs.ts";
 import { nextTimestamp } from "./next_timestamp.ts";
+import { listUserGroups } from "./redrive_position.ts";
 
 const MAX_SAMPLED_TOPICS = 10;
 
@@ -154,7 +154,7 @@ export const listGroups = operation({
     const unreachable = new Set(
       (await offlineCoordinators(cluster, OFFSETS_TOPIC)).map(({ broker }) => broker),
     );
-    const groups = await groupsOf(cluster, {
+    const groups = await listUserGroups(cluster, {
       ...(state === undefined ? {} : { states: [state] }),
       onUnreachable: (brokerId) => unreachable.add(brokerId),
     });
@@ -204,7 +204,7 @@ export const listGroupLags = operation({
     const unreachable: { broker: number; reason: string }[] = [];
     const onUnreachable = (broker: number, error: unknown) =>
       unreachable.push({ broker, reason: messageOf(error) });
-    const listed = (await groupsOf(cluster, { states, onUnreachable })).slice(0, limit);
+    const listed = (await listUserGroups(cluster, { states, onUnreachable })).slice(0, limit);
     const groups = await withLags(cluster, listed, { members });
     return { groups, unreachable: [...unreachable, ...await offlineCoordinators(cluster, OFFSETS_TOPIC)] };
   },

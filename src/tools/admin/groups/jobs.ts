@@ -14,6 +14,7 @@ import { FETCHES, mapConcurrently } from "../../../common/core/work/concurrently
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { DELIVERED_STATES, JOB_STATES } from "../../../common/protocol/own/share_jobs.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
+import { effect } from "../effects.ts";
 import { OperationError } from "../errors.ts";
 import { groupId, partitionIndex, place, topicName } from "../fields.ts";
 import { changeOperation, operation } from "../operation.ts";
@@ -158,12 +159,21 @@ function jobChange<const Name extends string>(
           `group "${group}" has no unfinished job ${name} among the records that it can read so far`,
         );
       }
-      const effect = found.state === "ready"
-        ? { details: [`of group ${group}`], warning: "it is ready already, and keeps its place in the queue" }
-        : { details: [`of group ${group}`, "due now"] };
+      const ofRun = found.state === "ready"
+        ? {
+          details: [`of group ${group}`],
+          warning: "it is ready already, and keeps its place in the queue",
+          effects: [],
+        }
+        : { details: [`of group ${group}`, "due now"], effects: effect("jobs-made-due") };
       const change = action === "cancel"
-        ? { action: "delete", details: [`of group ${group}`], risk: "data" } as const
-        : { action: "change", ...effect } as const;
+        ? {
+          action: "delete",
+          details: [`of group ${group}`],
+          effects: effect("jobs-cancelled"),
+          risk: "data",
+        } as const
+        : { action: "change", ...ofRun } as const;
       const { topicId } = await cluster.topic(topic);
       const refuse = (code: number, reason: string) =>
         Promise.reject(new BrokerError(`cannot change job ${name}`, code, reason));

@@ -14,10 +14,11 @@ import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
 import { textOf } from "../../../common/core/bytes/bytes.ts";
-import { DeadLetterConfig, REDRIVE_SUFFIX } from "../../../common/core/dead_letters.ts";
+import { DeadLetterConfig } from "../../../common/core/dead_letters.ts";
 import { DeadLetterHeader } from "../../../common/protocol/records/queue_headers.ts";
 import { checkedPoints } from "../checked_points.ts";
 import { partitionsOf } from "../topics/partitions.ts";
+import { redriveGroupOf } from "./redrive_position.ts";
 
 const FETCH = { maxBytes: 131_072, isolation: "read_uncommitted" } as const;
 const LETTER_HEADERS: ReadonlySet<string> = new Set(Object.values(DeadLetterHeader));
@@ -88,9 +89,6 @@ export function jobName(job: TopicPartition & { readonly offset: number }): stri
 export function fullJobName(letter: Letter): string {
   return `${jobName(letter)}:${letter.origin.replaceAll(" ", ":")}`;
 }
-
-/** The consumer group whose committed offsets record the progress of a share group's redrives. */
-export const redriveGroupOf = (group: string): string => group + REDRIVE_SUFFIX;
 
 /** The group's dead-letter topic; empty if it has none. */
 export async function letterTopicOf(cluster: Cluster, group: string): Promise<string> {

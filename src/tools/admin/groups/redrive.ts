@@ -33,7 +33,8 @@ import {
   TopicPermission,
   TransactionPermission,
 } from "../../../common/security/acl/permissions.ts";
-import { type Change, DETAIL_WORDS, offsetsText } from "../change.ts";
+import { type Change, offsetsText } from "../change.ts";
+import { effect } from "../effects.ts";
 import { OperationError } from "../errors.ts";
 import { groupId, partitionIndex, position, warnings, warningsOf } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
@@ -52,9 +53,9 @@ import {
   letterTopicOf,
   readLetters,
   readOriginals,
-  redriveGroupOf,
   redrivenMetadata,
 } from "./letters.ts";
+import { redriveGroupOf } from "./redrive_position.ts";
 
 /** How far a producer's clock may be ahead of a broker's clock. */
 const CLOCK_SKEW_MS = 1_000;
@@ -66,8 +67,8 @@ export const redriveGroup = changeOperation({
   route: "POST /consumer-groups/{group}/redrive",
   tag: "Consumer groups",
   summary: "Sends the dead-letter records of a share group back to their topics",
-  description: "Each is appended as a new record, which all readers of the topic see. The consumer group " +
-    "`GROUP.redrive` tracks the offset in the dead-letter topic. The user needs READ on that group and on " +
+  description: "Each is appended as a new record, which all readers of the topic see. The user needs " +
+    "READ on the group `GROUP.redrive`, which stores the position in the dead-letter topic, and on " +
     "both topics, WRITE on the original topic and on the transactional id `GROUP.redrive`, and DESCRIBE_CONFIGS on the share group. It stops with an error at a record that it cannot send.",
   needs: [GroupPermission.DESCRIBE_CONFIGS],
   input: {
@@ -182,8 +183,8 @@ export const redriveGroup = changeOperation({
         // `from` moves the position even if no letter is sent from there.
         const change = {
           action: "change",
-          kind: "offset",
-          name: `${redriveGroupOf(group)} ${keyOf(range)}`,
+          kind: "redrive position",
+          name: `${group} ${keyOf(range)}`,
           details: [`${position} -> ${next}`],
           warning,
         } as const;
@@ -327,9 +328,10 @@ function changeSoFar({ range, next, sent, skippedOffsets, selectedOffsets }: Pro
       ...selected.length > 0
         ? [`offset${selected.length > 1 ? "s" : ""} ${firstOf(selected, MAX_NAMED)}`]
         : details,
-      `${counted(sent, "dead-letter record")} ${DETAIL_WORDS.sentBack}`,
+      `${counted(sent, "dead-letter record")} sent back`,
       ...gone > 0 ? [`${gone} skipped`] : [],
     ],
+    ...sent + gone > 0 && { effects: [...effect("jobs-redriven", sent), ...effect("jobs-skipped", gone)] },
   };
 }
 

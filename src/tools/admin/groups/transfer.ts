@@ -3,11 +3,12 @@
 import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
-import { DEAD, GroupAdmin } from "../../../client/group/group_admin.ts";
+import { DEAD } from "../../../client/group/group_admin.ts";
 import type { CommittedOffset, OffsetToCommit } from "../../../client/group/group_offsets.ts";
+import { boundsOf } from "../../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
-import { EARLIEST, LATEST, reachableOffsets } from "../../../client/offsets.ts";
+import { LATEST, reachableOffsets } from "../../../client/offsets.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
@@ -18,7 +19,8 @@ import { changeOperation, operation } from "../operation.ts";
 import { concurrentIfSingle, planOf, type Step } from "../plan.ts";
 import { list, long, oneOf, optional, string, struct } from "../schema.ts";
 import { anchor, withAnchors, withTranslatedOffsets } from "./anchors.ts";
-import { commitSteps } from "./change.ts";
+import { force, type GroupState, type OffsetChange, offsetSteps, readGroup } from "./offset_step.ts";
+import { positionState } from "./redrive_position.ts";
 
 const offsets = list(struct({
   group: groupId,
@@ -30,9 +32,7 @@ const offsets = list(struct({
 }));
 
 async function readOffsets(cluster: Cluster, group: string) {
-  const admin = new GroupAdmin(cluster, group);
-  const { state, protocolType } = await admin.describe();
-  const committed = await admin.committed(protocolType);
+  const { description: { state, protocolType }, committed } = await readGroup(cluster, group);
   if (committed.length === 0 && state === DEAD) {
     throw new OperationError("missing", `there is no group "${group}"`);
   }
@@ -60,6 +60,11 @@ export const exportOffsets = operation({
   async run(cluster, { group }) {
     const { offsets, warnings = [] } = await readOffsets(cluster, group);
     const all = [...warnings];
+    if (offsets[0]?.type === SHARE_PROTOCOL && await positionState(cluster, group) === "stored") {
+      all.push(
+        `in a copy of group "${group}", redriven jobs count as dead again: the position of its redrives is not copied`,
+      );
+    }
     return {
       offsets: await withAnchors(cluster, offsets, (warning) => all.push(warning)),
       ...warningsOf(all),
@@ -67,42 +72,16 @@ export const exportOffsets = operation({
   },
 });
 
-/** Returns a function that warns of an offset outside its partition, which brokers store like any other. */
-async function rangeWarnings(cluster: Cluster, offsets: readonly OffsetToCommit[]) {
-  await cluster.refresh([...new Set(offsets.map(({ topic }) => topic))]);
-  const exists = ({ topic, partition }: OffsetToCommit) =>
-    cluster.known(topic)?.partitions[partition] !== undefined;
-  const places = [...new Map(offsets.filter(exists).map((one) => [keyOf(one), one])).values()];
-  const [starts, ends] = await Promise.all([
-    reachableOffsets(cluster, places, EARLIEST),
-    reachableOffsets(cluster, places, LATEST),
-  ]);
-  return (one: OffsetToCommit): string | undefined => {
-    // The commit itself fails for a missing partition.
-    if (!exists(one)) return undefined;
-    const start = starts.get(keyOf(one));
-    const end = ends.get(keyOf(one));
-    if (start === undefined || end === undefined) {
-      return `${one.offset} is not checked, because the start or end of the partition is unknown`;
-    }
-    if (one.offset > end) {
-      return `${one.offset} is beyond the partition's end, ${end}; consumers may skip records or read them again`;
-    }
-    return one.offset < start
-      ? `${one.offset} is before the partition's start, ${start}; the records between them are deleted`
-      : undefined;
-  };
-}
-
-/** The steps that commit copied offsets. Their preview tests the metadata against the limit of the `coordinator`. */
+/** The steps that commit copied offsets. Their preview tests the metadata against the limit of the group's coordinator. */
 async function copySteps(
   cluster: Cluster,
-  coordinator: number,
-  commit: Parameters<typeof commitSteps>[1],
+  state: GroupState,
+  commit: OffsetChange & { readonly action: "commit" },
 ): Promise<Step[]> {
   if (commit.type === SHARE_PROTOCOL || !commit.offsets.some(({ metadata }) => metadata)) {
-    return commitSteps(cluster, commit);
+    return await offsetSteps(cluster, state, commit);
   }
+  const { coordinator } = state.description;
   const configs = await describeConfigs(cluster, { type: ResourceType.BROKER, name: `${coordinator}` }, {
     isOptional: true,
   }).catch(
@@ -113,10 +92,10 @@ async function copySteps(
     },
   );
   const limit = configs.find(({ name }) => name === "offset.metadata.max.bytes")?.value;
-  if (limit) return commitSteps(cluster, { ...commit, maxMetadataLength: Number(limit) });
+  if (limit) return await offsetSteps(cluster, state, { ...commit, maxMetadataLength: Number(limit) });
   const caveat =
     "not checked: the length of the metadata; the broker does not show offset.metadata.max.bytes";
-  return commitSteps(cluster, commit).map((one) => ({ ...one, caveat }));
+  return (await offsetSteps(cluster, state, commit)).map((one) => ({ ...one, caveat }));
 }
 
 export const importOffsets = changeOperation({
@@ -124,13 +103,21 @@ export const importOffsets = changeOperation({
   tag: "Consumer groups",
   summary: "Sets the committed offsets of groups without members",
   needs: [GroupPermission.READ],
-  input: { offsets },
+  input: { offsets, force },
   async plan(cluster, input) {
     const translated = await withTranslatedOffsets(cluster, input.offsets);
-    const ofRange = await rangeWarnings(cluster, translated);
+    const byGroup = Map.groupBy(translated, (one) => one.group);
+    const states = await mapConcurrently(
+      byGroup.keys(),
+      (group) => readGroup(cluster, group),
+      OWN_CONNECTIONS,
+    );
+    const boundsAt = await boundsOf(cluster, [
+      ...new Map(translated.map((one) => [keyOf(one), one])).values(),
+    ]);
     const steps = await mapConcurrently(
-      Map.groupBy(translated, (one) => one.group),
-      async ([group, offsets]) => {
+      [...byGroup.values()].entries(),
+      ([index, offsets]) => {
         const { type } = offsets[0]!;
         const kindOf = (type: string | undefined) => type === SHARE_PROTOCOL ? "share" : "consumer";
         const others = new Map(
@@ -141,12 +128,15 @@ export const importOffsets = changeOperation({
             } group, like the group's first offset`,
           ]),
         );
-        const warningOf = (one: OffsetToCommit) =>
-          [others.get(keyOf(one)), ofRange(one)].filter(Boolean).join("; ") || undefined;
-        const admin = new GroupAdmin(cluster, group);
-        const { state, protocolType, coordinator } = await admin.describe();
-        const committed = state === DEAD ? [] : await admin.committed(protocolType);
-        return await copySteps(cluster, coordinator, { group, type, offsets, committed, warningOf });
+        return copySteps(cluster, states[index]!, {
+          action: "commit",
+          type,
+          offsets,
+          isRestore: true,
+          force: input.force,
+          boundsAt,
+          warningOf: (one) => others.get(keyOf(one)),
+        });
       },
       OWN_CONNECTIONS,
     );
@@ -159,8 +149,8 @@ export const cloneGroup = changeOperation({
   tag: "Consumer groups",
   summary: "Creates a group with the committed offsets of another",
   needs: [GroupPermission.DESCRIBE],
-  input: { group: groupId, to: groupId },
-  async plan(cluster, { group, to }) {
+  input: { group: groupId, to: groupId, force },
+  async plan(cluster, { group, to, force }) {
     const { offsets, warnings = [] } = await readOffsets(cluster, group);
     if (offsets.length === 0) {
       throw new OperationError(
@@ -171,19 +161,14 @@ export const cloneGroup = changeOperation({
       );
     }
     const { type } = offsets[0]!;
-    const target = new GroupAdmin(cluster, to);
-    const { protocolType, coordinator } = await target.describe();
-    if ((await target.committed(protocolType || type)).length > 0) {
+    const target = await readGroup(cluster, to);
+    if (target.committed.length > 0) {
       throw new OperationError("conflict", `group "${to}" already has offsets; delete it first`);
     }
-    const ofRange = await rangeWarnings(cluster, offsets);
     const uncopied = [...warnings, ...await uncopiedConfigs(cluster, group)];
     // The warnings about the whole copy are shown once, with its first offset.
-    const warningOf = (one: OffsetToCommit) =>
-      [...one === offsets[0] ? uncopied : [], ofRange(one)].filter(Boolean).join("; ");
-    return planOf(
-      ...await copySteps(cluster, coordinator, { group: to, type, offsets, committed: [], warningOf }),
-    );
+    const warningOf = (one: OffsetToCommit) => one === offsets[0] ? uncopied.join("; ") : undefined;
+    return planOf(...await copySteps(cluster, target, { action: "commit", type, offsets, force, warningOf }));
   },
 });
 

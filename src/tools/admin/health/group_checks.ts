@@ -5,7 +5,7 @@ import type { ClusterOverview } from "../../../client/admin/overview.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { activitiesOf } from "../../../client/group/activity.ts";
-import { describeGroups, listGroups } from "../../../client/group/group_admin.ts";
+import { describeGroups } from "../../../client/group/group_admin.ts";
 import { lagsOf } from "../../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
@@ -20,6 +20,7 @@ import { departuresWithoutCommit } from "../groups/diagnosis/members.ts";
 import { listJobs } from "../groups/jobs.ts";
 import { deletionExtents, type Extent, holderText } from "../topics/deletion_preview.ts";
 import { type Finding, shortened } from "./finding.ts";
+import { listUserGroups } from "../groups/redrive_position.ts";
 
 // The check of `sluice doctor` for groups whose consumers may receive no records. The findings are notes, because the
 // cause lies in an application and not in the cluster. A healthy group gets no finding.
@@ -37,7 +38,7 @@ export async function groupFindings(cluster: Cluster, { totals }: ClusterOvervie
 }
 
 async function checkGroups(cluster: Cluster): Promise<Finding[]> {
-  const all = await listGroups(cluster);
+  const all = await listUserGroups(cluster);
   const active = all.filter(({ state }) => state !== "Empty");
   const listed = [...active, ...all.filter(({ state }) => state === "Empty")];
   const activities = await activitiesOf(cluster, listed, { maxAgeMs: RECENT_MS });

@@ -4,7 +4,7 @@ import { type ConfigEntry, describeConfigs, ResourceType } from "../../../client
 import { type ClusterOverview, describeOverview } from "../../../client/admin/overview.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
-import { listGroups } from "../../../client/group/group_admin.ts";
+import { listUserGroups } from "../groups/redrive_position.ts";
 import { boundsOf } from "../../../client/group/lag.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { messageOf } from "../../../common/core/errors.ts";
@@ -71,7 +71,7 @@ async function reportOf(cluster: Cluster, overview: ClusterOverview) {
     overview,
     configs,
     topics: await listTopics(cluster),
-    groups: await listGroups(cluster, { onUnreachable: () => {} }),
+    groups: await listUserGroups(cluster, { onUnreachable: () => {} }),
   };
 }
 

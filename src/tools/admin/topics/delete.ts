@@ -14,10 +14,11 @@ import { withTails } from "../../../client/consumer/tail.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { APPLICATION_TOPIC, applicationOf } from "../../../common/core/topic_names.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { type Change, DETAIL_WORDS, offsetsText } from "../change.ts";
+import { type Change, offsetsText } from "../change.ts";
+import { effect } from "../effects.ts";
 import { checkedPoints } from "../checked_points.ts";
 import { OperationError } from "../errors.ts";
 import {
@@ -42,10 +43,10 @@ import {
   withPreviewDetails,
 } from "../plan.ts";
 import { boolean, integer, list, optional, string, struct } from "../schema.ts";
-import { deletionExtents, extentDetails } from "./deletion_preview.ts";
+import { deletionExtents, extentDetails, freedBy, spaceOfDeleted } from "./deletion_preview.ts";
 import { force, guardOwnState } from "./own_state.ts";
 import { partitionsOf } from "./partitions.ts";
-import { listPrograms, unreadDetails, unreadPartitions, usesOf } from "./readers.ts";
+import { stateTexts, unreadDetails, unreadPartitions, usesOf } from "./readers.ts";
 import { leftOutText } from "../cluster/brokers.ts";
 
 /**
@@ -55,7 +56,11 @@ import { leftOutText } from "../cluster/brokers.ts";
 export async function planDeletion(
   cluster: Cluster,
   names: readonly string[],
-  options: { readonly force: boolean; readonly uses?: readonly string[] },
+  options: {
+    readonly force: boolean;
+    readonly purge?: boolean | undefined;
+    readonly uses?: readonly string[];
+  },
 ): Promise<Plan> {
   for (const name of names) guardOwnState("delete", name, options);
   const { topics } = await cluster.refresh(names);
@@ -68,12 +73,9 @@ export async function planDeletion(
     }));
     return errorsByName(names, told, (name) => `delete topic "${name}"`);
   };
-  const applications = names.some((name) => APPLICATION_TOPIC.test(name)) ? await listPrograms(cluster) : [];
+  const stateTextOf = await stateTexts(cluster, names);
   const changes = names.map((name): Change => {
-    const owner = applicationOf(name, applications);
-    const uses = owner === undefined
-      ? options.uses ?? []
-      : [`part of the state of stream application "${owner}"`];
+    const uses = [stateTextOf(name) ?? options.uses ?? []].flat();
     return {
       action: "delete",
       kind: "topic",
@@ -105,9 +107,12 @@ export async function planDeletion(
   const readers = async () => {
     const unread = Map.groupBy(await unreadPartitions(cluster), ({ topic }) => topic);
     const uses = options.uses === undefined ? await usesOf(cluster) : () => [];
-    return await Promise.all(
-      names.map(async (name) => [...await uses(name), ...unreadDetails(unread.get(name) ?? [])]),
-    );
+    const spaceOf = await spaceOfDeleted(cluster, names, { isPurged: options.purge ?? false });
+    return await Promise.all(names.map(async (name) => {
+      const details = [...await uses(name), ...unreadDetails(unread.get(name) ?? [])];
+      const effects = spaceOf(name);
+      return { details, ...effects.length > 0 && { effects } };
+    }));
   };
   return planOf(...steps.map((one) => withPreviewDetails(one, readers)));
 }
@@ -122,17 +127,19 @@ async function planPurge(
   options: { readonly force: boolean },
 ): Promise<Plan> {
   await cluster.refresh(names);
-  const kept = new Set((await keptTopics(cluster)).map(({ name }) => name));
+  const kept = Map.groupBy(await keptTopics(cluster), ({ name }) => name);
   // The deletion reports a name that is unknown.
   const live = names.filter((name) => cluster.known(name) !== undefined || !kept.has(name));
   const purges = names.filter((name) => cluster.known(name) !== undefined || kept.has(name)).map((name) => {
     const liveId = cluster.known(name)?.topicId;
+    const keptBytes = liveId === undefined ? sum(kept.get(name)!.map(({ sizeBytes }) => sizeBytes)) : 0;
     const change: Change = {
       action: "delete",
       kind: "records",
       name,
       details: ["so that it cannot be undeleted"],
       risk: "data",
+      ...keptBytes > 0 && { effects: effect("bytes-freed", keptBytes) },
     };
     return needing(
       [TopicPermission.DELETE, name],
@@ -152,7 +159,9 @@ async function planPurge(
       }),
     );
   });
-  const deletions = live.length === 0 ? [] : (await planDeletion(cluster, live, options)).steps;
+  const deletions = live.length === 0
+    ? []
+    : (await planDeletion(cluster, live, { ...options, purge: true })).steps;
   // Nothing is purged after a refused deletion.
   return planOf(...deletions.map((one) => ({ ...one, isIndependent: false })), ...purges);
 }
@@ -284,14 +293,23 @@ export const trimTopic = changeOperation({
       name: keyOf(one),
       ...offset > startOffset
         ? { details: [offsetsText(startOffset, offset)], risk: "data", ...missedTrimWarning(cluster, one) }
-        : { details: [DETAIL_WORDS.noRecords] },
+        : { details: ["none"] },
     }));
     const extents = await deletionExtents(cluster, {
       trims: limits.filter((one) => one.offset > one.startOffset),
     });
-    const changes = pinnedChanges.map((change) => ({
+    const stateText = (await stateTexts(cluster, [topic]))(topic);
+    const changes = pinnedChanges.map((change, index) => ({
       ...change,
-      details: [...change.details, ...extentDetails(extents.get(change.name))],
+      details: [
+        ...change.details,
+        ...extentDetails(extents.get(change.name)),
+        ...change.risk && stateText ? [stateText] : [],
+      ],
+      effects: [
+        ...effect("records-deleted", limits[index]!.offset - limits[index]!.startOffset),
+        ...freedBy(extents.get(change.name)),
+      ],
     }));
     const starts = limits.map(({ offset }) => offset);
     const trim = (limit: client.TrimTo, index: number) =>
@@ -319,9 +337,10 @@ export const trimTopic = changeOperation({
       const unread = Map.groupBy(await unreadPartitions(cluster), keyOf);
       return limits.map((limit) => {
         const behind = unread.get(keyOf(limit)) ?? [];
-        return unreadDetails(
-          behind.filter((one) => Math.max(Number(one.committedOffset), limit.startOffset) < limit.offset),
+        const losers = behind.filter((one) =>
+          Math.max(Number(one.committedOffset), limit.startOffset) < limit.offset
         );
+        return { details: unreadDetails(losers) };
       });
     };
     return {
@@ -391,7 +410,11 @@ export const acceptLoss = changeOperation({
       );
       const run = async () =>
         errorsByName([name], await acceptLosses(cluster, [replica]), () => `accept the loss in ${name}`);
-      return batch([{ action: "delete", kind: "records", name, details, risk: "data" }], run, {
+      const effects = effect(
+        "records-deleted",
+        sum(ranges[index]!.map((one) => one.lastOffset + 1 - one.firstOffset)),
+      );
+      return batch([{ action: "delete", kind: "records", name, details, effects, risk: "data" }], run, {
         needs: () => [[ClusterPermission.ALTER]],
         isIndependent: true,
       });

@@ -1,12 +1,17 @@
-/** Asks the brokers what a trim or retention would delete now, and which jobs keep records from retention. */
+/** Asks the brokers what a deletion, a trim or retention would free now, and which jobs keep records from retention. */
 
+import { describeLogDirs as logDirsOf } from "../../../client/admin/cluster.ts";
+import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
-import { isConnectionError } from "../../../client/errors.ts";
+import { BrokerError, isConnectionError } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { partitionsByTopic, type TopicPartition } from "../../../client/leaders.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { firstOf, humanBytes } from "../../../common/core/text/amounts.ts";
+import { isInternalTopic } from "../../../common/core/topic_names.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import { describeLogDirs } from "../../../common/protocol/messages/35_describe_log_dirs.ts";
+import { type Effect, effect } from "../effects.ts";
 
 const MAX_NAMED_TOPICS = 5;
 
@@ -103,6 +108,60 @@ export function extentDetails(replicas: readonly Extent[] = []): string[] {
     ? ", unless delayed jobs are among these records"
     : "";
   return [`frees about ${bytes}${where}, from ${timeOf(firstMs)} to ${timeOf(newestMs)}${caveat}`];
+}
+
+/** The bytes that the extents of some replicas free; no effect if they are unknown or empty. */
+export function freedBy(replicas: readonly Extent[] = []): Effect[] {
+  return effect(
+    "bytes-freed",
+    sum(replicas.filter(({ firstMs }) => firstMs >= 0).map(({ sizeBytes }) => sizeBytes)),
+  );
+}
+
+/**
+ * Returns a function that tells how many bytes the deletion of a topic frees, and how many the brokers keep for an
+ * undelete. It leaves out the brokers that do not tell this user. The caller has fetched the metadata of `topics`.
+ */
+export async function spaceOfDeleted(
+  cluster: Cluster,
+  topics: readonly string[],
+  { isPurged }: { readonly isPurged: boolean },
+): Promise<(topic: string) => Effect[]> {
+  const places = topics.flatMap((topic) =>
+    cluster.known(topic)?.partitions.map(({ index }) => ({ topic, partition: index })) ?? []
+  );
+  const directories = await logDirsOf(cluster, places, { isOptional: true }).catch(nullIfUntold);
+  const replicas = directories?.flatMap((one) => one.replicas) ?? [];
+  const fates = new Map(
+    await mapConcurrently(
+      new Set(replicas.map(({ brokerId }) => brokerId)),
+      async (id) => [id, isPurged ? "bytes-freed" : await fateOfDeleted(cluster, id)] as const,
+    ),
+  );
+  const byTopic = Map.groupBy(replicas, ({ topic }) => topic);
+  return (topic) => {
+    const fateOn = (brokerId: number) => isInternalTopic(topic) ? "bytes-freed" : fates.get(brokerId);
+    const byFate = Map.groupBy(byTopic.get(topic) ?? [], ({ brokerId }) => fateOn(brokerId));
+    return [...byFate].flatMap(([fate, same]) =>
+      fate ? effect(fate, sum(same.map((one) => one.sizeBytes))) : []
+    );
+  };
+}
+
+/** A user may delete a topic without the permission to describe the brokers, and while some of them are down. */
+function nullIfUntold(error: unknown): null {
+  if (error instanceof BrokerError || isConnectionError(error)) return null;
+  throw error;
+}
+
+/** What a broker does with the replicas of a deleted topic; null if it does not tell. */
+async function fateOfDeleted(cluster: Cluster, brokerId: number): Promise<Effect["kind"] | null> {
+  const resource = { type: ResourceType.BROKER, name: String(brokerId) };
+  const configs = await describeConfigs(cluster, resource, { isOptional: true }).catch(nullIfUntold);
+  if (configs === null) return null;
+  const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)?.value;
+  const keeps = Number(valueOf("delete.topic.keep.ms")) > 0 && valueOf("test.controls.enable") !== "true";
+  return keeps ? "bytes-kept" : "bytes-freed";
 }
 
 /** Warns of the jobs that keep records beyond a planned limit. The texts have no offsets, so that a plan stays the same. */

@@ -15,7 +15,8 @@ import { EARLIEST, LATEST, reachableOffsets } from "../../../client/offsets.ts";
 import { APPLICATION_ENTRY, readEntries } from "../../../client/stream_application.ts";
 import type { RetentionLimits } from "../../../common/config/changes/losses.ts";
 import { firstOf } from "../../../common/core/text/amounts.ts";
-import { applicationOf, applicationsAmong } from "../../../common/core/topic_names.ts";
+import { APPLICATION_TOPIC, applicationOf, applicationsAmong } from "../../../common/core/topic_names.ts";
+import { queuesOfPositions } from "../groups/redrive_position.ts";
 import type { Extent } from "./deletion_preview.ts";
 import { listProducers } from "./describe.ts";
 
@@ -66,8 +67,20 @@ async function hasStatePartitionedBy(cluster: Cluster, application: string, topi
 }
 
 /** The stream applications that have topics of their own. */
-export async function listPrograms(cluster: Cluster): Promise<string[]> {
+async function listPrograms(cluster: Cluster): Promise<string[]> {
   return applicationsAmong((await listTopics(cluster).catch(emptyIfUnavailable)).map(({ name }) => name));
+}
+
+/** Returns a function that names the stream application whose state is in one of `topics`; null for any other topic. */
+export async function stateTexts(
+  cluster: Cluster,
+  topics: readonly string[],
+): Promise<(topic: string) => string | null> {
+  const applications = topics.some((name) => APPLICATION_TOPIC.test(name)) ? await listPrograms(cluster) : [];
+  return (topic) => {
+    const owner = applicationOf(topic, applications);
+    return owner === undefined ? null : `part of the state of stream application "${owner}"`;
+  };
 }
 
 /**
@@ -165,14 +178,16 @@ export async function keptOffsets(
   return kept;
 }
 
-/** The partitions in which groups have records left to read. */
+/** The partitions in which groups have records left to read, or queues have dead-letter records left to redrive. */
 export async function unreadPartitions(cluster: Cluster) {
   const find = async () => {
     const groups = await listGroups(cluster, { onUnreachable: () => {} });
     // A member that is stuck before its first commit loses records too.
     const described = await describeGroups(cluster, groups.filter(({ state }) => state !== "Empty"));
+    const queues = queuesOfPositions(groups);
+    const names = groups.map(({ groupId }) => queues.get(groupId) ?? groupId);
     return (await lagsOf(cluster, groups, described)).flatMap((lags, at) =>
-      (lags ?? []).filter(({ lag }) => lag !== 0).map((one) => ({ ...one, groupId: groups[at]!.groupId }))
+      (lags ?? []).filter(({ lag }) => lag !== 0).map((one) => ({ ...one, groupId: names[at]! }))
     );
   };
   return await find().catch(emptyIfUnavailable);

@@ -1,7 +1,7 @@
 /** Partitions, members and positions as people write and read them in the group commands. */
 
 import assert from "node:assert/strict";
-import { membersInWords } from "../../../../src/tools/admin/groups/change.ts";
+import { membersInWords } from "../../../../src/tools/admin/groups/offset_step.ts";
 import { parseResetPosition } from "../../../../src/cli/group/reset.ts";
 import { parseChosenTopic, shortPartitions } from "../../../../src/cli/shared/group_names.ts";
 import { UsageError } from "../../../../src/common/core/errors.ts";

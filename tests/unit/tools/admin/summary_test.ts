@@ -1,40 +1,63 @@
-/** The sentence with which the commands and the dashboard sum up a plan. */
+/** The sentences with which the commands and the dashboard sum up a plan. */
 
 import assert from "node:assert/strict";
-import { type Change, offsetsText, summaryOf } from "../../../../src/tools/admin/change.ts";
+import { type Change, summaryOf } from "../../../../src/tools/admin/change.ts";
+import { type Effect, effect } from "../../../../src/tools/admin/effects.ts";
 
-const offset = (name: string, meaning: string): Change => ({
+const offset = (name: string, effects: Effect[]): Change => ({
   action: "change",
   kind: "offset",
   name,
-  details: ["1 -> 2", meaning],
+  details: [],
+  effects,
 });
 
-Deno.test("the summary of a reset counts only the offsets that move", () => {
-  const changes = [offset("a", "700 read again"), offset("b", "500 read again"), offset("c", "1 skipped")];
+Deno.test("a summary adds up the effects, and does not count the changes that have them", () => {
+  const changes = [
+    offset("a", effect("records-skipped", 1)),
+    offset("b", effect("records-read-again", 700)),
+    offset("c", effect("records-read-again", 500)),
+    offset("d", []),
+  ];
   assert.equal(
-    summaryOf([...changes, offset("d", "no change")]),
-    "This changes 3 offsets, so up to 1200 records are read again and up to 1 record is skipped.",
+    summaryOf(changes),
+    "Up to 1200 records will be read again and up to 1 record will be skipped.",
   );
-  assert.equal(summaryOf([offset("d", "no change")]), "This changes nothing.");
 });
 
-Deno.test("the summary of a trim gives an upper bound, and counts only the partitions that lose records", () => {
-  const trim = (name: string, detail: string): Change => ({
-    action: "delete",
-    kind: "records",
-    name,
-    details: [detail],
-  });
-  const changes = [trim("t-0", offsetsText(4, 5)), trim("t-1", offsetsText(4, 14)), trim("t-2", "none")];
-  assert.equal(summaryOf(changes), "This deletes up to 11 records in 2 partitions.");
-  assert.equal(summaryOf(changes, { isDone: true }), "Deleted up to 11 records in 2 partitions.");
-});
-
-Deno.test("the summary of a redrive counts the records that are sent back", () => {
-  const details = [offsetsText(0, 6), "4 dead-letter records sent back", "2 skipped"];
+Deno.test("a summary says that nothing changes only if no change has an effect", () => {
+  assert.equal(summaryOf([offset("a", [])]), "This changes nothing.");
+  assert.equal(summaryOf([offset("a", [])], { isDone: true }), "Nothing was changed.");
   assert.equal(
-    summaryOf([{ action: "create", kind: "records", name: "from dlq-0", details }]),
-    "This creates 4 records.",
+    summaryOf([{ action: "change", kind: "offset", name: "a", details: [] }]),
+    "This changes 1 offset.",
   );
+});
+
+Deno.test("an unknown amount makes the total unknown", () => {
+  assert.equal(
+    summaryOf([offset("a", effect("jobs-run-again", 3)), offset("b", effect("jobs-run-again", Infinity))]),
+    "An unknown number of finished jobs will run again.",
+  );
+});
+
+Deno.test("a summary names a deleted topic beside its effects, and a result is in the past tense", () => {
+  const effects = effect("bytes-freed", 2_048);
+  const changes: Change[] = [{ action: "delete", kind: "topic", name: "t", details: [], effects }];
+  assert.equal(summaryOf(changes), "This deletes 1 topic. About 2.0 KiB will be freed.");
+  assert.equal(summaryOf(changes, { isDone: true }), "Deleted 1 topic. About 2.0 KiB were freed.");
+});
+
+Deno.test("the summary of a drain names the broker that takes no replicas", () => {
+  const changes: Change[] = [
+    { action: "change", kind: "broker", name: "2", details: [], effects: effect("broker-cordoned") },
+    {
+      action: "change",
+      kind: "partition",
+      name: "t-0",
+      details: [],
+      effects: effect("reassignments-started"),
+    },
+  ];
+  assert.equal(summaryOf(changes), "1 reassignment will be started and broker 2 will take no new replicas.");
 });

@@ -7,6 +7,8 @@
  * - Admin clients and consumers with manual assignment send no member id. They may commit only if the group has no
  *   members. Their commit creates a missing group.
  * - A mirror cannot move back an offset that a client of this cluster has committed. It gets OFFSET_OUT_OF_RANGE.
+ * - Only a mirror may overwrite the position of a queue's redrives, because a redrive commits in a transaction. Other
+ *   clients get POLICY_VIOLATION.
  *
  * TxnOffsetCommit:
  * - The offsets take effect when the transaction commits. {@link stepEndTransaction} appends that marker.
@@ -94,7 +96,7 @@ export function validateCommit(shard: GroupShardState, commit: Commit): number {
  */
 function readCommit(
   shard: GroupShardState,
-  { request, context }: Commit,
+  { type, request, context }: Commit,
 ): { records: GroupRecord[]; response: OffsetCommitResponse } {
   const commitTimestamp = shard.now.wallMs;
   const retentionTimeMs = "retentionTimeMs" in request ? request.retentionTimeMs : NO_RETENTION_TIME;
@@ -117,6 +119,13 @@ function readCommit(
       if (current?.isLocal && partition.committedOffset < current.offset) {
         return { partitionIndex, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE };
       }
+      if (
+        type === "offsetCommit" && origin !== "mirror" &&
+        shard.config.tracksRedrives(request.groupId, name) &&
+        overwritesPosition(shard, request.groupId, { topic: name, ...partition })
+      ) {
+        return { partitionIndex, errorCode: ErrorCode.POLICY_VIOLATION };
+      }
       // A mirror also commits an unchanged offset again, so that it does not expire.
       const isLocal = origin === "local" ||
         (current?.isLocal === true && partition.committedOffset === current.offset);
@@ -133,6 +142,17 @@ function readCommit(
     }),
   }));
   return { records, response: { topics } };
+}
+
+/** Whether a commit changes a stored position of redrives. A group that has had members is a user's own group. */
+function overwritesPosition(
+  shard: GroupShardState,
+  groupId: string,
+  commit: OffsetCommitRequest["topics"][number]["partitions"][number] & { readonly topic: string },
+): boolean {
+  const stored = shard.offsets.get(groupId, commit.topic, commit.partitionIndex);
+  return stored !== undefined && !shard.groups.get(groupId)?.protocolType &&
+    (stored.offset !== commit.committedOffset || stored.metadata !== (commit.committedMetadata ?? ""));
 }
 
 /** Returns a lookup of a group's offsets, including those that are written but not yet replicated. */
