@@ -210,7 +210,9 @@ const tables: Readonly<Record<ResourceKind, Table>> = {
 /** Applies APPEND or SUBTRACT. An unset config starts from its built-in default, not from an inherited value. */
 function alteredList(definition: Definition, current: string | undefined, change: RequestedChange): string {
   const elements = parseList(current ?? formatValue("list", definition.fallback) ?? "");
-  const named = new Set(parseList(change.value ?? ""));
+  // Kafka ignores trailing commas here, although not in a value that is set.
+  const given = parseList(change.value ?? "");
+  const named = new Set(given.slice(0, given.findLastIndex((element) => element !== "") + 1));
   if (change.operation === AlterOperation.subtract) {
     return elements.filter((element) => !named.has(element)).join(",");
   }

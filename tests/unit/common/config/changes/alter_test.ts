@@ -151,6 +151,14 @@ Deno.test("incremental config changes apply the SET, DELETE, APPEND and SUBTRACT
   assert.equal(less.settings.get("cleanup.policy"), "compact");
 });
 
+Deno.test("APPEND takes trailing commas for no elements, as Kafka does", () => {
+  for (const value of ["compact,", "compact,,"]) {
+    const change = { name: "cleanup.policy", operation: AlterOperation.append, value };
+    const result = applyChanges("topic", new Map(), [change]);
+    assert.equal(result.ok && result.settings.get("cleanup.policy"), "delete,compact");
+  }
+});
+
 Deno.test("APPEND and SUBTRACT handle lists of 200,000 elements, and APPEND adds no element that is already present", () => {
   const name = "leader.replication.throttled.replicas";
   const replicas = Array.from({ length: 200_000 }, (_, index) => `${index}:1`);
