@@ -24,7 +24,7 @@ export async function createFailoverTopic(nodes: TestCluster): Promise<string> {
 export async function isWhole(nodes: TestCluster): Promise<void> {
   const { brokers, totals, quorum } = await overviewOf(nodes);
   const alive = brokers.filter((one) => one.state === "alive").length;
-  const isBehind = quorum === null || quorum.replicas.some((one) => one.isVoter && one.lag > 0);
+  const isBehind = quorum === null || quorum.replicas.some((one) => one.isVoter && one.lag !== 0);
   if (alive < nodes.ids.length || totals.underReplicated > 0 || isBehind) throw new Error("not well yet");
 }
 

@@ -23,9 +23,10 @@ export interface QuorumReplica {
   readonly id: number;
   readonly directoryId: string;
   readonly isVoter: boolean;
-  readonly logEndOffset: number;
-  /** How many records this replica is behind the leader. */
-  readonly lag: number;
+  /** Null if the replica has not fetched from this leader. */
+  readonly logEndOffset: number | null;
+  /** How many records this replica is behind the leader; null if that is unknown. */
+  readonly lag: number | null;
   /**
    * The time of this replica's last fetch, and the time at which it was last caught up. Both are in Unix milliseconds,
    * or -1 for never.
@@ -70,14 +71,20 @@ type QuorumNodes = Decoded<typeof describeQuorumApi.response>["nodes"];
 /** Converts the leader's response to the result of {@link describeQuorum}. */
 function quorumOf(partition: DescribedQuorum, nodes: QuorumNodes): QuorumDescription {
   const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = partition;
-  const endOffset = currentVoters.find((one) => one.replicaId === leaderId)?.logEndOffset ?? highWatermark;
+  const offsetOf = ({ logEndOffset }: { readonly logEndOffset: number }) =>
+    logEndOffset < 0 ? null : logEndOffset;
+  const endOffset = offsetOf(
+    currentVoters.find((one) => one.replicaId === leaderId) ?? { logEndOffset: highWatermark },
+  );
+  const lagOf = (offset: number | null) =>
+    offset === null || endOffset === null ? null : Math.max(0, endOffset - offset);
   const endpoints = new Map((nodes ?? []).map(({ nodeId, listeners }) => [nodeId, listeners[0] ?? null]));
   const replica = (isVoter: boolean) => (one: DescribedQuorum["currentVoters"][number]): QuorumReplica => ({
     id: one.replicaId,
     directoryId: one.replicaDirectoryId,
     isVoter,
-    logEndOffset: one.logEndOffset,
-    lag: Math.max(0, endOffset - one.logEndOffset),
+    logEndOffset: offsetOf(one),
+    lag: lagOf(offsetOf(one)),
     lastFetchMs: one.lastFetchTimestamp,
     lastCaughtUpMs: one.lastCaughtUpTimestamp,
     isRemoved: one.isRemoved,

@@ -456,7 +456,9 @@ export const quorumMetrics: Metrics<QuorumSample> = [
   gauge("sluice_quorum_replica_lag_records", {
     help: "The lag of a node behind the quorum leader.",
     read: ({ replicas }) =>
-      replicas.map(({ id, isVoter, lag }) => [[id, isVoter ? "voter" : "observer"], lag]),
+      replicas.flatMap(({ id, isVoter, lag }) =>
+        lag === null ? [] : [[[id, isVoter ? "voter" : "observer"], lag]]
+      ),
     labels: ["replica", "role"],
   }),
 ];

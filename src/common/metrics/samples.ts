@@ -190,8 +190,8 @@ export interface QuorumSample {
   readonly replicas: readonly {
     readonly id: number;
     readonly isVoter: boolean;
-    readonly logEndOffset: number;
-    readonly lag: number;
+    /** Null if the replica has not fetched from this leader. */
+    readonly lag: number | null;
   }[];
 }
 

@@ -163,8 +163,7 @@ export class NodeMetrics implements MetricsSource {
     const ofOthers = (isVoter: boolean) => (one: { id: number; logEndOffset: number }) => ({
       id: one.id,
       isVoter,
-      logEndOffset: one.logEndOffset,
-      lag: Math.max(0, logEndOffset - Math.max(0, one.logEndOffset)),
+      lag: one.logEndOffset < 0 ? null : Math.max(0, logEndOffset - one.logEndOffset),
     });
     return {
       state: quorum.role,

@@ -166,7 +166,7 @@ function tabbedRows(overview: ClusterStatus): Cell[][] {
       one.endpoint === null ? "" : formatAddress(one.endpoint),
       roleOf(one, quorum!.leaderId),
       quorum!.leaderEpoch,
-      one.lag,
+      one.lag ?? "-",
     ]),
     ...brokers.map((one): Cell[] => [
       "broker",

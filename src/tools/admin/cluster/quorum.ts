@@ -28,8 +28,10 @@ export function quorumReplicaFields<Time>(time: (description: string) => Schema<
     id: integer(),
     directoryId: string(),
     isVoter: boolean({ description: "False for an observer." }),
-    logEndOffset: integer(),
-    lag: integer({ description: "How many metadata records it is behind the leader." }),
+    logEndOffset: nullable(integer({ description: "Null if it has not fetched from this leader." })),
+    lag: nullable(
+      integer({ description: "How many metadata records it is behind the leader; null if unknown." }),
+    ),
     lastFetchMs: time("When it last fetched."),
     lastCaughtUpMs: time("When it last caught up with the leader."),
     isRemoved: boolean({

@@ -99,7 +99,7 @@ function controllers({ quorum, hasController }: ClusterOverview): Finding[] {
   // leader's clock.
   const nowMs = leader?.lastCaughtUpMs ?? -1;
   const silent = followers.filter(({ lastFetchMs }) => nowMs - lastFetchMs > SILENT_VOTER_MS);
-  const behind = followers.filter((one) => one.lag > MAX_LAG && !silent.includes(one));
+  const behind = followers.filter((one) => one.lag !== null && one.lag > MAX_LAG && !silent.includes(one));
   const ids = (replicas: typeof voters) => replicas.map(({ id }) => id).join(", ");
   const troubles = [
     ...silent.length > 0 ? [`no contact with ${ids(silent)}`] : [],

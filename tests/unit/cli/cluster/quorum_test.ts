@@ -1,6 +1,7 @@
 /** `sluice cluster quorum` while the leadership of the controllers changes. */
 
 import assert from "node:assert/strict";
+import type { QuorumDescription } from "../../../../src/client/admin/quorum.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { describeQuorum } from "../../../../src/common/protocol/messages/55_describe_quorum.ts";
 import { addRaftVoter } from "../../../../src/common/protocol/messages/80_add_raft_voter.ts";
@@ -52,3 +53,39 @@ for (const [action, isVoter] of [["add 3 --address 127.0.0.1:9", false], ["remov
     fake.close();
   });
 }
+
+Deno.test("cluster quorum shows no lag for a voter whose offset the leader does not know", async () => {
+  const fake = new FakeCluster();
+  const currentVoters = [9, -1, 7].map((logEndOffset, replicaId) => ({
+    replicaId,
+    replicaDirectoryId: DIRECTORY,
+    logEndOffset,
+  }));
+  const partition = {
+    partitionIndex: 0,
+    errorCode: 0,
+    leaderId: 0,
+    leaderEpoch: 1,
+    highWatermark: 7,
+    currentVoters,
+    observers: [],
+  };
+  fake.handle(
+    describeQuorum,
+    () => ({
+      errorCode: 0,
+      topics: [{ topicName: "__cluster_metadata", partitions: [partition] }],
+      nodes: [],
+    }),
+  );
+  const [{ host, port }] = fake.addresses as [{ host: string; port: number }];
+  const { stdout } = await runProgram(
+    { args: ["cluster", "quorum", "-o", "json", "-b", `${host}:${port}`] },
+    fake.network,
+  );
+  fake.close();
+  assert.deepEqual(
+    (JSON.parse(stdout) as QuorumDescription).replicas.map(({ logEndOffset, lag }) => [logEndOffset, lag]),
+    [[9, 0], [null, null], [7, 2]],
+  );
+});
