@@ -42,5 +42,10 @@ export interface Neighbourhood {
  */
 export function replicaPlaces(brokers: readonly BrokerImage[], configs: Neighbourhood): number {
   if (configs["broker.cores"] === "1") return brokers.length;
-  return new Set(brokers.map((one) => machineOf(one, configs["inter.broker.listener.name"]))).size;
+  const listener = configs["inter.broker.listener.name"];
+  // After a reboot, a machine's brokers state different machines until all have registered again, but share their host.
+  return Math.min(
+    new Set(brokers.map((one) => machineOf(one, listener))).size,
+    new Set(brokers.map((one) => peerEndpoint(one, listener)?.host ?? one.id)).size,
+  );
 }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import { type NodeId, nodeId } from "../../../../src/common/core/ids.ts";
 import type { BrokerImage, MetadataImage } from "../../../../src/common/metadata/image.ts";
-import { neighboursOf } from "../../../../src/common/metadata/machines.ts";
+import { neighboursOf, replicaPlaces } from "../../../../src/common/metadata/machines.ts";
 import { flushingOf, mustFlush } from "../../../../src/common/metadata/durability.ts";
 
 /** Broker 1 decides. Broker 2 shares its machine, and broker 3 does not. */
@@ -46,4 +46,17 @@ Deno.test("brokers share a machine if they state the same one, or else if they h
     );
   const image = { brokers: new Map(brokers) } as unknown as MetadataImage;
   assert.deepEqual([...neighboursOf(image, nodeId(0), null)], [1, 3]);
+});
+
+Deno.test("a machine with one broker per core counts once while its brokers register after a reboot", () => {
+  const placesOf = (...brokers: string[]) =>
+    replicaPlaces(
+      brokers.map((one) => one.split("@")).map(([machine, host], id) =>
+        ({ id, machine, endpoints: [{ host }] }) as unknown as BrokerImage
+      ),
+      { "broker.cores": "2", "inter.broker.listener.name": null },
+    );
+  assert.equal(placesOf("new@one", "old@one"), 1);
+  assert.equal(placesOf("new@one", "old@one", "other@two", "other@two"), 2);
+  assert.equal(placesOf("same@one", "same@two"), 1);
 });
