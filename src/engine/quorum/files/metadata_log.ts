@@ -23,6 +23,7 @@ import {
   type SnapshotContent,
   snapshotName,
 } from "../snapshots/snapshot_files.ts";
+import { readCommitMark } from "./commit_mark.ts";
 
 export const METADATA_TOPIC = "__cluster_metadata";
 /** The name of the metadata log's directory inside a log directory. */
@@ -67,8 +68,9 @@ export class MetadataLog {
     machine: Pick<Platform, "disk" | "clock" | "timers" | "random">,
     options: { readonly dataDirectory: string; readonly config: BrokerConfig; readonly logger: Logger },
   ): Promise<MetadataLog> {
+    const { dataDirectory, logger } = options;
     const { disk } = machine;
-    const directory = `${options.dataDirectory}/${METADATA_LOG}`;
+    const directory = `${dataDirectory}/${METADATA_LOG}`;
     const isNew = !disk.exists(directory);
     const snapshots = isNew ? [] : listSnapshots(disk, directory);
     const newest = snapshots.at(-1);
@@ -80,9 +82,12 @@ export class MetadataLog {
       tailCache: new TailCache(TAIL_BYTES),
       expiry: { producerIdMs: UNLIMITED, splits: new Splits() },
       report: (event) => {
+        if (event.kind !== "recovered") return logger.warn(event.message);
         // Every start verifies the log, so a recovery that removed nothing is logged only at debug level.
-        if (event.kind === "recovered" && event.cutBytes === 0) options.logger.debug(event.message);
-        else options.logger.warn(event.message);
+        if (event.cutBytes === 0) return logger.debug(event.message);
+        // Beyond the commit mark, invalid bytes are a write that a crash has interrupted.
+        const committedOffset = readCommitMark(disk, dataDirectory)?.offset ?? Infinity;
+        logger[event.logEndOffset >= committedOffset ? "info" : "warn"](event.message);
       },
     }, {
       directory,
@@ -95,7 +100,7 @@ export class MetadataLog {
     });
     // Syncs the data directory, so that a crash cannot lose the log directory inside it. On a node without partitions,
     // no other code syncs the data directory.
-    await disk.syncDirectory(options.dataDirectory);
+    await disk.syncDirectory(dataDirectory);
     if (log.topicId === null) await log.saveTopicId(METADATA_TOPIC_ID);
     const opened = new MetadataLog(log, snapshots, isNew);
     if (newest !== undefined && !await opened.#continuesSnapshot(newest)) await opened.restartAt(newest);
