@@ -73,11 +73,10 @@ function fetchOffsets(
 
 /**
  * Returns whether a stored offset belongs to the current topic of this name, and not to a deleted topic that had the
- * same name.
+ * same name. The offsets of a deleted topic stay in the log if their coordinator was down or loading at the deletion.
  */
 function isOfCurrentTopic({ topics }: GroupShardState, name: string, value?: OffsetCommitValue): boolean {
-  const current = topics?.byName.get(name)?.id;
-  return current === undefined || value?.topicId === ZERO_UUID || value?.topicId === current;
+  return !topics || value?.topicId === ZERO_UUID || value?.topicId === topics.byName.get(name)?.id;
 }
 
 /**
