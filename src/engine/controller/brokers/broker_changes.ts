@@ -120,12 +120,16 @@ export function unregisterBroker(view: ClusterView, broker: BrokerImage): Metada
   ];
 }
 
+/** Whether a broker had flushed all committed records of a partition, although it did not stop cleanly. */
+export type WasFlushed = (partition: PartitionImage, topic: TopicImage) => boolean;
+
 /** The facts about a restarted broker that decide whether its replicas may have lost records. */
 export interface Successor {
   /** Whether the previous process flushed all acknowledged records. */
   readonly stoppedCleanly: boolean;
   /** Whether the directory was last used by a process before the previous one, as a restored backup was. */
   readonly isRestored?: boolean;
+  readonly wasFlushed?: WasFlushed;
   readonly logDirs: readonly Uuid[];
 }
 
@@ -139,22 +143,23 @@ export interface Successor {
 export function replaceIncarnation(
   view: ClusterView,
   id: NodeId,
-  { stoppedCleanly, isRestored = false, logDirs }: Successor,
+  { stoppedCleanly, isRestored = false, wasFlushed = () => false, logDirs }: Successor,
 ): MetadataRecordDraft[] {
-  const isLossy = (partition: PartitionImage) =>
-    view.isElrEnabled && (!stoppedCleanly || !isDirectoryIn(logDirs, directoryOf(partition, id)));
+  const isLossy = (partition: PartitionImage, topic: TopicImage) =>
+    view.isElrEnabled &&
+    !((stoppedCleanly || wasFlushed(partition, topic)) && isDirectoryIn(logDirs, directoryOf(partition, id)));
   return [
     ...partitionChanges(
       view,
       { unclean: id, isRestored },
-      (partition) =>
-        isLossy(partition) &&
-        [partition.isr, partition.elr, partition.lastKnownElr].some((ids) => ids.includes(id)),
+      (partition, topic) =>
+        [partition.isr, partition.elr, partition.lastKnownElr].some((ids) => ids.includes(id)) &&
+        isLossy(partition, topic),
     ),
     ...partitionChanges(
       view,
       { removed: id },
-      (partition) => !isLossy(partition) && partition.isr.includes(id),
+      (partition, topic) => partition.isr.includes(id) && !isLossy(partition, topic),
     ),
   ];
 }

@@ -11,7 +11,8 @@
  * all its records. A decommissioned node is rejected, but a new node may take its id.
  */
 
-import { flushingOf } from "../../../common/metadata/durability.ts";
+import { getOrCreate } from "../../../common/core/collections/maps.ts";
+import { type Flushing, flushingOf } from "../../../common/metadata/durability.ts";
 import { assert } from "../../../common/core/assert.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { DETECTION } from "../../../common/core/failure_detection.ts";
@@ -35,7 +36,7 @@ import {
 } from "../../../common/protocol/messages/62_broker_registration.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import type { ConnectionInfo } from "../../server/handlers.ts";
-import { replaceIncarnation } from "../brokers/broker_changes.ts";
+import { replaceIncarnation, type WasFlushed } from "../brokers/broker_changes.ts";
 import { type ControllerContext, NOTHING, type PlanPoint } from "../context.ts";
 import { isRefusal, type Refusal, refuse } from "../outcome.ts";
 import { controllerApi } from "./declaration.ts";
@@ -287,9 +288,11 @@ function registrationRecords(
       },
     );
   }
+  const wasFlushed = before === undefined || isRestored
+    ? () => false
+    : flushedBeforePowerCut(controller, image, { before, machine: request.machine });
   if (before !== undefined && !isSameProcess && !stoppedCleanly) {
-    const isRebooted = before.machine !== request.machine || request.machine === "";
-    warnOfOnlyReplicas(controller, image, { id: before.id, mayBePowerCut: isRebooted && !isRestored });
+    warnOfOnlyReplicas(controller, image, { id: before.id, wasFlushed });
   }
   // Updates the partitions for every new process, even if the broker is not currently registered. A partition may still
   // list an unregistered broker as an eligible leader, although that broker may have lost records since.
@@ -298,6 +301,7 @@ function registrationRecords(
     ...replaceIncarnation(view, request.brokerId as NodeId, {
       stoppedCleanly,
       isRestored,
+      wasFlushed,
       logDirs: request.logDirs,
     }),
   ];
@@ -324,14 +328,38 @@ function registrationRecords(
 }
 
 /**
+ * Returns whether a replica has all committed records, if its broker now runs on `machine` after a power cut. That is
+ * so if all replicas of the partition were on one machine, because they then flush before they acknowledge. Without a
+ * reboot, a broker that reports an unclean stop has lost files.
+ */
+function flushedBeforePowerCut(
+  { config }: ControllerContext,
+  image: MetadataImage,
+  { before, machine }: { readonly before: BrokerImage; readonly machine: string },
+): WasFlushed {
+  const mayHaveRebooted = before.machine !== machine || machine === "";
+  const isBackFromSameCut = (other: BrokerImage) =>
+    other.machine === machine && other.epoch > before.epoch && other.inheritedEpoch < 0;
+  const wasNeighbour = (other: BrokerImage) =>
+    other === before ||
+    other.machine !== "" && (other.machine === before.machine || isBackFromSameCut(other));
+  const neighbours = new Set(image.brokers.values().filter(wasNeighbour).map(({ id }) => id));
+  const flushing = new Map<string, Flushing>();
+  const flushes = (name: string) =>
+    getOrCreate(flushing, name, () => flushingOf(config.topic(topicConfigs(image, name)))) !== "never";
+  return ({ replicas }, { name }) =>
+    mayHaveRebooted && replicas.every((id) => neighbours.has(id)) && flushes(name);
+}
+
+/**
  * Warns about the single-replica partitions of a broker that did not shut down cleanly. Without another replica, the
  * loss of their newest records cannot be detected. A power cut is no cause for alarm if they all flush before they
  * acknowledge, but it looks the same as a restored snapshot of the running machine.
  */
 function warnOfOnlyReplicas(
-  { logger, config }: ControllerContext,
+  { logger }: ControllerContext,
   image: MetadataImage,
-  { id, mayBePowerCut }: { readonly id: NodeId; readonly mayBePowerCut: boolean },
+  { id, wasFlushed }: { readonly id: NodeId; readonly wasFlushed: WasFlushed },
 ): void {
   const topics = [...image.topics.byId.values()];
   const isOnly = ({ replicas }: PartitionImage) => replicas.length === 1 && replicas[0] === id;
@@ -344,8 +372,7 @@ function warnOfOnlyReplicas(
     partitions: names.length,
     first: names.slice(0, MAX_NAMED_PARTITIONS).join(","),
   };
-  const flushes = (name: string) => flushingOf(config.topic(topicConfigs(image, name))) !== "never";
-  if (mayBePowerCut && topics.every(({ name, partitions }) => !partitions.some(isOnly) || flushes(name))) {
+  if (topics.every((topic) => topic.partitions.filter(isOnly).every((one) => wasFlushed(one, topic)))) {
     return logger.info(
       "a broker has restarted after a power failure; its partitions without another replica have all committed " +
         "records, unless the disk was restored from a snapshot",
