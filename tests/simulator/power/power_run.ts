@@ -41,7 +41,8 @@ interface Stage {
 export const SCENES = {
   async "an append"({ client, replicated, alone }: Stage) {
     await Promise.all([client.produce(replicated), client.produce(alone), client.commit(alone)]);
-    const last = await client.produce(alone, { paddingBytes: 70_000 });
+    // This record is too large for the journal.
+    const last = await client.produce(alone, { paddingBytes: 140_000 });
     await Promise.all([client.consume(alone, last + 1), client.produce(alone, { acks: 1 })]);
     // The index is so small that one of these begins a new segment.
     for (let count = 0; count < 6; count++) await client.produce(alone);
