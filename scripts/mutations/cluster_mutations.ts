@@ -364,7 +364,7 @@ const controller: readonly Mutation[] = [
     exactly: ["relapse"],
     seconds: 40,
     in: "replaceIncarnation",
-    find: "!stoppedCleanly || !isDirectoryIn",
+    find: "!keptWrites || !isDirectoryIn",
     replace: "!isDirectoryIn",
   },
   {

@@ -145,9 +145,10 @@ export function replaceIncarnation(
   id: NodeId,
   { stoppedCleanly, isRestored = false, wasFlushed = () => false, logDirs }: Successor,
 ): MetadataRecordDraft[] {
-  const isLossy = (partition: PartitionImage, topic: TopicImage) =>
-    view.isElrEnabled &&
-    !((stoppedCleanly || wasFlushed(partition, topic)) && isDirectoryIn(logDirs, directoryOf(partition, id)));
+  const isLossy = (partition: PartitionImage, topic: TopicImage) => {
+    const keptWrites = stoppedCleanly || wasFlushed(partition, topic);
+    return view.isElrEnabled && (!keptWrites || !isDirectoryIn(logDirs, directoryOf(partition, id)));
+  };
   return [
     ...partitionChanges(
       view,
