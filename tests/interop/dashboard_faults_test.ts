@@ -64,7 +64,7 @@ requires(BROWSER).test(
       await dialog(page).getByText("More options").click();
       const throttle = dialog(page).getByLabel("Throttle");
       await throttle.fill("1KiB");
-      await shows(page, "dialog footer", /throttle.*44 partitions/);
+      await shows(page, "dialog footer", /throttle.*44 reassignments will be started/);
       assert.ok(await throttle.evaluate((one) => one === document.activeElement));
       const box = (await dialog(page).getByRole("button", { name: "Start" }).boundingBox())!;
       assert.ok(box.y >= 0 && box.y + box.height <= LAPTOP.height);
