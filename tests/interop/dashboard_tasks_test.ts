@@ -62,14 +62,14 @@ test(
     await page.keyboard.press("Escape");
 
     await page.getByLabel("Start at").selectOption("time");
-    await page.getByLabel("Time").fill("-10m");
+    await page.getByLabel("Time (UTC)").fill("-10m");
     await press(page, "Search");
     await shows(page, ".panel header", "50 matches; read 50 of 100");
     await press(page, "Export all matches");
     await submit(page, "Export");
     await shows(page, ".notice", "Exported 100 records");
     for (const name of ["Partitions", "Records"]) await page.getByRole("link", { name, exact: true }).click();
-    assert.equal(await page.getByLabel("Time").inputValue(), "-10m");
+    assert.equal(await page.getByLabel("Time (UTC)").inputValue(), "-10m");
   },
 );
 
