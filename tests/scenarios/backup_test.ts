@@ -4,6 +4,8 @@
  *
  * Transaction N of a writer appends N to each partition of "events", stores N under key N mod 5 of the compacted topic
  * "state" and deletes the next key, and commits N as the metadata of an offset of the writer's group.
+ *
+ * Step N of an application writes N to its own topic, with or without a transaction, and then commits N outside of it.
  */
 
 import assert from "node:assert/strict";
@@ -15,11 +17,13 @@ import { createMissingTopics } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { RangeReader } from "../../src/client/consumer/range_reader.ts";
 import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts";
-import { fetchOffsets } from "../../src/client/group/group_offsets.ts";
+import { commitOffsets, fetchOffsets } from "../../src/client/group/group_offsets.ts";
+import { Producer } from "../../src/client/producer/producer.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
 import { InvariantError } from "../../src/common/core/assert.ts";
 import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { nodeId } from "../../src/common/core/ids.ts";
+import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
 import { KeyRing } from "../../src/engine/tier/encoding/key_ring.ts";
 import { MemoryStore } from "../harness/memory_store.ts";
 import { seeds } from "../harness/sample.ts";
@@ -27,6 +31,7 @@ import { Prng } from "../simulator/prng.ts";
 import { BOTH, SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
 
 const WRITERS = ["a", "b", "c"];
+const APPLICATIONS = ["plain", "transactional"];
 const PARTITIONS = [0, 1, 2];
 const KEYS = 5;
 const LOAD_MS = 9_000;
@@ -93,6 +98,49 @@ async function write({ cluster, prng, isRunning }: Load, writer: string, history
   }
 }
 
+async function runApplication({ cluster, isRunning }: Load, name: string): Promise<void> {
+  const committer = { groupId: name, memberId: "", generationId: -1, groupInstanceId: null };
+  let number = 0;
+  const runSteps = async () => {
+    using stack = new DisposableStack();
+    const coordinator = stack.adopt(new CoordinatorClient(cluster, name), (one) => one.close());
+    const producer = name === "plain"
+      ? new Producer(cluster, { lingerMs: 0 })
+      : await TransactionalProducer.init(cluster, { transactionalId: name, timeoutMs: 60_000 });
+    while (isRunning()) {
+      const record = { key: encodeUtf8(name), value: encodeUtf8(String(++number)), partition: 0 };
+      if (producer instanceof Producer) {
+        const { promise, resolve, reject } = Promise.withResolvers<void>();
+        await producer.send(name, record, ({ error }) => error ? reject(error) : resolve());
+        await promise;
+      } else {
+        producer.begin();
+        await producer.send(name, record);
+        await producer.commit();
+      }
+      const offset = { topic: "events", partition: 0, offset: 0, metadata: String(number) };
+      await commitOffsets(coordinator, committer, [offset]);
+      await cluster.options.timers.sleep(5);
+    }
+    await producer.close();
+  };
+  while (isRunning()) {
+    await runSteps().catch(ignoreFailure);
+    await cluster.options.timers.sleep(100);
+  }
+}
+
+/** Makes some requests for offsets arrive late, so that the brokers report their ends at different times. */
+function withSlowLinks(load: Load): Load {
+  const { cluster, prng } = load;
+  const send = cluster.send.bind(cluster);
+  cluster.send = async (brokerId, api, ...rest) => {
+    if (api.key === listOffsets.key && prng.chance(0.1)) await cluster.options.timers.sleep(40);
+    return await send(brokerId, api, ...rest);
+  };
+  return load;
+}
+
 async function backUp(
   load: Load,
   repository: Repository,
@@ -135,6 +183,24 @@ async function committedIn(cluster: Cluster, topic: string, partition: number) {
   return records;
 }
 
+async function committedNumber(cluster: Cluster, group: string): Promise<number> {
+  const coordinator = new CoordinatorClient(cluster, group);
+  const offsets = await fetchOffsets(cluster, coordinator, group, null).finally(() => coordinator.close());
+  return Number(offsets[0]?.metadata ?? 0);
+}
+
+/** Returns the number that the application has committed. */
+async function checkApplication(cluster: Cluster, name: string): Promise<number> {
+  await cluster.topic(name);
+  const committed = await committedNumber(cluster, name);
+  const results = (await committedIn(cluster, name, 0)).map(({ value }) => value);
+  assert.ok(
+    committed === 0 || results.includes(committed),
+    `${name} has committed ${committed} without its result`,
+  );
+  return committed;
+}
+
 async function checkRestored(
   cluster: Cluster,
   { confirmed }: Taken,
@@ -171,9 +237,11 @@ async function checkRestored(
       assert.equal(rows.get(key) ?? null, value, `the row ${key} after ${last}`);
     }
 
-    const coordinator = new CoordinatorClient(cluster, writer);
-    const offsets = await fetchOffsets(cluster, coordinator, writer, null).finally(() => coordinator.close());
-    assert.equal(Number(offsets[0]?.metadata ?? 0), last, `the offsets of ${writer} belong to its records`);
+    assert.equal(
+      await committedNumber(cluster, writer),
+      last,
+      `the offsets of ${writer} belong to its records`,
+    );
   }
 }
 
@@ -199,6 +267,7 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
       createMissingTopics(cluster, [
         { name: "events", partitions: PARTITIONS.length, replicationFactor: 3, configs: [] },
         { name: "state", partitions: 1, replicationFactor: 3, configs: Object.entries(compacted) },
+        ...APPLICATIONS.map((name) => ({ name, partitions: 1, replicationFactor: 3, configs: [] })),
       ])
     );
     const endMs = platform.clock.monotonicMs() + LOAD_MS;
@@ -211,8 +280,9 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
         isRunning,
       });
       const [some, more] = await Promise.all([
-        backUp(load(), repository, histories),
-        backUp(load(), repository, histories),
+        backUp(withSlowLinks(load()), repository, histories),
+        backUp(withSlowLinks(load()), repository, histories),
+        ...APPLICATIONS.map((name) => runApplication(load(), name)),
         killNodes(load(), staged),
         ...[...histories].map(([writer, history]) => write(load(), writer, history)),
       ]);
@@ -220,6 +290,7 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
     });
     assert.ok(taken.length >= 2 && [...histories.values()].every(({ confirmed }) => confirmed.length > 5));
 
+    const committers = new Set<string>();
     for (const one of taken) {
       const restored = new StagedCluster([BOTH], SETTINGS);
       const { machine } = restored.node(1);
@@ -233,6 +304,10 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
       machine.crash("power");
       await restored.start();
       await restored.withClient((cluster) => checkRestored(cluster, one, histories));
+      for (const name of APPLICATIONS) {
+        if (await restored.withClient((cluster) => checkApplication(cluster, name)) > 0) committers.add(name);
+      }
     }
+    assert.equal(committers.size, APPLICATIONS.length, "some point has a commit of each application");
   });
 }

@@ -2,14 +2,15 @@
  * Adds a restore point to a backup, as a client of Sluice or Apache Kafka.
  *
  * Committed offsets and the state of queues are copied as the internal topics that hold them. So the offsets that a
- * transaction has committed are restored if and only if its records are.
+ * transaction has committed are restored if and only if its records are. The end offsets of these topics are read
+ * before all others, so a point has whatever an application did before a commit that the point has.
  */
 
 import { alterConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import { listTransactions } from "../../client/admin/transactions.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
-import { BrokerError, mustSucceed } from "../../client/errors.ts";
+import { BrokerError, mustSucceed, NotServedError } from "../../client/errors.ts";
 import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
 import { isOutage } from "../../client/outlast.ts";
 import { BackupConfig } from "../../common/core/backups.ts";
@@ -33,9 +34,16 @@ import { type Acl, representativeNames, UNNAMED_RESOURCE } from "../../common/se
 import { ResourceType as AclResource } from "../../common/security/acl/names.ts";
 import { readSettings, readTopicSettings, type TopicSettings, unreadable } from "./cluster_settings.ts";
 import { PartitionCopy, type Run } from "./partition_copy.ts";
-import { type Part, type Point, POINT_FORMAT, type SavedPartition, type SavedTopic } from "./point.ts";
+import {
+  isCoordinatorTopic,
+  type Part,
+  type Point,
+  POINT_FORMAT,
+  type SavedPartition,
+  type SavedTopic,
+} from "./point.ts";
 import { hasChain, type Pieces, type Repository } from "./repository.ts";
-import { cutOf, type Snapshot, type Span } from "./transaction_cut.ts";
+import { type Cut, cutOf, type Snapshot, type Span } from "./transaction_cut.ts";
 
 /** Each copy holds two objects in memory. */
 const COPIES = { atOnce: 3 };
@@ -82,6 +90,8 @@ export interface Created {
   readonly incomplete: readonly string[];
   /** The partitions that were copied anew, because the backup has lost an object of theirs. */
   readonly broken: readonly string[];
+  /** The producers with an open transaction that their coordinators may have committed already. */
+  readonly undecided: readonly string[];
 }
 
 export async function createPoint(
@@ -117,7 +127,8 @@ export async function createPoint(
     }
     const copier = new Copier(run, former && { ...former, pieces: await repository.pieces() }, options);
     await copier.checkSelection(settings.acls);
-    const undone = Map.groupBy(await copier.copyAll(), ({ partition }) => partition);
+    const cut = await copier.copyAll();
+    const undone = Map.groupBy(cut.undone, ({ partition }) => partition);
     const point: Point = {
       format: POINT_FORMAT,
       run: run.id,
@@ -133,7 +144,9 @@ export async function createPoint(
           name,
           id,
           ...settings,
-          partitions: copies.map((copy) => copy.saved(undone.get(copy.key) ?? [])),
+          partitions: copies.map((copy) =>
+            copy.saved(undone.get(copy.key) ?? [], cut.commitEnds.get(copy.key))
+          ),
         }),
       ),
     };
@@ -147,6 +160,7 @@ export async function createPoint(
       missed,
       incomplete: [...incomplete],
       broken: [...broken],
+      undecided: cut.unclean,
     };
   } finally {
     await repository.end(run.id);
@@ -213,6 +227,8 @@ class Copier {
   readonly #run: Run;
   readonly #former: Former | null;
   readonly #options: CreateOptions;
+  /** The start offsets of the partitions before the first snapshot. */
+  #firstStarts: ReadonlyMap<string, number> = new Map();
 
   constructor(run: Run, former: Former | null, options: CreateOptions) {
     this.#run = run;
@@ -224,8 +240,11 @@ class Copier {
     return [...this.topics.values()].flatMap(({ copies }) => copies);
   }
 
-  /** Resolves with the commits that the point must undo. */
-  async copyAll(): Promise<readonly Span[]> {
+  get #openSpans(): Span[] {
+    return this.copies.flatMap(({ openSpans }) => openSpans);
+  }
+
+  async copyAll(): Promise<Cut> {
     const run = this.#run;
     await this.#findTopics();
     /** The snapshots since the last round that has made the earlier ones useless. */
@@ -234,47 +253,69 @@ class Copier {
     for (let round = 1; round <= MAX_ROUNDS; round++) {
       // The first snapshot is never the cut, so the transactions that end before it need not be remembered.
       run.spans = snapshots.length === 0 ? null : run.spans ?? [];
-      const taken = await this.#copyRound(snapshots.length < 2 ? 1 : SNAPSHOTS_PER_ROUND);
-      if (taken !== null && run.committers.size === 0) return [];
+      const taken = await this.#copyRound(snapshots.length);
+      if (taken !== null && run.committers.size === 0 && this.#openSpans.length === 0) {
+        return { undone: [], commitEnds: taken.at(-1)!.ends, isCommon: true, unclean: [] };
+      }
       // A transaction may have records in a partition that is newer than the snapshots.
       if (taken === null || await this.#findTopics()) {
         snapshots = [];
         continue;
       }
       snapshots.push(...taken);
-      const spans = [...run.spans ?? [], ...this.copies.flatMap(({ openSpans }) => openSpans)];
-      const cut = cutOf(snapshots, { committers: run.committers, spans });
-      if ("undone" in cut) {
-        if (cut.isCommon || round >= ROUNDS_FOR_COMMON_CUT) return cut.undone;
-      } else {
-        problem =
-          `producer ${cut.uncleanProducer} was never seen between two commits; allow DESCRIBE on its ` +
+      const cut = cutOf(snapshots, {
+        committers: run.committers,
+        spans: [...run.spans ?? [], ...this.#openSpans],
+      });
+      const committer = cut.unclean.find((producer) => run.committers.has(producer));
+      if (committer !== undefined) {
+        problem = `producer ${committer} was never seen between two commits; allow DESCRIBE on its ` +
           'transactional id, and look for a hanging transaction with "sluice transaction list"';
+      } else if (cut.unclean.length === 0 || snapshots.length > SNAPSHOTS_PER_ROUND) {
+        if (cut.isCommon || round >= ROUNDS_FOR_COMMON_CUT) return cut;
       }
     }
     throw new CommandError(`cannot find a consistent state of the cluster: ${problem}`);
   }
 
-  /** Takes snapshots, and copies up to the last one. Returns null if the copy is not the state at these snapshots. */
-  async #copyRound(count: number): Promise<Snapshot[] | null> {
-    const { cluster } = this.#run;
-    const { copies } = this;
+  /**
+   * Takes snapshots after the `earlier` ones, and copies up to the last one. Returns null if the copy is not the state at
+   * these snapshots.
+   */
+  async #copyRound(earlier: number): Promise<Snapshot[] | null> {
     try {
-      const starts = await findOffsets(cluster, copies, { timestamp: EARLIEST });
+      const starts = await this.#offsets(this.copies, EARLIEST);
       const taken: Snapshot[] = [];
-      while (taken.length < count) taken.push(await this.#snapshot(copies));
+      if (earlier === 0) {
+        this.#firstStarts = new Map(
+          this.copies.map((one) => [one.key, Math.max(one.startOffset, starts.get(one.key)!)]),
+        );
+        const commits = await this.#commitEnds();
+        // An application may have created a topic for its results just before a commit.
+        await this.#findTopics();
+        const added = this.copies.filter(({ key }) => !starts.has(key));
+        if (added.some(({ topic }) => isCoordinatorTopic(topic))) return null;
+        for (const [key, offset] of await this.#offsets(added, EARLIEST)) starts.set(key, offset);
+        taken.push({ ends: await this.#endsAfter(commits), settled: new Set() });
+      } else {
+        while (taken.length < (earlier === 1 ? 2 : SNAPSHOTS_PER_ROUND)) taken.push(await this.#snapshot());
+      }
+      const { copies } = this;
       const { ends } = taken.at(-1)!;
       const failures: unknown[] = [];
       // All copies end before a failure is handled, so that none stores an object afterwards.
-      const gaps = await mapConcurrently(copies.entries(), async ([index, copy]) => {
+      const gaps = await mapConcurrently(copies, async (copy) => {
         if (failures.length > 0) return false;
-        return await copy.copy({ from: starts[index]!, to: ends.get(copy.key)! }).catch((error) => {
+        return await copy.copy({ from: starts.get(copy.key)!, to: ends.get(copy.key)! }).catch((error) => {
           failures.push(this.#explained(error, copy.topic));
           return false;
         });
       }, COPIES);
       if (failures.length > 0) throw failures[0];
-      return gaps.includes(true) ? null : taken;
+      // A coordinator deletes the records that later ones have replaced, and those may lie beyond the cut.
+      const isTrimmed = ({ topic, key, startOffset }: PartitionCopy) =>
+        isCoordinatorTopic(topic) && startOffset > this.#firstStarts.get(key)!;
+      return gaps.includes(true) || copies.some(isTrimmed) ? null : taken;
     } catch (error) {
       const before = [...this.topics.values()];
       if (!(error instanceof BrokerError) || !await this.#findTopics()) throw error;
@@ -290,21 +331,36 @@ class Copier {
     return part !== undefined && isDenied ? unreadable(part, error.message) : error;
   }
 
-  async #snapshot(copies: readonly PartitionCopy[]): Promise<Snapshot> {
-    const { cluster, committers, spans } = this.#run;
-    const listed = spans === null || committers.size === 0 ? [] : await listTransactions(cluster, {
-      producerIds: [...committers].map(Number).filter(Number.isSafeInteger),
+  async #snapshot(): Promise<Snapshot> {
+    const { cluster, committers } = this.#run;
+    const producers = new Set([...committers, ...this.#openSpans.map(({ producer }) => producer)]);
+    const listed = await listTransactions(cluster, {
+      producerIds: [...producers].map(Number).filter(Number.isSafeInteger),
     }).catch((error) => {
       // Without the coordinators, a snapshot can still be clean for producers that have no open transaction.
-      if (isOutage(error)) return [];
+      if (isOutage(error) || error instanceof NotServedError) return [];
       throw error;
     });
     const settled = listed.filter(({ state }) => state !== "PrepareCommit").map((one) =>
       String(one.producerId)
     );
-    const ends = await findOffsets(cluster, copies, { timestamp: LATEST });
-    this.snapshotMs = cluster.options.clock.wallMs();
-    return { ends: new Map(copies.map(({ key }, index) => [key, ends[index]!])), settled: new Set(settled) };
+    return { ends: await this.#endsAfter(await this.#commitEnds()), settled: new Set(settled) };
+  }
+
+  #commitEnds(): Promise<Map<string, number>> {
+    return this.#offsets(this.copies.filter(({ topic }) => isCoordinatorTopic(topic)), LATEST);
+  }
+
+  /** Completes the end offsets of the coordinators' topics with those of all others. */
+  async #endsAfter(commits: ReadonlyMap<string, number>): Promise<Map<string, number>> {
+    const ends = await this.#offsets(this.copies.filter(({ key }) => !commits.has(key)), LATEST);
+    this.snapshotMs = this.#run.cluster.options.clock.wallMs();
+    return new Map([...commits, ...ends]);
+  }
+
+  async #offsets(copies: readonly PartitionCopy[], timestamp: number): Promise<Map<string, number>> {
+    const offsets = await findOffsets(this.#run.cluster, copies, { timestamp });
+    return new Map(copies.map(({ key }, index) => [key, offsets[index]!]));
   }
 
   #isSelected(topic: string, { patterns, excluded }: Pick<CreateOptions, "patterns" | "excluded">): boolean {

@@ -19,7 +19,7 @@ import type { OffsetRange } from "../../engine/log/offset_range.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { BatchView } from "../../common/records/batch.ts";
 import { isCommitMarker } from "./saved_batches.ts";
-import type { SavedPartition } from "./point.ts";
+import { isCoordinatorTopic, type SavedPartition } from "./point.ts";
 import type { Repository } from "./repository.ts";
 import type { Span } from "./transaction_cut.ts";
 
@@ -109,8 +109,12 @@ export class PartitionCopy {
     for (const { producer } of former?.saved.undone ?? []) run.committers.add(producer);
   }
 
+  get startOffset(): number {
+    return this.#startOffset;
+  }
+
   get openSpans(): Span[] {
-    return Array.from(this.#chain!.open, ([producer, firstOffset]) => ({
+    return Array.from(this.#chain?.open ?? [], ([producer, firstOffset]) => ({
       producer,
       partition: this.key,
       firstOffset,
@@ -120,7 +124,7 @@ export class PartitionCopy {
   }
 
   /** Describes the partition for a point in which the commits of `undone` do not count. */
-  saved(undone: readonly Span[]): SavedPartition {
+  saved(undone: readonly Span[], commitsEndOffset = Infinity): SavedPartition {
     const { endOffset, run, lastBatch, firstBytes, totalBytes, open } = this.#chain!;
     return {
       startOffset: Math.min(this.#startOffset, endOffset),
@@ -132,6 +136,7 @@ export class PartitionCopy {
       totalBytes,
       openProducers: [...open.keys()],
       undone: undone.map(({ markerOffset, producer }) => ({ offset: markerOffset, producer })),
+      ...isCoordinatorTopic(this.topic) && commitsEndOffset < endOffset ? { commitsEndOffset } : {},
     };
   }
 

@@ -4,6 +4,7 @@
  */
 
 import type { ClientQuota } from "../../client/admin/access/quotas.ts";
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC } from "../../common/core/topic_names.ts";
 import type { Acl } from "../../common/security/acl/acl.ts";
 
 export const POINT_FORMAT = 1;
@@ -11,6 +12,8 @@ export const POINT_FORMAT = 1;
 /** What a user can leave out of a backup. */
 export const PARTS = ["groups", "schemas", "acls", "quotas", "users"] as const;
 export type Part = (typeof PARTS)[number];
+
+export const isCoordinatorTopic = (name: string) => name === OFFSETS_TOPIC || name === SHARE_STATE_TOPIC;
 
 export type Configs = Readonly<Record<string, string>>;
 
@@ -30,6 +33,11 @@ export interface SavedPartition {
   readonly openProducers: readonly string[];
   /** The commit markers that a restore turns into abort markers, because their transactions may be incomplete. */
   readonly undone: readonly { readonly offset: number; readonly producer: string }[];
+  /**
+   * In a topic of a coordinator, a restore ignores the records from this offset on, except those of transactions. They
+   * may be commits of work that the point lacks. Default: `endOffset`.
+   */
+  readonly commitsEndOffset?: number;
 }
 
 export interface SavedTopic {

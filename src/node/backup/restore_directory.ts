@@ -21,9 +21,9 @@ import { markRecords } from "../../common/metadata/replication_marks.ts";
 import { BatchCursor, batches, setPartitionLeaderEpoch } from "../../common/records/batch.ts";
 import { encodePositions } from "../tier_recovery/backup/group_positions.ts";
 import { type FirstNode, writeFirstMetadata } from "../tier_recovery/rebuild/data_directory.ts";
-import type { Point, SavedTopic } from "./point.ts";
+import { isCoordinatorTopic, type Point, type SavedTopic } from "./point.ts";
 import { restoredConfigs } from "./restore.ts";
-import { groupRecordsOf, isCoordinatorTopic } from "./restore_groups.ts";
+import { groupRecordsOf } from "./restore_groups.ts";
 import { restoredLog, type Source } from "./saved_batches.ts";
 
 /** The original may have had this many elections in a partition since the point. */
@@ -83,7 +83,7 @@ async function writeLogs(
     return logs.getOrCreate(topic.name, index, { topicId: topic.id as Uuid, config });
   };
   try {
-    for (const topic of point.topics.filter((one) => !isCoordinatorTopic(one))) {
+    for (const topic of point.topics.filter(({ name }) => !isCoordinatorTopic(name))) {
       for (const [index, { startOffset }] of topic.partitions.entries()) {
         const log = logOf(topic, index);
         if (startOffset > 0) await log.truncateFullyAndStartAt(startOffset);

@@ -26,9 +26,6 @@ interface Logged {
   readonly offset: number;
 }
 
-export const isCoordinatorTopic = ({ name }: SavedTopic) =>
-  name === OFFSETS_TOPIC || name === SHARE_STATE_TOPIC;
-
 /** The encoders reuse their buffer. */
 const copyOf = ({ key, value }: KeyValue): KeyValue => ({ key: key.slice(), value: value && value.slice() });
 
@@ -80,7 +77,12 @@ export async function groupRecordsOf(
 }
 
 async function* batchesOf(source: Source, topic: SavedTopic, index: number): AsyncGenerator<BatchView> {
-  for await (const range of restoredLog(source, topic, index)) yield* batches(range);
+  const { commitsEndOffset = Infinity } = topic.partitions[index]!;
+  for await (const range of restoredLog(source, topic, index)) {
+    for (const batch of batches(range)) {
+      if (batch.isTransactional || batch.baseOffset < commitsEndOffset) yield batch;
+    }
+  }
 }
 
 /** Replays a log of the group coordinator. An offset of a transaction counts once its commit marker has come. */

@@ -9,6 +9,10 @@
  * commit markers came since the snapshot before, and if it has no open transaction or its coordinator was not
  * committing between the two. All transactions that it has committed until then are complete. Its later commits are
  * undone at a restore, and the next point has them.
+ *
+ * An application may also commit an offset outside of a transaction, as soon as that transaction is confirmed and before
+ * it has any marker. A clean snapshot has all transactions that were confirmed during the snapshot before it. So such
+ * offsets count only up to that earlier snapshot, and a producer with an open transaction needs a clean snapshot too.
  */
 
 /** The end offsets of all partitions, by their keys. */
@@ -28,10 +32,15 @@ export interface Span {
   readonly isCommitted: boolean;
 }
 
-export type Cut =
-  /** `isCommon` says that all producers end at the same snapshot, so that none has read what another loses. */
-  | { readonly undone: readonly Span[]; readonly isCommon: boolean }
-  | { readonly uncleanProducer: string };
+export interface Cut {
+  readonly undone: readonly Span[];
+  /** The end offsets up to which commits outside of transactions count. */
+  readonly commitEnds: ReadonlyMap<string, number>;
+  /** Whether all producers end at the same snapshot, so that none has read what another loses. */
+  readonly isCommon: boolean;
+  /** The producers without a clean snapshot. The cut ignores them. */
+  readonly unclean: readonly string[];
+}
 
 /**
  * `committers` are the producers that have committed since the last point. `spans` are all that were open at the first
@@ -53,15 +62,20 @@ export function cutOf(
   const lastCleanFor = (producers: readonly string[]) =>
     snapshots.findLastIndex((_, index) => index > 0 && producers.every((one) => isClean(one, index)));
 
-  const producers = [...committers];
-  const common = lastCleanFor(producers);
+  const open = spans.filter(({ markerOffset }) => markerOffset === Infinity).map(({ producer }) => producer);
+  const { clean = [], unclean = [] } = Object.groupBy(
+    new Set([...committers, ...open]),
+    (producer) => lastCleanFor([producer]) < 0 ? "unclean" : "clean",
+  );
+  const common = lastCleanFor(clean);
   const undone: Span[] = [];
-  for (const producer of producers) {
+  let earliest = snapshots.length;
+  for (const producer of clean) {
     const index = common > 0 ? common : lastCleanFor([producer]);
-    if (index < 0) return { uncleanProducer: producer };
+    earliest = Math.min(earliest, index);
     for (const span of byProducer.get(producer) ?? []) {
       if (span.isCommitted && !includes(index, span, span.markerOffset)) undone.push(span);
     }
   }
-  return { undone, isCommon: common > 0 };
+  return { undone, commitEnds: snapshots[earliest - 1]!.ends, isCommon: common > 0, unclean };
 }
