@@ -149,6 +149,7 @@ export const catalog: Group = {
       command("create", "Add a restore point to a directory or a bucket", () => import("./backup/create.ts")),
       command("list", "List the restore points", () => import("./backup/list.ts")),
       command("verify", "Read the whole backup, and check every batch", () => import("./backup/list.ts")),
+      command("prune", "Remove old restore points", () => import("./backup/prune.ts")),
       command("restore", "Restore the cluster or one topic", () => import("./backup/restore.ts")),
     ]),
     group("mirror", "Copy topics from another cluster, with the same offsets", [

@@ -297,7 +297,7 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
       const { platform } = machine.boot();
       platform.disk.makeDirectory("/data");
       const reader = new Repository("memory", store, { seal: { ...seal, loop: platform }, keyPairId: null });
-      const source = { repository: reader, pieces: await reader.pieces(), platform, onRead: () => {} };
+      const source = { repository: reader, chains: await reader.chains(), platform, onRead: () => {} };
       await restored.until(
         restoreDirectory(source, one.point, { directory: "/data", nodeId: nodeId(1), warn: assert.fail }),
       );

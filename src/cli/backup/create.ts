@@ -1,7 +1,8 @@
 /** `sluice backup create`. */
 
-import { type Created, createPoint, reportPoint } from "../../node/backup/create.ts";
+import { type Created, createPoint, mayExist, reportPoint } from "../../node/backup/create.ts";
 import { PARTS } from "../../node/backup/point.ts";
+import { prune } from "../../node/backup/pruning.ts";
 import type { Repository } from "../../node/backup/repository.ts";
 import { warn } from "../../tools/access/caller.ts";
 import { withCluster } from "../../tools/access/connect.ts";
@@ -114,7 +115,12 @@ async function addPoint(
     await warn(context, ["the users are left out, because these brokers never reveal their credentials"]);
   }
   if (missed.length === 0) await report(cluster, { created, everyMs }, context);
-  const removedPoints = keepMs === undefined ? 0 : await repository.prune(point.timeMs - keepMs);
+  const { points: removedPoints, problems } = keepMs === undefined
+    ? { points: 0, problems: [] }
+    : await prune(repository, {
+      beforeMs: point.timeMs - keepMs,
+      mayExist: (topic) => mayExist(cluster, topic),
+    });
   const time = new Date(point.timeMs).toISOString();
   const topics = userTopicsOf(point);
   if (context.isJson) await printJson(context, { time, topics, addedBytes, removedPoints, missed });
@@ -127,12 +133,12 @@ async function addPoint(
       } copied${removed}\n`,
     );
   }
-  if (missed.length === 0) return ExitCode.DONE;
   return await complain(
     context,
     ...missed.map(({ partition, from, to }) =>
       `the cluster deleted offsets ${from} to ${to - 1} of ${partition} before they could be copied`
     ),
+    ...problems,
   );
 }
 

@@ -1,8 +1,9 @@
 /** `sluice backup list` and `sluice backup verify`. */
 
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
-import type { Point } from "../../node/backup/point.ts";
-import { chainOf, type Piece, type PointName, type Repository } from "../../node/backup/repository.ts";
+import type { Piece } from "../../node/backup/chains.ts";
+import { type Point, savedLog } from "../../node/backup/point.ts";
+import type { PointName, Repository } from "../../node/backup/repository.ts";
 import { sizeOf, verifyPiece } from "../../node/backup/saved_batches.ts";
 import { addTo } from "../../common/core/collections/lists.ts";
 import { DecodeError } from "../../common/core/errors.ts";
@@ -39,13 +40,13 @@ export const listCommand = defineCommand({
   async run(options, context) {
     const repository = await openRepository(options, context);
     const names = await repository.existingPoints();
-    const pieces = await repository.pieces();
+    const chains = await repository.chains();
     const rows = await mapConcurrently(names, async (name) => {
       const point = await repository.readPoint(name);
       const { clusterId, omitted } = point;
       return {
         time: timeOf(name),
-        sizeBytes: sizeOf(pieces, point.topics),
+        sizeBytes: sizeOf(chains, point.topics),
         topics: userTopicsOf(point),
         clusterId,
         omitted,
@@ -93,7 +94,7 @@ export const verifyCommand = defineCommand({
 /** Reads each object once, and returns each problem with the times of the points that it affects. */
 async function verify(repository: Repository, onRead: (bytes: number) => void) {
   const names = await repository.existingPoints();
-  const pieces = await repository.pieces();
+  const chains = await repository.chains();
   const verdicts = new Map<Piece, string | null>();
   const affected = new Map<string, string[]>();
   for (const name of names) {
@@ -108,7 +109,7 @@ async function verify(repository: Repository, onRead: (bytes: number) => void) {
     };
     for (const topic of (await noting(() => repository.readPoint(name)))?.topics ?? []) {
       for (const index of topic.partitions.keys()) {
-        const chain = await noting(() => chainOf(pieces, topic, index)) ?? [];
+        const chain = await noting(() => chains.chainOf(savedLog(topic, index))) ?? [];
         await mapConcurrently(chain.filter((piece) => !verdicts.has(piece)), async (piece) => {
           verdicts.set(piece, await verifyPiece(repository, piece).then(() => null, problemOf));
           onRead(piece.sizeBytes);

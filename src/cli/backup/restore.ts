@@ -90,13 +90,13 @@ async function reading<T>(
   context: CliContext,
   restore: (source: Source, warn: (text: string) => void) => Promise<T>,
 ): Promise<T> {
-  const pieces = await repository.pieces(topics.length === 1 ? topics[0]!.id : undefined);
-  const total = humanBytes(sizeOf(pieces, topics));
+  const chains = await repository.chains(topics.length === 1 ? topics[0]!.id : undefined);
+  const total = humanBytes(sizeOf(chains, topics));
   const warnings: string[] = [];
   let readBytes = 0;
   const progress = showProgress(context, () => `${humanBytes(readBytes)} of ${total} restored`);
   const onRead = (bytes: number) => void (readBytes += bytes);
-  const source = { repository, pieces, platform: context.platform, onRead };
+  const source = { repository, chains, platform: context.platform, onRead };
   return await restore(source, (text) => void warnings.push(text))
     .finally(progress.stop).finally(() => warn(context, warnings));
 }

@@ -17,32 +17,29 @@ import { BackupConfig } from "../../common/core/backups.ts";
 import { uuidFromRandom, ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { matchesWildcard } from "../../common/core/text/wildcards.ts";
-import {
-  OFFSETS_TOPIC,
-  SCHEMAS_TOPIC,
-  SHARE_STATE_TOPIC,
-  topicNameProblem,
-  TRANSACTIONS_TOPIC,
-} from "../../common/core/topic_names.ts";
+import { SHARE_STATE_TOPIC, topicNameProblem } from "../../common/core/topic_names.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import type { OffsetRange } from "../../engine/log/offset_range.ts";
 import { REPARTITION_TOPIC } from "../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { exportCredentials } from "../../common/protocol/own/backups.ts";
-import { APPLICATION_LOGS_TOPIC } from "../../common/protocol/records/stream_applications.ts";
 import { type Acl, representativeNames, UNNAMED_RESOURCE } from "../../common/security/acl/acl.ts";
 import { ResourceType as AclResource } from "../../common/security/acl/names.ts";
+import type { Chains } from "./chains.ts";
 import { readSettings, readTopicSettings, type TopicSettings, unreadable } from "./cluster_settings.ts";
 import { PartitionCopy, type Run } from "./partition_copy.ts";
 import {
   isCoordinatorTopic,
+  isSelected,
   type Part,
   type Point,
   POINT_FORMAT,
+  savedLog,
   type SavedPartition,
   type SavedTopic,
+  TOPICS_OF_PARTS,
 } from "./point.ts";
-import { hasChain, type Pieces, type Repository } from "./repository.ts";
+import type { Repository } from "./repository.ts";
 import { type Cut, cutOf, type Snapshot, type Span } from "./transaction_cut.ts";
 
 /** Each copy holds two objects in memory. */
@@ -55,18 +52,6 @@ const ROUNDS_FOR_COMMON_CUT = 4;
 const DEFAULT_DELETE_RETENTION_MS = 86_400_000;
 /** Without `--every`, backups count as stopped no sooner than this, so that two runs by hand raise no alarm at once. */
 const MIN_DUE_MS = 26 * 3_600_000;
-
-/** The topics that belong to a part, whichever topics the patterns select. */
-const TOPICS_OF_PARTS: ReadonlyMap<string, Part> = new Map([
-  [OFFSETS_TOPIC, "groups"],
-  [SHARE_STATE_TOPIC, "groups"],
-  [SCHEMAS_TOPIC, "schemas"],
-]);
-
-/** The records of these topics mean nothing in another cluster, or are needed only for minutes. */
-function isUseless(topic: string): boolean {
-  return [TRANSACTIONS_TOPIC, "__remote_log_metadata", APPLICATION_LOGS_TOPIC].includes(topic);
-}
 
 /** Whether the owner of a topic deletes each record as soon as it no longer needs it. */
 function isPurged(topic: string): boolean {
@@ -105,8 +90,11 @@ export async function createPoint(
   const { hasHiddenUsers, ...settings } = await readSettings(cluster, excluded);
   await cluster.refresh([]);
   const clusterId = cluster.clusterId ?? "";
+  const id = random.bytes(6).toHex();
+  const { marker, base } = await repository.begin(id);
   const run: Run = {
-    id: random.bytes(6).toHex(),
+    id,
+    marker,
     cluster,
     repository,
     committers: new Set(),
@@ -114,18 +102,15 @@ export async function createPoint(
     buffers: [],
     onStored,
   };
-  await repository.begin(run.id);
   try {
-    const newest = (await repository.points()).at(-1);
-    if (newest !== undefined) await repository.checkEncryption(newest);
-    const former = newest === undefined ? null : await repository.readPoint(newest);
+    const former = base.newest?.point ?? null;
     if (former !== null && former.clusterId !== clusterId) {
       throw new CommandError(
         `${repository.name} holds the backup of cluster ${former.clusterId}, but this is cluster ${clusterId}; ` +
           "choose another directory or prefix",
       );
     }
-    const copier = new Copier(run, former && { ...former, pieces: await repository.pieces() }, options);
+    const copier = new Copier(run, former && { ...former, chains: await repository.chains() }, options);
     await copier.checkSelection(settings.acls);
     const cut = await copier.copyAll();
     const undone = Map.groupBy(cut.undone, ({ partition }) => partition);
@@ -137,6 +122,7 @@ export async function createPoint(
       timeMs: Math.max(copier.snapshotMs, (former?.timeMs ?? 0) + 1),
       patterns,
       omitted: hasHiddenUsers ? [...excluded, "users"] : excluded,
+      excludedTopics: [...copier.incomplete],
       ...settings,
       topics: Array.from(
         copier.topics.values(),
@@ -150,7 +136,7 @@ export async function createPoint(
         }),
       ),
     };
-    await repository.addPoint(point);
+    await repository.addPoint(point, marker);
     const missed = copier.copies.filter(({ topic }) => !isPurged(topic))
       .flatMap(({ key, missed }) => missed.map((range) => ({ ...range, partition: key })));
     const { incomplete, broken } = copier;
@@ -163,7 +149,7 @@ export async function createPoint(
       undecided: cut.unclean,
     };
   } finally {
-    await repository.end(run.id);
+    await marker.remove();
   }
 }
 
@@ -192,6 +178,11 @@ export async function reportPoint(
   mustSucceed("cannot tell the cluster the time of this backup", outcome);
 }
 
+/** Whether a topic exists, or is hidden from this user. */
+export async function mayExist(cluster: Cluster, topic: string): Promise<boolean> {
+  return (await cluster.refresh([topic])).topics[0]?.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+}
+
 interface TopicCopy {
   readonly name: string;
   readonly id: string;
@@ -215,7 +206,7 @@ const EMPTY: SavedPartition = {
 };
 
 /** The last point, and the objects that the backup has now. */
-type Former = Point & { readonly pieces: Pieces };
+type Former = Point & { readonly chains: Chains };
 
 /** Copies the selected topics until their end offsets are consistent with each other. */
 class Copier {
@@ -363,11 +354,9 @@ class Copier {
     return new Map(copies.map(({ key }, index) => [key, offsets[index]!]));
   }
 
-  #isSelected(topic: string, { patterns, excluded }: Pick<CreateOptions, "patterns" | "excluded">): boolean {
-    const part = TOPICS_OF_PARTS.get(topic);
-    if (part !== undefined) return !excluded.includes(part);
-    return !isUseless(topic) &&
-      (patterns.length === 0 || patterns.some((one) => matchesWildcard(one, topic)));
+  #isSelected(topic: string): boolean {
+    const { patterns, excluded } = this.#options;
+    return isSelected(topic, { patterns, omitted: excluded });
   }
 
   /**
@@ -381,7 +370,7 @@ class Copier {
       ...TOPICS_OF_PARTS.keys(),
       ...patterns.map((pattern) => pattern.replaceAll("*", UNNAMED_RESOURCE)),
       ...representativeNames(acls.filter(({ resourceType }) => resourceType === AclResource.TOPIC)),
-    ].filter((name) => topicNameProblem(name) === null && this.#isSelected(name, this.#options));
+    ].filter((name) => topicNameProblem(name) === null && this.#isSelected(name));
     const { topics } = await cluster.refresh([...new Set(probes)]);
     const hidden = topics.find(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     if (hidden?.name?.includes(UNNAMED_RESOURCE)) {
@@ -407,7 +396,7 @@ class Copier {
   /** Brings {@link topics} up to date with the cluster, and returns whether they have changed. */
   async #findTopics(): Promise<boolean> {
     const { cluster } = this.#run;
-    const found = (await listTopics(cluster)).filter(({ name }) => this.#isSelected(name, this.#options));
+    const found = (await listTopics(cluster)).filter(({ name }) => this.#isSelected(name));
     const ids = new Map(found.map(({ name, topicId }) => [name, topicId]));
     const gone = [...this.topics.values()].filter(({ name, topicId }) => ids.get(name) !== topicId);
     for (const { name } of gone) this.topics.delete(name);
@@ -442,12 +431,13 @@ class Copier {
     // A restored topic begins at the start offsets of its original, so no run has missed the offsets before them. If the
     // last point has that original, the offsets are missed from its end on.
     const original = settings.restore === "none" ? undefined : namesake;
-    const isContinued = point !== null && this.#isSelected(name, { ...point, excluded: point.omitted }) &&
+    const isContinued = point !== null && isSelected(name, point) &&
       (namesake !== undefined || settings.restore === "none");
     const copies = partitions.map(({ index }) => {
       const { endOffset } = original?.partitions[index] ?? EMPTY;
       const saved = same?.partitions[index] ?? { ...EMPTY, startOffset: endOffset, endOffset };
-      const isBroken = same?.partitions[index] !== undefined && !hasChain(point!.pieces, same, index);
+      const isBroken = same?.partitions[index] !== undefined &&
+        point!.chains.gapIn(savedLog(same, index)) !== null;
       if (isBroken) this.broken.add(`${name}-${index}`);
       const former = isContinued ? { saved, startedMs: point.startedMs, isBroken } : null;
       return known?.copies[index] ??

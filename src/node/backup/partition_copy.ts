@@ -18,9 +18,10 @@ import { CommandError } from "../../common/core/command_error.ts";
 import type { OffsetRange } from "../../engine/log/offset_range.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { BatchView } from "../../common/records/batch.ts";
+import { partitionKeyOf } from "./chains.ts";
 import { isCommitMarker } from "./saved_batches.ts";
 import { isCoordinatorTopic, type SavedPartition } from "./point.ts";
-import type { Repository } from "./repository.ts";
+import type { Repository, RunMarker } from "./repository.ts";
 import type { Span } from "./transaction_cut.ts";
 
 /** Each response becomes one object. A frame above 4 MiB would be copied once more. */
@@ -33,6 +34,7 @@ const MAX_RECOPIES = 15;
 /** What the copies of one run share. */
 export interface Run {
   readonly id: string;
+  readonly marker: RunMarker;
   readonly cluster: Cluster;
   readonly repository: Repository;
   /** The producers that have committed since the last point. */
@@ -281,7 +283,7 @@ export class PartitionCopy {
       previousRun: chain.run,
     };
     const parts = bytesOf(storedBatches);
-    await repository.addPiece({ topicId: this.#of.id, partition: this.partition }, link, parts);
+    await repository.addPiece(partitionKeyOf(this.#of.id, this.partition), link, parts);
     for (const batch of storedBatches) this.#note(chain, batch);
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
     const last = storedBatches.at(-1);
@@ -325,6 +327,7 @@ export class PartitionCopy {
     let count = 0;
     for await (const { storedBatches } of this.#read({ from: this.#startOffset, to: chain.endOffset })) {
       for (const { recordsCount } of storedBatches) count += recordsCount;
+      await this.#run.marker.renew();
     }
     return count === chain.recordCount;
   }

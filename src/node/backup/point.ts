@@ -4,7 +4,14 @@
  */
 
 import type { ClientQuota } from "../../client/admin/access/quotas.ts";
-import { OFFSETS_TOPIC, SHARE_STATE_TOPIC } from "../../common/core/topic_names.ts";
+import { matchesWildcard } from "../../common/core/text/wildcards.ts";
+import {
+  OFFSETS_TOPIC,
+  SCHEMAS_TOPIC,
+  SHARE_STATE_TOPIC,
+  TRANSACTIONS_TOPIC,
+} from "../../common/core/topic_names.ts";
+import { APPLICATION_LOGS_TOPIC } from "../../common/protocol/records/stream_applications.ts";
 import type { Acl } from "../../common/security/acl/acl.ts";
 
 export const POINT_FORMAT = 1;
@@ -79,5 +86,45 @@ export interface Point extends SavedSettings {
   readonly patterns: readonly string[];
   /** The parts that the user has excluded, or that the brokers never reveal. */
   readonly omitted: readonly Part[];
+  /** The patterns of the topics that are left out, although `patterns` selects them. Default: none. */
+  readonly excludedTopics?: readonly string[];
   readonly topics: readonly SavedTopic[];
+}
+
+/** A partition of a point, as far as its objects are concerned. */
+export interface SavedLog extends Pick<SavedPartition, "startOffset" | "endOffset" | "run"> {
+  readonly topic: Pick<SavedTopic, "id" | "name">;
+  readonly index: number;
+}
+
+export function savedLog(topic: SavedTopic, index: number): SavedLog {
+  const { startOffset, endOffset, run } = topic.partitions[index]!;
+  return { topic, index, startOffset, endOffset, run };
+}
+
+export function logsOf(topics: readonly SavedTopic[]): SavedLog[] {
+  return topics.flatMap((topic) => topic.partitions.map((_, index) => savedLog(topic, index)));
+}
+
+/** The topics that belong to a part, whichever topics the patterns select. */
+export const TOPICS_OF_PARTS: ReadonlyMap<string, Part> = new Map([
+  [OFFSETS_TOPIC, "groups"],
+  [SHARE_STATE_TOPIC, "groups"],
+  [SCHEMAS_TOPIC, "schemas"],
+]);
+
+/** The records of these topics mean nothing in another cluster, or are needed only for minutes. */
+function isUseless(topic: string): boolean {
+  return [TRANSACTIONS_TOPIC, "__remote_log_metadata", APPLICATION_LOGS_TOPIC].includes(topic);
+}
+
+export type Selection = Pick<Point, "patterns" | "omitted" | "excludedTopics">;
+
+/** Whether a point has a topic, provided that the topic exists. */
+export function isSelected(topic: string, { patterns, omitted, excludedTopics = [] }: Selection): boolean {
+  const part = TOPICS_OF_PARTS.get(topic);
+  if (part !== undefined) return !omitted.includes(part);
+  const matches = (pattern: string) => matchesWildcard(pattern, topic);
+  return !isUseless(topic) && (patterns.length === 0 || patterns.some(matches)) &&
+    !excludedTopics.some(matches);
 }

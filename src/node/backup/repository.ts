@@ -2,19 +2,21 @@
  * The objects of a backup in a directory or a bucket.
  *
  * No object is ever changed. A run stores its new batches, and then its point, so a point exists only once it is
- * complete. The name of each object has the checksum of its content. The name of an object with batches also has the
- * run that stored the object before it, so the objects of a partition form a chain that leads back from a point. Runs
- * at the same time only make the chain branch. Objects with other names belong to other programs, and are never removed.
+ * complete. The name of each object has the checksum of its content. Objects with other names belong to other programs, and are never removed.
  */
 
 import { concatenate, encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
 import { hexOfUuid } from "../../common/core/bytes/uuid.ts";
+import { compareTexts } from "../../common/core/collections/lists.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { DecodeError } from "../../common/core/errors.ts";
 import { topicNameProblem } from "../../common/core/topic_names.ts";
+import { mapConcurrently } from "../../common/core/work/concurrently.ts";
+import type { Loop } from "../../common/core/work/runner.ts";
 import type { Platform } from "../../common/platform/platform.ts";
 import { crc32c } from "../../common/records/checksums/crc32c.ts";
 import {
+  ChangedContentError,
   isSealed,
   type ObjectSeal,
   openObject,
@@ -24,91 +26,102 @@ import {
   contentOf,
   CorruptObjectError,
   finishedKeyOf,
+  hasObject,
   OBJECTS_PER_REMOVAL,
   type ObjectStore,
   type StoredObject,
   StoreError,
 } from "../../engine/tier/store/object_store.ts";
 import { keyRingOf, openPlainStore, type StoreSettings } from "../../engine/tier/store/open_store.ts";
-import { type Point, POINT_FORMAT, type SavedTopic } from "./point.ts";
+import { Chains, type Link, type Piece } from "./chains.ts";
+import { type Point, POINT_FORMAT } from "./point.ts";
 
 const POINTS = "points/";
 const RECORDS = "records/";
-/** A run has an empty object here while it works, which keeps {@link Repository.prune} from its batches. */
 const RUNS = "runs/";
-const POINT_NAME = /^points\/(\d+)-[0-9a-f]{12}-([0-9a-f]{8})\.json$/;
-const RUN_NAME = /^runs\/[0-9a-f]{12}$/;
+const POINT_NAME = /^points\/(\d+)-([0-9a-f]{12})-([0-9a-f]{8})\.json$/;
+const MARKER_NAME = /^runs\/([0-9a-f]{12})(?:-(\d+)(?:-\d+)?)?$/;
 const PIECE_NAME =
-  /^(records\/[0-9a-f]{32}\/\d+)-(\d+)-(\d+)-([0-9a-f]+)-([0-9a-f]+|first)-([0-9a-f]{8})\.log$/;
-/** A run that has stored nothing for this long is cancelled by a pruning run, because it was probably killed. */
-const ABANDONED_MS = 3_600_000;
+  /^records\/([0-9a-f]{32}\/\d+)-(\d+)-(\d+)-([0-9a-f]+)-([0-9a-f]+|first)-([0-9a-f]{8})\.log$/;
+const RUN_ID_LENGTH = 12;
+const POINT_READS = { atOnce: 16 };
+/** How often a run that only reads shows that it is working. */
+const RENEWAL_MS = 600_000;
+const NO_CONTENT = contentOf(new Uint8Array(0));
 
 export interface PointName {
   readonly key: string;
   readonly timeMs: number;
-  readonly checksum: string;
-}
-
-/** The place of an object with batches in its chain. It covers the offsets from `from` up to, but without, `to`. */
-export interface Link {
-  readonly from: number;
-  readonly to: number;
   readonly run: string;
-  /** The run that stored the object which ends at `from`; null at the beginning of a chain. */
-  readonly previousRun: string | null;
-}
-
-/** An object with batches. */
-export interface Piece extends Link, StoredObject {
   readonly checksum: string;
 }
 
-/** Pieces by {@link linkKey}. */
-export type Pieces = ReadonlyMap<string, Piece>;
+export interface NewestPoint {
+  readonly newest: { readonly name: PointName; readonly point: Point } | null;
+  /** Why the later points cannot be read, newest first. */
+  readonly unreadable: readonly StoreError[];
+}
+
+/** An empty object with which a run keeps pruning from its objects, and from the points since `baseMs`. */
+export interface Marker extends StoredObject {
+  readonly run: string;
+  readonly baseMs: number;
+}
 
 const checksumOf = (bytes: Uint8Array) => crc32c(bytes).toString(16).padStart(8, "0");
-const linkKey = (partitionPrefix: string, to: number, run: string) => `${partitionPrefix} ${to} ${run}`;
+const markerKey = ({ run, baseMs }: Pick<Marker, "run" | "baseMs">) => `${RUNS}${run}-${baseMs}`;
 
-const folderOf = (topicId: string) => `${RECORDS}${hexOfUuid(topicId)}/`;
+/** The run that stored, or is storing, an object with batches. */
+export const runOfObject = (key: string): string =>
+  PIECE_NAME.exec(finishedKeyOf(key))![4]!.slice(0, RUN_ID_LENGTH);
 
-function piecesAmong(objects: readonly StoredObject[]): Pieces {
-  return new Map(objects.flatMap((object) => {
-    const [, prefix, from, to, run, previous, checksum] = PIECE_NAME.exec(object.key) ?? [];
-    if (prefix === undefined) return [];
-    const link = {
+export function piecesAmong(objects: readonly StoredObject[]): Piece[] {
+  return objects.flatMap(({ key, sizeBytes, storedMs }) => {
+    const [, partition, from, to, run, previous, checksum] = PIECE_NAME.exec(key) ?? [];
+    return partition === undefined ? [] : {
+      key,
+      sizeBytes,
+      storedMs,
+      partition,
       from: Number(from),
       to: Number(to),
       run: run!,
       previousRun: previous === "first" ? null : previous!,
+      checksum: checksum!,
     };
-    return [[linkKey(prefix, link.to, link.run), { ...object, ...link, checksum: checksum! }]];
-  }));
+  });
 }
 
-/** Returns the pieces that hold a partition of a point, oldest first. Throws {@link StoreError} if one is missing. */
-export function chainOf(pieces: Pieces, topic: SavedTopic, index: number): Piece[] {
-  const { startOffset, endOffset, run } = topic.partitions[index]!;
-  const prefix = folderOf(topic.id) + index;
-  const chain: Piece[] = [];
-  for (let [to, by] = [endOffset, run]; to > startOffset;) {
-    const piece = by === null ? undefined : pieces.get(linkKey(prefix, to, by));
-    if (piece === undefined || piece.from >= to) {
-      const message = `the object with the records of ${topic.name}-${index} before offset ${to} is missing`;
-      throw new StoreError(message, { isMissing: true });
-    }
-    chain.push(piece);
-    [to, by] = [piece.from, piece.previousRun];
+/** The marker of this process's run. */
+export class RunMarker {
+  readonly #store: ObjectStore;
+  readonly #clock: Loop["clock"];
+  /** The marker itself, and then its renewals. */
+  readonly #keys: [string, ...string[]];
+  #renewedMs: number;
+
+  constructor(store: ObjectStore, key: string, clock: Loop["clock"]) {
+    this.#store = store;
+    this.#clock = clock;
+    this.#keys = [key];
+    this.#renewedMs = clock.monotonicMs();
   }
-  return chain.reverse();
-}
 
-export function hasChain(pieces: Pieces, topic: SavedTopic, index: number): boolean {
-  try {
-    chainOf(pieces, topic, index);
-    return true;
-  } catch (error) {
-    if (error instanceof StoreError) return false;
-    throw error;
+  /** Shows that the run is working. A renewal has its own name, so that it cannot undo a cancellation. */
+  async renew(): Promise<void> {
+    if (this.#clock.monotonicMs() - this.#renewedMs < RENEWAL_MS) return;
+    this.#renewedMs = this.#clock.monotonicMs();
+    const key = `${this.#keys[0]}-${this.#keys.length}`;
+    this.#keys.push(key);
+    await this.#store.put(key, NO_CONTENT);
+  }
+
+  exists(): Promise<boolean> {
+    return hasObject(this.#store, this.#keys[0]);
+  }
+
+  remove(): Promise<void> {
+    return this.#store.remove(...this.#keys);
   }
 }
 
@@ -137,12 +150,15 @@ export class Repository {
     this.#keyPairId = keyPairId;
   }
 
-  /** Lists the points, oldest first. */
-  async points(): Promise<PointName[]> {
-    return (await this.#store.list(POINTS)).flatMap(({ key }) => {
-      const [, time, checksum] = POINT_NAME.exec(key) ?? [];
-      return checksum === undefined ? [] : { key, timeMs: Number(time), checksum };
-    }).sort((one, other) => one.timeMs - other.timeMs);
+  /** Lists the points, oldest first: all, or those after `earlier`. */
+  async points(earlier?: PointName): Promise<PointName[]> {
+    const objects = await this.#store.list(POINTS, earlier && { after: earlier.key });
+    const compare = (one: PointName, other: PointName) =>
+      one.timeMs - other.timeMs || compareTexts(one.key, other.key);
+    return objects.flatMap(({ key }) => {
+      const [, time, run, checksum] = POINT_NAME.exec(key) ?? [];
+      return checksum === undefined ? [] : { key, timeMs: Number(time), run: run!, checksum };
+    }).filter((name) => earlier === undefined || compare(name, earlier) > 0).sort(compare);
   }
 
   /** Like {@link points}, but throws if there is none. */
@@ -166,8 +182,35 @@ export class Repository {
     return point;
   }
 
+  /** Like {@link readPoint}, but returns an error that concerns only this object. Throws if the store has an outage. */
+  tryPoint(name: PointName): Promise<Point | StoreError> {
+    return this.readPoint(name).catch((error) => {
+      if (error instanceof StoreError && !error.isTransient) return error;
+      throw error;
+    });
+  }
+
+  /** Yields the result of {@link tryPoint} for each name, in order. */
+  async *readPoints(names: readonly PointName[]): AsyncGenerator<readonly [PointName, Point | StoreError]> {
+    for (let at = 0; at < names.length; at += POINT_READS.atOnce) {
+      const some = names.slice(at, at + POINT_READS.atOnce);
+      yield* await mapConcurrently(some, async (name) => [name, await this.tryPoint(name)] as const);
+    }
+  }
+
+  /** Finds the newest point that can be read. Passes over those that were pruned since they were listed. */
+  async newestPoint(names: readonly PointName[]): Promise<NewestPoint> {
+    const unreadable: StoreError[] = [];
+    for (const name of names.toReversed()) {
+      const point = await this.tryPoint(name);
+      if (!(point instanceof StoreError)) return { newest: { name, point }, unreadable };
+      if (!point.isMissing) unreadable.push(point);
+    }
+    return { newest: null, unreadable };
+  }
+
   /** Throws if only one of this point and a new one would be encrypted, because points share their objects. */
-  async checkEncryption({ key }: PointName): Promise<void> {
+  async #checkEncryption({ key }: PointName): Promise<void> {
     const isEncrypted = isSealed(await this.#store.get(key));
     if (isEncrypted === (this.#keyPairId !== null)) return;
     throw new CommandError(
@@ -178,9 +221,37 @@ export class Repository {
     );
   }
 
-  /** Lists the objects with batches: those of one topic, or all. */
-  async pieces(topicId?: string): Promise<Pieces> {
-    return piecesAmong(await this.#store.list(topicId === undefined ? RECORDS : folderOf(topicId)));
+  /** Lists the objects with batches, the unfinished ones too: those of one topic, or all. */
+  async recordObjects(topicId?: string): Promise<StoredObject[]> {
+    const objects = await this.#store.list(
+      topicId === undefined ? RECORDS : `${RECORDS}${hexOfUuid(topicId)}/`,
+    );
+    return objects.filter(({ key }) => PIECE_NAME.test(finishedKeyOf(key)));
+  }
+
+  async chains(topicId?: string): Promise<Chains> {
+    return new Chains(piecesAmong(await this.recordObjects(topicId)));
+  }
+
+  async markers(): Promise<Marker[]> {
+    return (await this.#store.list(RUNS)).flatMap((object) => {
+      const [, run, baseMs = 0] = MARKER_NAME.exec(finishedKeyOf(object.key)) ?? [];
+      return run === undefined || object.sizeBytes > 0 ? [] : { ...object, run, baseMs: Number(baseMs) };
+    });
+  }
+
+  /** Reads the store's clock from an object beside `marker`. Returns null if the store takes none, as a full disk may. */
+  async timeNow(marker: Marker): Promise<number | null> {
+    const key = `${markerKey(marker)}-0`;
+    try {
+      await this.#store.put(key, NO_CONTENT);
+    } catch (error) {
+      if (error instanceof StoreError && !error.isTransient) return null;
+      throw error;
+    }
+    const stored = (await this.markers()).find((one) => one.key === key);
+    await this.#store.remove(key);
+    return stored?.storedMs ?? null;
   }
 
   /**
@@ -192,90 +263,51 @@ export class Repository {
       ? await this.#store.get(key, { position: 0, byteLength: into.length }, into)
       : await this.#store.get(key);
     const bytes = await openObject(key, stored, this.#seal).catch((error) => {
+      if (error instanceof ChangedContentError) throw new CorruptObjectError(key, error.message);
       throw error instanceof DecodeError ? new StoreError(`read ${key}: ${error.message}`) : error;
     });
     if (checksumOf(bytes) !== checksum) throw new CorruptObjectError(key, "its checksum does not match");
     return bytes;
   }
 
-  async begin(run: string): Promise<void> {
-    await this.#store.put(RUNS + run, contentOf(new Uint8Array(0)));
+  /** Begins a run, and returns the point that it continues. */
+  async begin(run: string): Promise<{ readonly marker: RunMarker; readonly base: NewestPoint }> {
+    const names = await this.points();
+    const first = await this.newestPoint(names);
+    if (names.length > 0) await this.#checkEncryption(names.at(-1)!);
+    if (first.unreadable.length > 0) throw first.unreadable[0];
+    const key = markerKey({ run, baseMs: first.newest?.name.timeMs ?? 0 });
+    await this.#store.put(key, NO_CONTENT);
+    // Pruning that has not seen the marker may remove the first choice, but only if a later point exists by now.
+    const later = await this.newestPoint(await this.points(first.newest?.name));
+    return {
+      marker: new RunMarker(this.#store, key, this.#seal.loop.clock),
+      base: later.newest ? later : first,
+    };
   }
 
-  /** Stores consecutive batches of a partition. */
+  /** Stores consecutive batches of a partition, which `partitionKeyOf` names. */
   async addPiece(
-    { topicId, partition }: { readonly topicId: string; readonly partition: number },
+    partition: string,
     { from, to, run, previousRun }: Link,
     parts: readonly Uint8Array[],
   ): Promise<void> {
     const bytes = parts.length === 1 ? parts[0]! : concatenate(parts);
     const name = [partition, from, to, run, previousRun ?? "first", checksumOf(bytes)].join("-");
-    await this.#put(`${folderOf(topicId)}${name}.log`, bytes);
+    await this.#put(`${RECORDS}${name}.log`, bytes);
   }
 
-  /** Completes a run. Throws if a pruning run has cancelled it, and may have deleted its batches. */
-  async addPoint(point: Point): Promise<void> {
+  /** Completes a run. Throws if pruning has cancelled it, and may have deleted its batches. */
+  async addPoint(point: Point, marker: RunMarker): Promise<void> {
     const bytes = encodeUtf8(JSON.stringify(point));
     const key = `${POINTS}${point.timeMs}-${point.run}-${checksumOf(bytes)}.json`;
-    const isRunning = async () => (await this.#store.list(RUNS)).some(({ key }) => key === RUNS + point.run);
-    if (await isRunning()) {
+    if (await marker.exists()) {
       await this.#put(key, bytes);
-      if (await isRunning()) return;
+      // Pruning also removes the marker of a point that has expired, after that point.
+      if (await marker.exists() || !await hasObject(this.#store, key)) return;
       await this.#store.remove(key);
     }
     throw new CommandError("another run has cancelled this one, because it had stored nothing for an hour");
-  }
-
-  async end(run: string): Promise<void> {
-    await this.#store.remove(RUNS + run);
-  }
-
-  /**
-   * Removes the points from before `beforeMs`, except the newest one, and then the objects that no point needs. Those
-   * stay for the next call while another run is working. Resolves with the number of removed points.
-   */
-  async prune(beforeMs: number): Promise<number> {
-    const names = await this.points();
-    const expired = names.slice(0, -1).filter(({ timeMs }) => timeMs < beforeMs);
-    if (expired.length === 0) return 0;
-    await this.#remove(expired.map(({ key }) => key));
-    // The order matters. A run that is not listed below has either stored its point, or none of the listed objects.
-    const objects = (await this.#store.list(RECORDS)).filter(({ key }) =>
-      PIECE_NAME.test(finishedKeyOf(key))
-    );
-    const pieces = piecesAmong(objects);
-    if (!await this.#cancelAbandonedRuns(pieces)) return expired.length;
-    const unneeded = new Set(objects.map(({ key }) => key));
-    const kept = await this.points();
-    // A point that has been added since may continue chains whose ends were not listed.
-    const known = new Set(names.map(({ key }) => key));
-    if (kept.some(({ key }) => !known.has(key))) return expired.length;
-    for (const name of kept) {
-      for (const topic of (await this.readPoint(name)).topics) {
-        for (const index of topic.partitions.keys()) {
-          for (const { key } of chainOf(pieces, topic, index)) unneeded.delete(key);
-        }
-      }
-    }
-    await this.#remove([...unneeded]);
-    return expired.length;
-  }
-
-  /** Returns false if a run is still working. All times are those of the store. */
-  async #cancelAbandonedRuns(pieces: Pieces): Promise<boolean> {
-    const runs = (await this.#store.list(RUNS)).filter(({ key, sizeBytes }) =>
-      RUN_NAME.test(finishedKeyOf(key)) && sizeBytes === 0
-    );
-    if (runs.length === 0) return true;
-    const nowMs = (await this.#store.list(POINTS)).filter(({ key }) => POINT_NAME.test(key)).reduce(
-      (newest, one) => Math.max(newest, one.storedMs),
-      0,
-    );
-    const isRecent = ({ storedMs }: StoredObject) => storedMs > nowMs - ABANDONED_MS;
-    const working = new Set([...pieces.values()].filter(isRecent).map(({ run }) => RUNS + run));
-    if (runs.some((run) => isRecent(run) || working.has(run.key))) return false;
-    await this.#remove(runs.map(({ key }) => key));
-    return true;
   }
 
   async #put(key: string, bytes: Uint8Array): Promise<void> {
@@ -284,7 +316,7 @@ export class Repository {
     await this.#store.put(key, contentOf(content));
   }
 
-  async #remove(keys: readonly string[]): Promise<void> {
+  async remove(keys: readonly string[]): Promise<void> {
     for (let at = 0; at < keys.length; at += OBJECTS_PER_REMOVAL) {
       await this.#store.remove(...keys.slice(at, at + OBJECTS_PER_REMOVAL));
     }

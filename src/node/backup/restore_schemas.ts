@@ -15,15 +15,15 @@ import { SchemasTopic } from "../../tools/registry/topic.ts";
 
 /** Throws unless `cluster` has each schema of the topic's subjects under the id that it has in the point. */
 export async function checkSchemas(
-  source: Omit<Source, "pieces" | "onRead">,
+  source: Omit<Source, "chains" | "onRead">,
   { point, topic, cluster }: { readonly point: Point; readonly topic: string; readonly cluster: Cluster },
 ): Promise<void> {
   const registry = point.topics.find(({ name }) => name === SCHEMAS_TOPIC);
   await cluster.refresh([]);
   if (registry === undefined || cluster.clusterId === point.clusterId) return;
-  const pieces = await source.repository.pieces(registry.id);
+  const chains = await source.repository.chains(registry.id);
   const saved: StoredSchema[] = [];
-  for await (const range of restoredLog({ ...source, pieces, onRead: () => {} }, registry, 0)) {
+  for await (const range of restoredLog({ ...source, chains, onRead: () => {} }, registry, 0)) {
     for (const schema of schemasIn(batches(range))) {
       if ([`${topic}-key`, `${topic}-value`].includes(schema.subject)) saved.push(schema);
     }

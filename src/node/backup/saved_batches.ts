@@ -1,6 +1,7 @@
 /** Reads the batches of a restore point, and turns them into the log that a restore writes. */
 
 import { ResponseBuffer } from "../../client/connection/response_buffer.ts";
+import { sum } from "../../common/core/collections/lists.ts";
 import { runSteps } from "../../common/core/work/runner.ts";
 import { type Abort, gapBatch, markerBatches } from "../mirror/records/local_batches.ts";
 import { appendableRanges } from "../mirror/records/source_batches.ts";
@@ -9,13 +10,14 @@ import { batches, type BatchView, verifyBatch, writeCrc } from "../../common/rec
 import { controlKey, readControlKey } from "../../common/records/control_record.ts";
 import { RecordCursor } from "../../common/records/record.ts";
 import { CorruptObjectError } from "../../engine/tier/store/object_store.ts";
-import type { SavedPartition, SavedTopic } from "./point.ts";
-import { chainOf, type Piece, type Pieces, type Repository } from "./repository.ts";
+import type { Chains, Piece } from "./chains.ts";
+import { logsOf, savedLog, type SavedPartition, type SavedTopic } from "./point.ts";
+import type { Repository } from "./repository.ts";
 
 /** What a restore reads from. */
 export interface Source {
   readonly repository: Repository;
-  readonly pieces: Pieces;
+  readonly chains: Chains;
   readonly platform: Platform;
   /** Called with the size of each object that has been read. */
   readonly onRead: (bytes: number) => void;
@@ -48,7 +50,7 @@ export async function verifyPiece(repository: Repository, piece: Piece): Promise
 /** Yields the log of a point's partition, as {@link logOf} does. */
 export function restoredLog(source: Source, topic: SavedTopic, index: number): AsyncGenerator<Uint8Array> {
   return logOf(
-    readAhead(source, chainOf(source.pieces, topic, index)),
+    readAhead(source, source.chains.chainOf(savedLog(topic, index))),
     topic.partitions[index]!,
     source.platform,
   );
@@ -107,9 +109,6 @@ async function* readAhead(
 }
 
 /** The size of the objects that hold the topics. Throws `StoreError` if one is missing. */
-export function sizeOf(pieces: Pieces, topics: readonly SavedTopic[]): number {
-  const chains = topics.flatMap((topic) =>
-    topic.partitions.flatMap((_, index) => chainOf(pieces, topic, index))
-  );
-  return chains.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+export function sizeOf(chains: Chains, topics: readonly SavedTopic[]): number {
+  return sum(logsOf(topics).map((log) => chains.sizeOf(log)));
 }

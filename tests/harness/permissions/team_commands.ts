@@ -260,6 +260,7 @@ export const LOCAL_COMMANDS: readonly string[] = [
   "cluster handover",
   "backup list",
   "backup verify",
+  "backup prune",
   "log dump",
   "log verify",
   "stream test",

@@ -72,6 +72,7 @@ const TESTED_ELSEWHERE = {
   ),
   "cluster_commands_test.ts": ["quorum", "elect", "balance", "upgrade"].map((name) => `cluster ${name}`),
   "storage/backup_test.ts": ["backup restore"],
+  "storage/backup_pruning_test.ts": ["backup prune"],
   "storage/undelete_test.ts": ["topic undelete"],
   "log_directories_test.ts": ["cluster disks"],
   "client_telemetry_test.ts": ["telemetry unsubscribe"],

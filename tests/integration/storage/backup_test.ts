@@ -7,8 +7,9 @@ import { Producer } from "../../../src/client/producer/producer.ts";
 import { Transaction } from "../../../src/client/transactions/transaction.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { offsetForLeaderEpoch } from "../../../src/common/protocol/messages/23_offset_for_leader_epoch.ts";
+import { filesIn, numbers, offline, recordsOf, restoredBroker, type Target } from "../../harness/backups.ts";
 import { batch } from "../../harness/batches.ts";
-import { type BrokerOptions, startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
@@ -18,29 +19,6 @@ import { S3_SERVER } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
 import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
 import { WireClient } from "../../harness/wire.ts";
-
-const offline = commands(null, { group: "backup" });
-const numbers = (from: number, to: number) =>
-  Array.from({ length: to - from }, (_, at) => `k${from + at}:v\n`).join("");
-
-type Target = Parameters<typeof commands>[0];
-
-async function recordsOf(target: Target, topic: string): Promise<string[]> {
-  const words = ["consume", topic, "--from", "start", "--exit", "--format", "%p %o %T %k %v\\n"];
-  return (await commands(target).output(words)).split("\n").sort();
-}
-
-function filesIn(directory: string): string[] {
-  return [...Deno.readDirSync(directory)].flatMap(({ name, isDirectory }) =>
-    isDirectory ? filesIn(`${directory}/${name}`) : `${directory}/${name}`
-  );
-}
-
-async function restoredBroker(url: string, options: BrokerOptions = {}, flags = "") {
-  const dataDir = temporaryDirectory();
-  await offline.succeed(`restore ${url} --data-dir ${dataDir}${flags}`);
-  return await startBroker({ ...options, dataDir });
-}
 
 Deno.test("a restored cluster has the records, offsets, jobs and settings of the original, under a new id", async () => {
   const configs = {

@@ -20,6 +20,9 @@ export interface ObjectSeal {
   readonly randomBytes: (length: number) => Uint8Array;
 }
 
+/** The data key of an object could be decrypted, so its content has changed. No other key would help. */
+export class ChangedContentError extends DecodeError {}
+
 export const isSealed = (object: Uint8Array): boolean => MARK.every((byte, index) => object[index] === byte);
 
 export async function sealObject(
@@ -43,5 +46,7 @@ export async function openObject(
   const end = object.indexOf(LINE_END);
   if (end < 0) throw new DecodeError("the header of the encrypted object is incomplete");
   const dataKey = keys.unwrap(new TextDecoder().decode(object.subarray(MARK.length, end)));
-  return await unseal({ dataKey, aad: encodeUtf8(key) }, object.subarray(end + 1), loop);
+  return await unseal({ dataKey, aad: encodeUtf8(key) }, object.subarray(end + 1), loop).catch((error) => {
+    throw error instanceof DecodeError ? new ChangedContentError(error.message) : error;
+  });
 }

@@ -1,0 +1,179 @@
+/**
+ * Removes the expired points of a backup, and then the objects that no point needs. It needs neither a cluster nor free
+ * space, and does not wait for other runs.
+ *
+ * The order of the listings makes it safe beside those runs: points, objects, the markers of runs, and points again. A
+ * run without a marker in that listing has either stored its point, or none of the listed objects. A run with a marker
+ * keeps its own objects, and the points that it may continue.
+ */
+
+import { addTo, sum } from "../../common/core/collections/lists.ts";
+import { CorruptObjectError, type StoredObject, StoreError } from "../../engine/tier/store/object_store.ts";
+import { Chains, partitionKeyOf, type Piece } from "./chains.ts";
+import { isSelected, logsOf, type Point } from "./point.ts";
+import { type Marker, piecesAmong, type PointName, type Repository, runOfObject } from "./repository.ts";
+
+/** A run that has stored nothing for this long is cancelled, because it was probably killed. */
+const ABANDONED_MS = 3_600_000;
+
+export interface PruneOptions {
+  /** The points from before this time have expired, in Unix milliseconds. */
+  readonly beforeMs: number;
+  readonly dryRun?: boolean;
+  /** Whether the cluster may have a topic. Without it, only a point that has selected the topic shows its deletion. */
+  readonly mayExist?: (topic: string) => Promise<boolean>;
+}
+
+export interface Pruned {
+  /** The number of removed points, and the size of the removed objects with batches. */
+  readonly points: number;
+  readonly bytes: number;
+  /** The expired points that stay, with the topics that no later point has. */
+  readonly spared: readonly { readonly timeMs: number; readonly topics: readonly string[] }[];
+  /** What could not be done, and why. */
+  readonly problems: readonly string[];
+}
+
+export async function prune(repository: Repository, options: PruneOptions): Promise<Pruned> {
+  return await new Pruning(repository, options).run();
+}
+
+class Pruning {
+  readonly #repository: Repository;
+  readonly #options: PruneOptions;
+  readonly #problems = new Set<string>();
+
+  constructor(repository: Repository, options: PruneOptions) {
+    this.#repository = repository;
+    this.#options = options;
+  }
+
+  async run(): Promise<Pruned> {
+    const repository = this.#repository;
+    const names = await repository.existingPoints();
+    const { newest, unreadable } = await repository.newestPoint(names);
+    if (newest === null) {
+      throw unreadable[0] ?? new StoreError(`the points of ${repository.name} were removed meanwhile`);
+    }
+    const objects = await repository.recordObjects();
+    const chains = new Chains(piecesAmong(objects));
+    const ended = new Set(names.map(({ run }) => run));
+    const markers = await repository.markers();
+    const working = await this.#cancelAbandoned(markers.filter(({ run }) => !ended.has(run)), objects);
+
+    const limitMs = Math.min(
+      this.#options.beforeMs,
+      newest.name.timeMs,
+      ...working.map(({ baseMs }) => baseMs),
+    );
+    const expired = names.filter(({ timeMs }) => timeMs < limitMs);
+    const { removable, spared } = await this.#choose(expired, { newest: newest.name, chains });
+    await this.#remove(removable);
+    const removed = new Set(removable.map(({ run }) => run));
+    await this.#remove(markers.filter(({ run }) => removed.has(run)));
+
+    const kept = (await repository.points()).filter(({ run }) => !removed.has(run));
+    // A point that has been added since may continue chains whose ends were not listed.
+    const current = kept.every(({ run }) => ended.has(run)) ? chains : await repository.chains();
+    const isNeeded = await this.#needs(kept, current);
+    const runs = new Set(working.map(({ run }) => run));
+    const unneeded = objects.filter(({ key }) => !isNeeded(key) && !runs.has(runOfObject(key)));
+    await this.#remove(unneeded);
+    const bytes = sum(unneeded.map(({ sizeBytes }) => sizeBytes));
+    return { points: removable.length, bytes, spared, problems: [...this.#problems] };
+  }
+
+  /** Returns the markers of the runs that are still working. All times are those of the store. */
+  async #cancelAbandoned(
+    markers: readonly Marker[],
+    objects: readonly StoredObject[],
+  ): Promise<readonly Marker[]> {
+    if (markers.length === 0) return markers;
+    const lastMs = new Map(markers.map(({ run }) => [run, 0]));
+    let nowMs = this.#options.dryRun ? 0 : await this.#repository.timeNow(markers[0]!) ?? 0;
+    const note = (run: string, { storedMs }: StoredObject) => {
+      nowMs = Math.max(nowMs, storedMs);
+      if (storedMs > (lastMs.get(run) ?? Infinity)) lastMs.set(run, storedMs);
+    };
+    for (const marker of markers) note(marker.run, marker);
+    for (const object of objects) note(runOfObject(object.key), object);
+    const { working = [], abandoned = [] } = Object.groupBy(
+      markers,
+      ({ run }) => lastMs.get(run)! > nowMs - ABANDONED_MS ? "working" : "abandoned",
+    );
+    await this.#remove(abandoned);
+    return working;
+  }
+
+  /** Spares the last intact point of each topic that may still exist, and the points that may be intact. */
+  async #choose(
+    expired: readonly PointName[],
+    { newest, chains }: { readonly newest: PointName; readonly chains: Chains },
+  ): Promise<Pick<Pruned, "spared"> & { readonly removable: readonly PointName[] }> {
+    const lastWith = new Map<string, PointName>();
+    const unknown = new Set<PointName>();
+    for await (const [name, point] of this.#repository.readPoints([...expired, newest])) {
+      if (point instanceof StoreError) {
+        if (!this.#isLost(point)) unknown.add(name);
+        continue;
+      }
+      const present = new Set(point.topics.map(({ name }) => name));
+      for (const topic of lastWith.keys()) {
+        if (!present.has(topic) && isSelected(topic, point)) lastWith.delete(topic);
+      }
+      for (const topic of point.topics) {
+        if (logsOf([topic]).every((log) => chains.gapIn(log) === null)) lastWith.set(topic.name, name);
+      }
+    }
+    const topicsOf = new Map<PointName, string[]>();
+    for (const [topic, name] of lastWith) {
+      if (name !== newest && (await this.#options.mayExist?.(topic) ?? true)) addTo(topicsOf, name, topic);
+    }
+    return {
+      removable: expired.filter((name) => !topicsOf.has(name) && !unknown.has(name)),
+      spared: Array.from(topicsOf, ([{ timeMs }, topics]) => ({ timeMs, topics })),
+    };
+  }
+
+  /** Returns a function that says whether a point may need an object. */
+  async #needs(names: readonly PointName[], chains: Chains): Promise<(key: string) => boolean> {
+    const needed = new Map<Piece, number>();
+    /** By partition, the offsets behind missing objects. Their pieces stay, because those objects may be put back. */
+    const cutOff = new Map<string, { readonly from: number; readonly to: number }>();
+    const note = ({ topics }: Point) => {
+      for (const log of logsOf(topics)) {
+        chains.collect(log, needed);
+        const gap = chains.gapIn(log);
+        if (gap === null) continue;
+        const partition = partitionKeyOf(log.topic.id, log.index);
+        const { from = Infinity, to = 0 } = cutOff.get(partition) ?? {};
+        cutOff.set(partition, { from: Math.min(from, log.startOffset), to: Math.max(to, gap.to) });
+      }
+    };
+    for await (const [, point] of this.#repository.readPoints(names)) {
+      if (!(point instanceof StoreError)) note(point);
+      // Another run is pruning if a point has vanished. A point that was not listed may have taken over its objects.
+      else if (point.isMissing || !this.#isLost(point)) return () => true;
+    }
+    const keys = new Set(
+      chains.pieces.filter((piece) => {
+        const range = cutOff.get(piece.partition);
+        return needed.has(piece) || (range !== undefined && piece.to > range.from && piece.to <= range.to);
+      }).map(({ key }) => key),
+    );
+    return (key) => keys.has(key);
+  }
+
+  /** Whether a point can never be restored. Otherwise it may only need another key or permission, which is a problem. */
+  #isLost(error: StoreError): boolean {
+    if (error.isMissing || error instanceof CorruptObjectError) return true;
+    this.#problems.add(
+      `${error.message}; no records are removed until that point can be read, or you delete it`,
+    );
+    return false;
+  }
+
+  async #remove(objects: readonly { readonly key: string }[]): Promise<void> {
+    if (!this.#options.dryRun) await this.#repository.remove(objects.map(({ key }) => key));
+  }
+}

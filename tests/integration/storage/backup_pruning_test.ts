@@ -1,0 +1,142 @@
+/** `sluice backup prune` and `--keep`. */
+
+import assert from "node:assert/strict";
+import { createPoint } from "../../../src/node/backup/create.ts";
+import { Repository } from "../../../src/node/backup/repository.ts";
+import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
+import { KeyRing } from "../../../src/engine/tier/encoding/key_ring.ts";
+import { FolderStore } from "../../../src/engine/tier/store/folder_store.ts";
+import { type ObjectStore, StoreError } from "../../../src/engine/tier/store/object_store.ts";
+import { prune } from "../../../src/node/backup/pruning.ts";
+import { filesIn, flipLastBit, numbers, offline, recordsOf } from "../../harness/backups.ts";
+import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { clientOf } from "../../harness/client.ts";
+import { commands } from "../../harness/command.ts";
+
+const ALL = { patterns: [], excluded: [] };
+
+/** Opens the backup in a directory. `before` sees each request to the store, and may delay or refuse it. */
+function repositoryAt(url: string, before: (method: string, key: string) => unknown): Repository {
+  const platform = denoPlatform();
+  const folder = new FolderStore(platform.disk, url);
+  const store = new Proxy<ObjectStore>(folder, {
+    get: (_, method: "get") => async (key: string, ...rest: []) => {
+      await before(method, key);
+      return await folder[method](key, ...rest);
+    },
+  });
+  const seal = { keys: new KeyRing(new Map()), loop: platform, randomBytes: () => assert.fail() };
+  return new Repository(url, store, { seal, keyPairId: null });
+}
+
+const topicsOfPoints = async (url: string) =>
+  JSON.parse((await offline.run(`list ${url} -o json`)).stdout).map(({ topics }: { topics: string[] }) =>
+    topics.join()
+  );
+
+Deno.test("prune frees a full disk without a cluster, and its dry run removes nothing", async () => {
+  const url = temporaryDirectory();
+  {
+    await using broker = await startBroker();
+    for (const topic of ["gone", "kept"]) await commands(broker).succeed(`produce ${topic}`, "a\n");
+    await commands(broker).succeed(`backup create ${url}`);
+    await commands(broker).succeed("topic delete gone --yes");
+    for (let run = 0; run < 2; run++) await commands(broker).succeed(`backup create ${url}`);
+  }
+  const files = filesIn(url);
+  assert.match(await offline.output(`prune ${url} --keep 1h`), /^Removed 0 restore points and 0 B/);
+  assert.match(
+    await offline.output(`prune ${url} --keep 1ms --dry-run`),
+    /^Would remove 2 restore points and [1-9]/,
+  );
+  assert.deepEqual(filesIn(url), files);
+
+  // The run that has filled the disk was killed.
+  Deno.writeTextFileSync(`${url}/runs/0123456789ab-${Date.now()}`, "");
+  const full = repositoryAt(url, (method) => {
+    if (method === "put") throw new StoreError("no space left on device");
+  });
+  assert.equal((await prune(full, { beforeMs: Infinity })).points, 2);
+  assert.equal(filesIn(`${url}/records`).length, 1);
+  await offline.succeed(`verify ${url}`);
+  assert.match((await offline.run(`prune ${temporaryDirectory()} --keep 1d`)).stderr, /has no restore point/);
+});
+
+Deno.test("pruning keeps the last point of a topic that later runs leave out, until the topic is deleted", async () => {
+  await using broker = await startBroker();
+  const { succeed } = commands(broker);
+  const url = temporaryDirectory();
+  for (const topic of ["a", "b"]) await succeed(`produce ${topic}`, "1\n");
+  await succeed(`backup create ${url}`);
+  await succeed("produce b", "2\n");
+  await succeed(`backup create ${url}`);
+  for (let run = 0; run < 2; run++) await succeed(`backup create ${url} --topic a --keep 1ms`);
+  assert.match(await offline.output(`prune ${url} --keep 1ms`), /stays, because it is the last one with b\n/);
+  assert.deepEqual(await topicsOfPoints(url), ["a,b", "a"]);
+  await succeed(`backup restore ${url} --topic b --as copy`);
+  assert.deepEqual(await recordsOf(broker, "copy"), await recordsOf(broker, "b"));
+
+  await succeed("topic delete b --yes");
+  await succeed(`backup create ${url} --topic a --keep 1ms`);
+  assert.deepEqual(await topicsOfPoints(url), ["a"]);
+});
+
+Deno.test("pruning keeps the last point of a topic while that topic is being restored", async () => {
+  await using broker = await startBroker();
+  const { succeed } = commands(broker);
+  const url = temporaryDirectory();
+  await succeed("produce t", "1\n");
+  await succeed(`backup create ${url}`);
+  await succeed("topic delete t --yes");
+  await succeed("topic create t -c restore.running=true");
+  await succeed(`backup create ${url} --keep 1ms`);
+  assert.deepEqual(await topicsOfPoints(url), ["t", ""]);
+});
+
+Deno.test("pruning keeps the last intact point, and removes an expired point that is corrupt", async () => {
+  await using broker = await startBroker();
+  const url = temporaryDirectory();
+  for (let run = 0; run < 4; run++) {
+    await commands(broker).succeed("produce t -k :", numbers(run, run + 1));
+    await commands(broker).succeed(`backup create ${url}`);
+  }
+  const points = filesIn(`${url}/points`);
+  for (const at of [0, 3]) flipLastBit(points[at]!);
+  Deno.removeSync(filesIn(`${url}/records`)[2]!);
+  await offline.succeed(`prune ${url} --keep 1ms`);
+  assert.deepEqual(filesIn(`${url}/points`), points.slice(1));
+  await commands(broker).succeed(`backup restore ${url} --topic t --as u --at ${timeOf(points[1]!)}`);
+  assert.equal(await commands(broker).output("consume u --from start --exit"), "v\nv\n");
+});
+
+const timeOf = (path: string) => new Date(Number(/points\/(\d+)/.exec(path)![1])).toISOString();
+
+Deno.test("pruning neither cancels a long run nor waits for it, but cancels one that has been silent for an hour", async () => {
+  await using broker = await startBroker();
+  const { succeed } = commands(broker);
+  using cluster = clientOf([broker.address]);
+  const url = temporaryDirectory();
+  await succeed("produce gone", "a\n");
+  await succeed(`backup create ${url}`);
+  await succeed("topic delete gone --yes");
+  await succeed("produce t", "a\n");
+  await succeed(`backup create ${url}`);
+
+  /** Runs a backup that began long ago. Another one, which shares no object with it, prunes before its end. */
+  const overlapped = async (aged: readonly string[]) => {
+    await succeed("produce t", "b\n");
+    const slow = repositoryAt(url, async (method, key) => {
+      if (method !== "put" || !key.startsWith("points/")) return;
+      for (const path of aged.flatMap((folder) => filesIn(`${url}/${folder}`))) Deno.utimeSync(path, 1, 1);
+      await succeed("topic trim t --before end");
+      await commands(broker).run(`backup create ${url} --keep 1ms`);
+    });
+    await createPoint(cluster, slow, ALL);
+  };
+  await overlapped(["runs"]);
+  assert.deepEqual(await topicsOfPoints(url), ["t", "t", "t"]);
+  assert.equal(filesIn(`${url}/records`).length, 2);
+  await offline.succeed(`verify ${url}`);
+  await assert.rejects(overlapped(["runs", "records"]), /has cancelled this one/);
+  await offline.succeed(`verify ${url}`);
+});
