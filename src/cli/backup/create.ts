@@ -100,12 +100,13 @@ async function addPoint(
   const created = await createPoint(cluster, repository, { patterns, excluded, onStored }).finally(
     progress.stop,
   );
-  const { point, missed, incomplete, broken, undecided } = created;
+  const { point, missed, incomplete, broken, unreadable, undecided } = created;
   await warn(context, [
     ...incomplete.map((topic) => `topic "${topic}" is left out, because its restore is not complete`),
     ...broken.map((partition) =>
-      `${partition} was copied anew, because an object of it is missing; "sluice backup verify" names the affected points`
+      `${partition} was copied anew, because an object of it is missing or corrupt; "sluice backup verify" names the affected points`
     ),
+    ...unreadable.map((problem) => `${problem}; this run does not continue that point`),
     ...undecided.map((producer) =>
       `no coordinator has reported on the open transaction of producer ${producer}, so a restore aborts it even if ` +
       'it was committed; allow DESCRIBE on its transactional id, and look for a hanging transaction with "sluice transaction list"'

@@ -39,7 +39,7 @@ import {
   type SavedTopic,
   TOPICS_OF_PARTS,
 } from "./point.ts";
-import type { Repository } from "./repository.ts";
+import { intactOf, type Repository } from "./repository.ts";
 import { type Cut, cutOf, type Snapshot, type Span } from "./transaction_cut.ts";
 
 /** Each copy holds two objects in memory. */
@@ -73,8 +73,10 @@ export interface Created {
   readonly missed: readonly (OffsetRange & { readonly partition: string })[];
   /** The topics that are left out, because their restore is not complete. */
   readonly incomplete: readonly string[];
-  /** The partitions that were copied anew, because the backup has lost an object of theirs. */
+  /** The partitions that were copied anew, because an object of theirs is missing or corrupt. */
   readonly broken: readonly string[];
+  /** Why the newest points could not be continued. */
+  readonly unreadable: readonly string[];
   /** The producers with an open transaction that their coordinators may have committed already. */
   readonly undecided: readonly string[];
 }
@@ -110,7 +112,11 @@ export async function createPoint(
           "choose another directory or prefix",
       );
     }
-    const copier = new Copier(run, former && { ...former, chains: await repository.chains() }, options);
+    const copier = new Copier(
+      run,
+      former && { ...former, chains: intactOf(await repository.chains(), await repository.reports()) },
+      options,
+    );
     await copier.checkSelection(settings.acls);
     const cut = await copier.copyAll();
     const undone = Map.groupBy(cut.undone, ({ partition }) => partition);
@@ -146,6 +152,7 @@ export async function createPoint(
       missed,
       incomplete: [...incomplete],
       broken: [...broken],
+      unreadable: base.unreadable.map(({ message }) => message),
       undecided: cut.unclean,
     };
   } finally {

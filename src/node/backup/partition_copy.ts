@@ -2,7 +2,7 @@
  * Copies the new batches of one partition into a backup, byte for byte.
  *
  * A copy continues the chain of the last point. It begins a new chain if the log no longer continues from that point,
- * if an object of the chain is missing, if compaction may have removed a tombstone that no run has seen, or if the chain
+ * if an object of the chain is missing or corrupt, if compaction may have removed a tombstone that no run has seen, or if the chain
  * of a compacted topic has grown to twice its first size.
  */
 
@@ -57,7 +57,7 @@ export interface CopiedTopic {
 interface FormerPartition {
   readonly saved: SavedPartition;
   readonly startedMs: number;
-  /** Whether an object of its chain is missing. */
+  /** Whether an object of its chain is missing or corrupt. */
   readonly isBroken: boolean;
 }
 

@@ -11,7 +11,15 @@ import { addTo, sum } from "../../common/core/collections/lists.ts";
 import { CorruptObjectError, type StoredObject, StoreError } from "../../engine/tier/store/object_store.ts";
 import { Chains, partitionKeyOf, type Piece } from "./chains.ts";
 import { isSelected, logsOf, type Point } from "./point.ts";
-import { type Marker, piecesAmong, type PointName, type Repository, runOfObject } from "./repository.ts";
+import {
+  intactOf,
+  type Marker,
+  piecesAmong,
+  type PointName,
+  reportKeyOf,
+  type Repository,
+  runOfObject,
+} from "./repository.ts";
 
 /** A run that has stored nothing for this long is cancelled, because it was probably killed. */
 const ABANDONED_MS = 3_600_000;
@@ -55,6 +63,7 @@ class Pruning {
     if (newest === null) {
       throw unreadable[0] ?? new StoreError(`the points of ${repository.name} were removed meanwhile`);
     }
+    const reports = await repository.reports();
     const objects = await repository.recordObjects();
     const chains = new Chains(piecesAmong(objects));
     const ended = new Set(names.map(({ run }) => run));
@@ -67,7 +76,10 @@ class Pruning {
       ...working.map(({ baseMs }) => baseMs),
     );
     const expired = names.filter(({ timeMs }) => timeMs < limitMs);
-    const { removable, spared } = await this.#choose(expired, { newest: newest.name, chains });
+    const { removable, spared } = await this.#choose(expired, {
+      newest: newest.name,
+      chains: intactOf(chains, reports),
+    });
     await this.#remove(removable);
     const removed = new Set(removable.map(({ run }) => run));
     await this.#remove(markers.filter(({ run }) => removed.has(run)));
@@ -77,8 +89,13 @@ class Pruning {
     const current = kept.every(({ run }) => ended.has(run)) ? chains : await repository.chains();
     const isNeeded = await this.#needs(kept, current);
     const runs = new Set(working.map(({ run }) => run));
-    const unneeded = objects.filter(({ key }) => !isNeeded(key) && !runs.has(runOfObject(key)));
+    const isKept = ({ key }: StoredObject) => isNeeded(key) || runs.has(runOfObject(key));
+    const unneeded = objects.filter((object) => !isKept(object));
     await this.#remove(unneeded);
+    if (reports.size > 0) {
+      const current = new Set(chains.pieces.filter(isKept).map(reportKeyOf));
+      await this.#remove([...reports.difference(current)].map((key) => ({ key })));
+    }
     const bytes = sum(unneeded.map(({ sizeBytes }) => sizeBytes));
     return { points: removable.length, bytes, spared, problems: [...this.#problems] };
   }

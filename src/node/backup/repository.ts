@@ -39,6 +39,9 @@ import { type Point, POINT_FORMAT } from "./point.ts";
 const POINTS = "points/";
 const RECORDS = "records/";
 const RUNS = "runs/";
+/** An empty object here reports that `verify` could not read an object with batches. */
+const REPORTS = "corrupt/";
+const REPORT_NAME = /^corrupt\/[0-9a-f]{16}$/;
 const POINT_NAME = /^points\/(\d+)-([0-9a-f]{12})-([0-9a-f]{8})\.json$/;
 const MARKER_NAME = /^runs\/([0-9a-f]{12})(?:-(\d+)(?:-\d+)?)?$/;
 const PIECE_NAME =
@@ -70,6 +73,14 @@ export interface Marker extends StoredObject {
 
 const checksumOf = (bytes: Uint8Array) => crc32c(bytes).toString(16).padStart(8, "0");
 const markerKey = ({ run, baseMs }: Pick<Marker, "run" | "baseMs">) => `${RUNS}${run}-${baseMs}`;
+
+export const reportKeyOf = ({ key, checksum }: Piece): string =>
+  REPORTS + checksumOf(encodeUtf8(key)) + checksum;
+
+/** Leaves out the objects that are reported as corrupt. */
+export function intactOf(chains: Chains, reports: ReadonlySet<string>): Chains {
+  return reports.size === 0 ? chains : chains.without((piece) => reports.has(reportKeyOf(piece)));
+}
 
 /** The run that stored, or is storing, an object with batches. */
 export const runOfObject = (key: string): string =>
@@ -233,6 +244,18 @@ export class Repository {
     return new Chains(piecesAmong(await this.recordObjects(topicId)));
   }
 
+  /** Lists the keys of the reports. */
+  async reports(): Promise<Set<string>> {
+    const objects = await this.#store.list(REPORTS);
+    return new Set(
+      objects.filter(({ key, sizeBytes }) => REPORT_NAME.test(key) && sizeBytes === 0).map(({ key }) => key),
+    );
+  }
+
+  async addReport(key: string): Promise<void> {
+    await this.#store.put(key, NO_CONTENT);
+  }
+
   async markers(): Promise<Marker[]> {
     return (await this.#store.list(RUNS)).flatMap((object) => {
       const [, run, baseMs = 0] = MARKER_NAME.exec(finishedKeyOf(object.key)) ?? [];
@@ -274,8 +297,11 @@ export class Repository {
   async begin(run: string): Promise<{ readonly marker: RunMarker; readonly base: NewestPoint }> {
     const names = await this.points();
     const first = await this.newestPoint(names);
-    if (names.length > 0) await this.#checkEncryption(names.at(-1)!);
-    if (first.unreadable.length > 0) throw first.unreadable[0];
+    // Without a readable point, an error other than corruption means that this run has the wrong settings.
+    const refusal = first.newest === null &&
+      first.unreadable.find((one) => !(one instanceof CorruptObjectError));
+    if (first.newest !== null || refusal) await this.#checkEncryption(first.newest?.name ?? names.at(-1)!);
+    if (refusal) throw refusal;
     const key = markerKey({ run, baseMs: first.newest?.name.timeMs ?? 0 });
     await this.#store.put(key, NO_CONTENT);
     // Pruning that has not seen the marker may remove the first choice, but only if a later point exists by now.

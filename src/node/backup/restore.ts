@@ -4,10 +4,14 @@ import { validateTopicSettings } from "../../common/config/changes/alter.ts";
 import { withStateKept } from "../../common/config/changes/state_topics.ts";
 import { RestoreConfig } from "../../common/core/backups.ts";
 import { CommandError } from "../../common/core/command_error.ts";
+import { StoreError } from "../../engine/tier/store/object_store.ts";
 import type { Point, SavedTopic } from "./point.ts";
 import type { Repository } from "./repository.ts";
 
-/** Returns the newest point that is not later than `atMs`, and that has `topic` if one is named. */
+/**
+ * Returns the newest point that is not later than `atMs`, and that has `topic` if one is named. Throws if that may be a
+ * point which cannot be read, because only the user can accept an older state.
+ */
 export async function choosePoint(
   repository: Repository,
   { atMs = Infinity, topic }: { readonly atMs?: number | undefined; readonly topic?: string | undefined },
@@ -19,8 +23,17 @@ export async function choosePoint(
     const first = new Date(all[0]!.timeMs).toISOString();
     throw new CommandError(`${repository.name} has no restore point${at}; its first one is from ${first}`);
   }
-  for (const name of early.reverse()) {
-    const point = await repository.readPoint(name);
+  for (const [index, name] of early.reverse().entries()) {
+    const point = await repository.tryPoint(name);
+    if (point instanceof StoreError) {
+      const { newest } = await repository.newestPoint(early.slice(index + 1));
+      if (newest === null) throw point;
+      const time = new Date(newest.name.timeMs).toISOString();
+      throw new CommandError([
+        point.message,
+        `To restore the last readable point before it, pass --at ${time}`,
+      ]);
+    }
     if (topic === undefined || point.topics.some(({ name }) => name === topic)) return point;
   }
   throw new CommandError(`no restore point${at} has the topic "${topic}"`);
