@@ -45,7 +45,7 @@ interface History {
 
 interface Taken {
   readonly point: Point;
-  /** The last confirmed transaction of each writer when the run began. */
+  /** The last confirmed transaction of each writer when the run began; empty for a partial point. */
   readonly confirmed: ReadonlyMap<string, number>;
 }
 
@@ -152,10 +152,13 @@ async function backUp(
     const confirmed = new Map(
       [...histories].map(([writer, { confirmed }]) => [writer, confirmed.at(-1) ?? 0]),
     );
-    await createPoint(load.cluster, repository, { patterns: [], excluded: [] }).then(({ point, missed }) => {
-      assert.deepEqual(missed, []);
-      taken.push({ point, confirmed });
-    }, ignoreFailure);
+    await createPoint(load.cluster, repository, { patterns: [], excluded: [] }).then(
+      ({ point, missed, failures }) => {
+        assert.deepEqual(missed, []);
+        taken.push({ point, confirmed: failures.length === 0 ? confirmed : new Map() });
+      },
+      ignoreFailure,
+    );
   }
   return taken;
 }
@@ -216,7 +219,7 @@ async function checkRestored(
     for (const other of others) assert.deepEqual(other, numbers, `the transactions of ${writer} are whole`);
     const last = numbers!.at(-1) ?? 0;
     // A commit is confirmed before its markers are written, and a transaction is visible only with them.
-    const visible = history.confirmed.findLast((one) => one < confirmed.get(writer)!) ?? 0;
+    const visible = history.confirmed.findLast((one) => one < (confirmed.get(writer) ?? 0)) ?? 0;
     assert.ok(last >= visible, `${writer} ends at ${last}, but ${visible} was committed before the backup`);
     assert.deepEqual(
       numbers!.filter((one) => !history.requested.has(one)),

@@ -9,7 +9,7 @@ import { withCluster } from "../../tools/access/connect.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
-import { counted, humanBytes } from "../../common/core/text/amounts.ts";
+import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type CliContext, complain, ExitCode, print } from "../context.ts";
 import { exitCodeOf } from "../exit.ts";
@@ -33,6 +33,8 @@ import {
   repositoryFlags,
   urlArgument,
 } from "./repository_flags.ts";
+
+const SHOWN_PARTITIONS = 10;
 
 const flags = {
   url: urlArgument,
@@ -59,7 +61,7 @@ export const createCommand = defineCommand({
   section: { title: "Bucket", options: repositoryFlags },
   sharedOptions: { ...clusterFlags, ...outputFlags },
   description:
-    message`Adds a restore point to the backup of a running Sluice or Kafka cluster, and copies only what is new. A point has the records with their offsets, topic configs, committed offsets, the state of queues, schemas, ACLs, quotas and users. It exits with 1 if the cluster has deleted records before any run could copy them.`,
+    message`Adds a restore point to the backup of a running Sluice or Kafka cluster, and copies only what is new. A point has the records with their offsets, topic configs, committed offsets, the state of queues, schemas, ACLs, quotas and users. It exits with 1 if a partition cannot be read, or if the cluster has deleted records before any run could copy them.`,
   examples: [
     ["sluice backup create /mnt/backup", "Add one point"],
     ["sluice backup create s3://backups/production --every 1m --keep 30d", "Add a point every minute"],
@@ -100,7 +102,7 @@ async function addPoint(
   const created = await createPoint(cluster, repository, { patterns, excluded, onStored }).finally(
     progress.stop,
   );
-  const { point, missed, incomplete, broken, unreadable, undecided } = created;
+  const { point, missed, failures, incomplete, broken, unreadable, undecided } = created;
   await warn(context, [
     ...incomplete.map((topic) => `topic "${topic}" is left out, because its restore is not complete`),
     ...broken.map((partition) =>
@@ -115,7 +117,7 @@ async function addPoint(
   if (point.omitted.includes("users") && !excluded.includes("users")) {
     await warn(context, ["the users are left out, because these brokers never reveal their credentials"]);
   }
-  if (missed.length === 0) await report(cluster, { created, everyMs }, context);
+  if (missed.length + failures.length === 0) await report(cluster, { created, everyMs }, context);
   const { points: removedPoints, problems } = keepMs === undefined
     ? { points: 0, problems: [] }
     : await prune(repository, {
@@ -124,7 +126,7 @@ async function addPoint(
     });
   const time = new Date(point.timeMs).toISOString();
   const topics = userTopicsOf(point);
-  if (context.isJson) await printJson(context, { time, topics, addedBytes, removedPoints, missed });
+  if (context.isJson) await printJson(context, { time, topics, addedBytes, removedPoints, missed, failures });
   else {
     const removed = removedPoints === 0 ? "" : `, ${counted(removedPoints, "old point")} removed`;
     await print(
@@ -138,6 +140,13 @@ async function addPoint(
     context,
     ...missed.map(({ partition, from, to }) =>
       `the cluster deleted offsets ${from} to ${to - 1} of ${partition} before they could be copied`
+    ),
+    ...Array.from(
+      Map.groupBy(failures, ({ reason }) => reason),
+      ([reason, some]) =>
+        `the point lacks the new records of ${
+          firstOf(some.map(({ partition }) => partition), SHOWN_PARTITIONS)
+        }: ${reason}`,
     ),
     ...problems,
   );

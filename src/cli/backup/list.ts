@@ -3,7 +3,7 @@
 import { warn } from "../../tools/access/caller.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
 import type { Chains } from "../../node/backup/chains.ts";
-import { logsOf, type Point } from "../../node/backup/point.ts";
+import { logsOf, type Point, stalePartitionsOf } from "../../node/backup/point.ts";
 import { intactOf } from "../../node/backup/repository.ts";
 import { sizeOf } from "../../node/backup/saved_batches.ts";
 import { verify } from "../../node/backup/verify.ts";
@@ -32,7 +32,7 @@ export function userTopicsOf({ topics }: Point): string[] {
 
 interface Row {
   readonly time: string;
-  readonly status: "complete" | "corrupt";
+  readonly status: "complete" | "partial" | "corrupt";
   readonly problem: string | null;
   readonly sizeBytes: number | null;
   readonly topics: readonly string[];
@@ -58,7 +58,7 @@ function rowOf(point: Point | StoreError, chains: Chains): Omit<Row, "time"> {
     topics: userTopicsOf(point),
     clusterId,
     omitted,
-    status: broken ? "corrupt" : "complete",
+    status: broken ? "corrupt" : stalePartitionsOf(point.topics).length > 0 ? "partial" : "complete",
     problem: broken ? `an object of ${broken.topic.name}-${broken.index} is missing or corrupt` : null,
   };
 }

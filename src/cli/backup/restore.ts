@@ -4,13 +4,13 @@ import { warn } from "../../tools/access/caller.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import { millisecondsOf, parseTime } from "../../tools/admin/positions.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
-import type { Point, SavedTopic } from "../../node/backup/point.ts";
+import { aloneOf, type Point, type SavedTopic, stalePartitionsOf } from "../../node/backup/point.ts";
 import type { Repository } from "../../node/backup/repository.ts";
 import { choosePoint } from "../../node/backup/restore.ts";
 import { restoredLog, sizeOf, type Source } from "../../node/backup/saved_batches.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { nodeId as asNodeId } from "../../common/core/ids.ts";
-import { counted, humanBytes } from "../../common/core/text/amounts.ts";
+import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
 import { SCHEMAS_TOPIC, topicNameProblem } from "../../common/core/topic_names.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type CliContext, print } from "../context.ts";
@@ -28,6 +28,8 @@ import {
   repositoryFlags,
   urlArgument,
 } from "./repository_flags.ts";
+
+const SHOWN_PARTITIONS = 10;
 
 const flags = {
   url: urlArgument,
@@ -92,7 +94,13 @@ async function reading<T>(
 ): Promise<T> {
   const chains = await repository.chains(topics.length === 1 ? topics[0]!.id : undefined);
   const total = humanBytes(sizeOf(chains, topics));
-  const warnings: string[] = [];
+  const stale = stalePartitionsOf(topics);
+  const warnings = stale.length === 0 ? [] : [
+    `this point is partial: it lacks the newest records of ${
+      firstOf(stale, SHOWN_PARTITIONS)
+    }, so committed offsets ` +
+    "and the partitions with new transactions are restored as of the last complete point",
+  ];
   let readBytes = 0;
   const progress = showProgress(context, () => `${humanBytes(readBytes)} of ${total} restored`);
   const onRead = (bytes: number) => void (readBytes += bytes);
@@ -142,7 +150,7 @@ async function restoreOneTopic(
   if (holdsOwnState(name) && name !== SCHEMAS_TOPIC) {
     throw new UsageError(`topic "${name}" is internal, and is restored only with --data-dir`);
   }
-  const saved = point.topics.find((one) => one.name === topic)!;
+  const saved = aloneOf(point.topics.find((one) => one.name === topic)!);
   const { restoreTopic } = await import("../../node/backup/restore_topic.ts");
   const { checkSchemas } = await import("../../node/backup/restore_schemas.ts");
   await withCluster(

@@ -10,12 +10,13 @@ import { alterConfigs, ResourceType } from "../../client/admin/configs.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import { listTransactions } from "../../client/admin/transactions.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
-import { BrokerError, mustSucceed, NotServedError } from "../../client/errors.ts";
-import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
+import { BrokerError, mustSucceed, NotServedError, partitionRefusal } from "../../client/errors.ts";
+import { EARLIEST, findOffsets, LATEST, offsetsOrRefusals } from "../../client/offsets.ts";
 import { isOutage } from "../../client/outlast.ts";
 import { BackupConfig } from "../../common/core/backups.ts";
 import { uuidFromRandom, ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf } from "../../common/core/errors.ts";
 import { matchesWildcard } from "../../common/core/text/wildcards.ts";
 import { SHARE_STATE_TOPIC, topicNameProblem } from "../../common/core/topic_names.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
@@ -27,15 +28,15 @@ import { type Acl, representativeNames, UNNAMED_RESOURCE } from "../../common/se
 import { ResourceType as AclResource } from "../../common/security/acl/names.ts";
 import type { Chains } from "./chains.ts";
 import { readSettings, readTopicSettings, type TopicSettings, unreadable } from "./cluster_settings.ts";
-import { PartitionCopy, type Run } from "./partition_copy.ts";
+import { EMPTY, PartitionCopy, type Run } from "./partition_copy.ts";
 import {
   isCoordinatorTopic,
   isSelected,
+  latestOf,
   type Part,
   type Point,
   POINT_FORMAT,
   savedLog,
-  type SavedPartition,
   type SavedTopic,
   TOPICS_OF_PARTS,
 } from "./point.ts";
@@ -71,6 +72,8 @@ export interface Created {
   readonly formerMs: number | null;
   /** The offsets that the cluster has deleted before they could be copied. */
   readonly missed: readonly (OffsetRange & { readonly partition: string })[];
+  /** The partitions that could not be read, which make the point partial. */
+  readonly failures: readonly { readonly partition: string; readonly reason: string }[];
   /** The topics that are left out, because their restore is not complete. */
   readonly incomplete: readonly string[];
   /** The partitions that were copied anew, because an object of theirs is missing or corrupt. */
@@ -119,7 +122,6 @@ export async function createPoint(
     );
     await copier.checkSelection(settings.acls);
     const cut = await copier.copyAll();
-    const undone = Map.groupBy(cut.undone, ({ partition }) => partition);
     const point: Point = {
       format: POINT_FORMAT,
       run: run.id,
@@ -130,17 +132,7 @@ export async function createPoint(
       omitted: hasHiddenUsers ? [...excluded, "users"] : excluded,
       excludedTopics: [...copier.incomplete],
       ...settings,
-      topics: Array.from(
-        copier.topics.values(),
-        ({ name, id, settings: { restore: _, ...settings }, copies }) => ({
-          name,
-          id,
-          ...settings,
-          partitions: copies.map((copy) =>
-            copy.saved(undone.get(copy.key) ?? [], cut.commitEnds.get(copy.key))
-          ),
-        }),
-      ),
+      topics: copier.saved(cut),
     };
     await repository.addPoint(point, marker);
     const missed = copier.copies.filter(({ topic }) => !isPurged(topic))
@@ -150,6 +142,7 @@ export async function createPoint(
       point,
       formerMs: former?.timeMs ?? null,
       missed,
+      failures: copier.failures,
       incomplete: [...incomplete],
       broken: [...broken],
       unreadable: base.unreadable.map(({ message }) => message),
@@ -199,19 +192,6 @@ interface TopicCopy {
   readonly copies: PartitionCopy[];
 }
 
-/** The partition of a topic that was created after the last point: whatever it lacks was never copied. */
-const EMPTY: SavedPartition = {
-  startOffset: 0,
-  endOffset: 0,
-  leaderEpoch: -1,
-  run: null,
-  lastBatch: null,
-  firstBytes: 0,
-  totalBytes: 0,
-  openProducers: [],
-  undone: [],
-};
-
 /** The last point, and the objects that the backup has now. */
 type Former = Point & { readonly chains: Chains };
 
@@ -234,8 +214,36 @@ class Copier {
     this.#options = options;
   }
 
+  /** The copies that have not failed. */
   get copies(): PartitionCopy[] {
-    return [...this.topics.values()].flatMap(({ copies }) => copies);
+    return [...this.topics.values()].flatMap(({ copies }) =>
+      copies.filter(({ failure }) => failure === null)
+    );
+  }
+
+  get failures(): Created["failures"] {
+    return [...this.topics.values()].flatMap(({ copies }) =>
+      copies.flatMap(({ key, failure }) => failure === null ? [] : { partition: key, reason: failure })
+    );
+  }
+
+  saved(cut: Cut): SavedTopic[] {
+    const undone = Map.groupBy(cut.undone, ({ partition }) => partition);
+    const options = { isPartial: this.failures.length > 0 };
+    return Array.from(
+      this.topics.values(),
+      ({ name, id, settings: { restore: _, ...settings }, copies }) => ({
+        name,
+        id,
+        ...settings,
+        partitions: copies.map((copy) =>
+          copy.saved(
+            { undone: undone.get(copy.key) ?? [], commitsEndOffset: cut.commitEnds.get(copy.key) },
+            options,
+          )
+        ),
+      }),
+    );
   }
 
   get #openSpans(): Span[] {
@@ -247,7 +255,6 @@ class Copier {
     await this.#findTopics();
     /** The snapshots since the last round that has made the earlier ones useless. */
     let snapshots: Snapshot[] = [];
-    let problem = "its topics kept changing, or were compacted while they were read";
     for (let round = 1; round <= MAX_ROUNDS; round++) {
       // The first snapshot is never the cut, so the transactions that end before it need not be remembered.
       run.spans = snapshots.length === 0 ? null : run.spans ?? [];
@@ -263,17 +270,24 @@ class Copier {
       snapshots.push(...taken);
       const cut = cutOf(snapshots, {
         committers: run.committers,
-        spans: [...run.spans ?? [], ...this.#openSpans],
+        spans: [...run.spans ?? [], ...this.#openSpans].filter(({ partition }) =>
+          taken.at(-1)!.ends.has(partition)
+        ),
       });
       const committer = cut.unclean.find((producer) => run.committers.has(producer));
-      if (committer !== undefined) {
-        problem = `producer ${committer} was never seen between two commits; allow DESCRIBE on its ` +
+      if (committer === undefined) {
+        const hasWaited = cut.unclean.length === 0 || snapshots.length > SNAPSHOTS_PER_ROUND;
+        if (hasWaited && (cut.isCommon || round >= ROUNDS_FOR_COMMON_CUT)) return cut;
+      } else if (round === MAX_ROUNDS) {
+        const failure = `producer ${committer} was never seen between two commits; allow DESCRIBE on its ` +
           'transactional id, and look for a hanging transaction with "sluice transaction list"';
-      } else if (cut.unclean.length === 0 || snapshots.length > SNAPSHOTS_PER_ROUND) {
-        if (cut.isCommon || round >= ROUNDS_FOR_COMMON_CUT) return cut;
+        for (const copy of this.copies) if (copy.hasNewCommits) copy.failure = failure;
+        return { ...cut, undone: [], unclean: [] };
       }
     }
-    throw new CommandError(`cannot find a consistent state of the cluster: ${problem}`);
+    throw new CommandError(
+      "cannot find a consistent state of the cluster: its topics kept changing, or were compacted while they were read",
+    );
   }
 
   /**
@@ -300,16 +314,18 @@ class Copier {
       }
       const { copies } = this;
       const { ends } = taken.at(-1)!;
-      const failures: unknown[] = [];
+      const failures: { readonly copy: PartitionCopy; readonly error: unknown }[] = [];
       // All copies end before a failure is handled, so that none stores an object afterwards.
       const gaps = await mapConcurrently(copies, async (copy) => {
         if (failures.length > 0) return false;
         return await copy.copy({ from: starts.get(copy.key)!, to: ends.get(copy.key)! }).catch((error) => {
-          failures.push(this.#explained(error, copy.topic));
+          failures.push({ copy, error: this.#explained(error, copy.topic) });
           return false;
         });
       }, COPIES);
-      if (failures.length > 0) throw failures[0];
+      for (const { error } of failures) if (!isOutage(error)) throw error;
+      for (const { copy, error } of failures) copy.failure = messageOf(error);
+      if (failures.length > 0) return null;
       // A coordinator deletes the records that later ones have replaced, and those may lie beyond the cut.
       const isTrimmed = ({ topic, key, startOffset }: PartitionCopy) =>
         isCoordinatorTopic(topic) && startOffset > this.#firstStarts.get(key)!;
@@ -356,9 +372,23 @@ class Copier {
     return new Map([...commits, ...ends]);
   }
 
+  /** Looks up an offset in each partition. A copy fails if its partition has no leader that responds in time. */
   async #offsets(copies: readonly PartitionCopy[], timestamp: number): Promise<Map<string, number>> {
-    const offsets = await findOffsets(this.#run.cluster, copies, { timestamp });
-    return new Map(copies.map(({ key }, index) => [key, offsets[index]!]));
+    const { cluster } = this.#run;
+    try {
+      const offsets = await findOffsets(cluster, copies, { timestamp });
+      return new Map(copies.map(({ key }, index) => [key, offsets[index]!]));
+    } catch (error) {
+      if (!isOutage(error)) throw error;
+    }
+    // This throws if the whole cluster is unreachable.
+    await cluster.refresh([...new Set(copies.map(({ topic }) => topic))]);
+    const { offsets, refusals } = await offsetsOrRefusals(cluster, copies, { timestamp });
+    for (const copy of copies.filter(({ key }) => !offsets.has(key))) {
+      const refusal = refusals.get(copy.key) ?? { errorCode: ErrorCode.LEADER_NOT_AVAILABLE };
+      copy.failure = partitionRefusal("cannot list its offsets", refusal).message;
+    }
+    return new Map(offsets);
   }
 
   #isSelected(topic: string): boolean {
@@ -441,12 +471,15 @@ class Copier {
     const isContinued = point !== null && isSelected(name, point) &&
       (namesake !== undefined || settings.restore === "none");
     const copies = partitions.map(({ index }) => {
-      const { endOffset } = original?.partitions[index] ?? EMPTY;
+      const { endOffset } = latestOf(original?.partitions[index] ?? EMPTY);
       const saved = same?.partitions[index] ?? { ...EMPTY, startOffset: endOffset, endOffset };
       const isBroken = same?.partitions[index] !== undefined &&
-        point!.chains.gapIn(savedLog(same, index)) !== null;
+        point!.chains.gapIn(savedLog(same, index, latestOf(saved))) !== null;
       if (isBroken) this.broken.add(`${name}-${index}`);
-      const former = isContinued ? { saved, startedMs: point.startedMs, isBroken } : null;
+      const { staleSinceMs } = latestOf(saved);
+      const former = isContinued && staleSinceMs !== 0
+        ? { saved, startedMs: staleSinceMs ?? point.startedMs, isBroken }
+        : null;
       return known?.copies[index] ??
         new PartitionCopy(this.#run, { topic: { name, id, deleteRetentionMs }, partition: index, former });
     });

@@ -20,7 +20,7 @@ import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { BatchView } from "../../common/records/batch.ts";
 import { partitionKeyOf } from "./chains.ts";
 import { isCommitMarker } from "./saved_batches.ts";
-import { isCoordinatorTopic, type SavedPartition } from "./point.ts";
+import { isCoordinatorTopic, latestOf, type SavedPartition } from "./point.ts";
 import type { Repository, RunMarker } from "./repository.ts";
 import type { Span } from "./transaction_cut.ts";
 
@@ -53,12 +53,32 @@ export interface CopiedTopic {
   readonly deleteRetentionMs: number | null;
 }
 
+/** The partition of a topic that was created after the last point: whatever it lacks was never copied. */
+export const EMPTY: SavedPartition = {
+  startOffset: 0,
+  endOffset: 0,
+  leaderEpoch: -1,
+  run: null,
+  lastBatch: null,
+  firstBytes: 0,
+  totalBytes: 0,
+  openProducers: [],
+  undone: [],
+};
+
 /** A partition in the last point. */
 interface FormerPartition {
   readonly saved: SavedPartition;
+  /** When the last run that has read the partition began, in Unix milliseconds. */
   readonly startedMs: number;
   /** Whether an object of its chain is missing or corrupt. */
   readonly isBroken: boolean;
+}
+
+/** The part of a `Cut` that concerns one partition. */
+interface PartitionCut {
+  readonly undone: readonly Span[];
+  readonly commitsEndOffset: number | undefined;
 }
 
 /** The chain that a copy is building. */
@@ -84,13 +104,16 @@ export class PartitionCopy {
   readonly key: string;
   /** The offsets that the cluster has deleted before any run could copy them. */
   readonly missed: OffsetRange[] = [];
+  /** Why the partition cannot be read. The point then takes it over from the last one. */
+  failure: string | null = null;
+  /** Whether the copy has commit markers that the last point lacks or undoes. */
+  hasNewCommits: boolean;
   readonly #run: Run;
   readonly #of: CopiedTopic;
   readonly #leaderEpoch: number;
   #startOffset = 0;
   #chain: Chain | null = null;
-  /** The partition in the last point, until the first copy has compared it with the log. */
-  #former: FormerPartition | null;
+  readonly #former: FormerPartition | null;
   #recopies = 0;
 
   constructor(
@@ -108,7 +131,9 @@ export class PartitionCopy {
     this.#of = topic;
     this.#former = former;
     this.#leaderEpoch = run.cluster.known(topic.name)!.partitions[partition]!.leaderEpoch;
-    for (const { producer } of former?.saved.undone ?? []) run.committers.add(producer);
+    const { undone } = latestOf(former?.saved ?? EMPTY);
+    for (const { producer } of undone) run.committers.add(producer);
+    this.hasNewCommits = undone.length > 0;
   }
 
   get startOffset(): number {
@@ -125,8 +150,17 @@ export class PartitionCopy {
     }));
   }
 
-  /** Describes the partition for a point in which the commits of `undone` do not count. */
-  saved(undone: readonly Span[], commitsEndOffset = Infinity): SavedPartition {
+  /** Describes the partition for a point. */
+  saved(cut: PartitionCut, { isPartial }: { readonly isPartial: boolean }): SavedPartition {
+    const { latest: formerLatest, ...former } = this.#former?.saved ?? EMPTY;
+    const latest = this.failure === null
+      ? this.#copied(cut)
+      : { ...formerLatest ?? former, staleSinceMs: this.#former?.startedMs ?? 0 };
+    const hasCommits = this.failure === null && (this.hasNewCommits || isCoordinatorTopic(this.topic));
+    return isPartial && (hasCommits || formerLatest !== undefined) ? { ...former, latest } : latest;
+  }
+
+  #copied({ undone, commitsEndOffset = Infinity }: PartitionCut): SavedPartition {
     const { endOffset, run, lastBatch, firstBytes, totalBytes, open } = this.#chain!;
     return {
       startOffset: Math.min(this.#startOffset, endOffset),
@@ -186,8 +220,8 @@ export class PartitionCopy {
   /** Returns the chain of the last point; null if this run must not continue it. */
   async #formerChain(range: OffsetRange): Promise<Chain | null> {
     if (this.#former === null) return null;
-    const { saved, startedMs, isBroken } = this.#former;
-    this.#former = null;
+    const { startedMs, isBroken } = this.#former;
+    const saved = latestOf(this.#former.saved);
     if (isBroken && range.from <= saved.endOffset) return null;
     const hasDoubled = saved.totalBytes > Math.max(2 * saved.firstBytes, MIN_RECOPY_BYTES);
     if (this.#of.deleteRetentionMs !== null && hasDoubled && range.to > saved.endOffset) return null;
@@ -306,6 +340,7 @@ export class PartitionCopy {
     chain.open.delete(producer);
     const isCommitted = isCommitMarker(batch);
     if (isCommitted) this.#run.committers.add(producer);
+    this.hasNewCommits ||= isCommitted;
     this.#run.spans?.push({
       producer,
       partition: this.key,

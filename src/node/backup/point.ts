@@ -45,6 +45,16 @@ export interface SavedPartition {
    * may be commits of work that the point lacks. Default: `endOffset`.
    */
   readonly commitsEndOffset?: number;
+  /**
+   * Set if the run could not read the partition, and has taken it over from the point before. The value is the time at
+   * which the last run that read it began, in Unix milliseconds; 0 if none has. Such a point is partial.
+   */
+  readonly staleSinceMs?: number;
+  /**
+   * What a partial point has copied, if that includes commits. Their transactions or results may lie in a stale partition,
+   * so the other fields still describe the last state without such commits.
+   */
+  readonly latest?: SavedPartition;
 }
 
 export interface SavedTopic {
@@ -91,19 +101,40 @@ export interface Point extends SavedSettings {
   readonly topics: readonly SavedTopic[];
 }
 
+export const latestOf = (saved: SavedPartition): SavedPartition => saved.latest ?? saved;
+
+/** The names of the partitions that a partial point could not read. */
+export function stalePartitionsOf(topics: readonly SavedTopic[]): string[] {
+  return topics.flatMap(({ name, partitions }) =>
+    partitions.flatMap((saved, index) => latestOf(saved).staleSinceMs === undefined ? [] : `${name}-${index}`)
+  );
+}
+
+/** A topic for a restore of its own, which does not depend on the stale partitions of other topics. */
+export function aloneOf(topic: SavedTopic): SavedTopic {
+  return stalePartitionsOf([topic]).length > 0
+    ? topic
+    : { ...topic, partitions: topic.partitions.map(latestOf) };
+}
+
 /** A partition of a point, as far as its objects are concerned. */
 export interface SavedLog extends Pick<SavedPartition, "startOffset" | "endOffset" | "run"> {
   readonly topic: Pick<SavedTopic, "id" | "name">;
   readonly index: number;
 }
 
-export function savedLog(topic: SavedTopic, index: number): SavedLog {
-  const { startOffset, endOffset, run } = topic.partitions[index]!;
+export function savedLog(topic: SavedTopic, index: number, saved = topic.partitions[index]!): SavedLog {
+  const { startOffset, endOffset, run } = saved;
   return { topic, index, startOffset, endOffset, run };
 }
 
+/** All logs whose objects the topics need. */
 export function logsOf(topics: readonly SavedTopic[]): SavedLog[] {
-  return topics.flatMap((topic) => topic.partitions.map((_, index) => savedLog(topic, index)));
+  return topics.flatMap((topic) =>
+    topic.partitions.flatMap(({ latest }, index) =>
+      latest === undefined ? savedLog(topic, index) : [savedLog(topic, index), savedLog(topic, index, latest)]
+    )
+  );
 }
 
 /** The topics that belong to a part, whichever topics the patterns select. */

@@ -10,7 +10,7 @@
 import { addTo, sum } from "../../common/core/collections/lists.ts";
 import { CorruptObjectError, type StoredObject, StoreError } from "../../engine/tier/store/object_store.ts";
 import { Chains, partitionKeyOf, type Piece } from "./chains.ts";
-import { isSelected, logsOf, type Point } from "./point.ts";
+import { isSelected, latestOf, logsOf, type Point } from "./point.ts";
 import {
   intactOf,
   type Marker,
@@ -139,6 +139,9 @@ class Pruning {
         if (!present.has(topic) && isSelected(topic, point)) lastWith.delete(topic);
       }
       for (const topic of point.topics) {
+        if (
+          topic.partitions.some((saved) => latestOf(saved).staleSinceMs === 0) && lastWith.has(topic.name)
+        ) continue;
         if (logsOf([topic]).every((log) => chains.gapIn(log) === null)) lastWith.set(topic.name, name);
       }
     }

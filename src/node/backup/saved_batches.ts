@@ -11,7 +11,7 @@ import { controlKey, readControlKey } from "../../common/records/control_record.
 import { RecordCursor } from "../../common/records/record.ts";
 import { CorruptObjectError } from "../../engine/tier/store/object_store.ts";
 import type { Chains, Piece } from "./chains.ts";
-import { logsOf, savedLog, type SavedPartition, type SavedTopic } from "./point.ts";
+import { savedLog, type SavedPartition, type SavedTopic } from "./point.ts";
 import type { Repository } from "./repository.ts";
 
 /** What a restore reads from. */
@@ -110,5 +110,7 @@ async function* readAhead(
 
 /** The size of the objects that hold the topics. Throws `StoreError` if one is missing. */
 export function sizeOf(chains: Chains, topics: readonly SavedTopic[]): number {
-  return sum(logsOf(topics).map((log) => chains.sizeOf(log)));
+  return sum(
+    topics.flatMap((topic) => topic.partitions.map((_, index) => chains.sizeOf(savedLog(topic, index)))),
+  );
 }

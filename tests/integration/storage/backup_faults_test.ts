@@ -1,8 +1,17 @@
 /** One fault of a backup or of its cluster costs only its part. */
 
 import assert from "node:assert/strict";
-import { filesIn, flipLastBit, numbers, offline, recordsOf, restoredBroker } from "../../harness/backups.ts";
+import {
+  filesIn,
+  flipLastBit,
+  numbers,
+  offline,
+  recordsOf,
+  restoredBroker,
+  type Target,
+} from "../../harness/backups.ts";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
 
 async function statusesOf(url: string): Promise<string[]> {
@@ -62,4 +71,52 @@ Deno.test("the run after verify copies a corrupt object again, and pruning ends 
   await offline.succeed(`prune ${url} --keep 1ms`);
   assert.deepEqual(filesIn(`${url}/corrupt`), []);
   await offline.succeed(`verify ${url}`);
+});
+
+Deno.test("a partition without a leader stops no other, and a partial point has no commit without its results", async () => {
+  await using cluster = await startCluster({ configs: { "rebalance.mode": "off" } });
+  const { succeed, run, output } = commands(cluster);
+  const url = temporaryDirectory();
+  await succeed("topic create scratch --replication-factor 1");
+  const write = async (value: string) => {
+    for (const topic of ["orders", "scratch"]) await succeed(`produce ${topic}`, `${value}\n`);
+    await succeed("produce bills --transaction", `${value}\n`);
+    await succeed("consume orders -g billing --from start --exit");
+  };
+  await write("a");
+  await succeed(`backup create ${url}`);
+  await write("b");
+  const { leaderId } = JSON.parse(await output("topic describe scratch -o json"))[0].partitions[0];
+  await cluster.stop(leaderId);
+  for (let count = 0; count < 2; count++) {
+    const { code, stderr } = await run(`backup create ${url} --timeout 4s --keep 1ms`);
+    assert.equal(code, 1);
+    assert.match(stderr, /the point lacks the new records of scratch-0: .*LEADER/);
+  }
+  assert.deepEqual(await statusesOf(url), ["partial"]);
+  await offline.succeed(`verify ${url}`);
+  await succeed(`backup restore ${url} --topic bills --as copy`);
+  assert.equal(await output("consume copy --from start --exit"), "a\nb\n");
+
+  const committedIn = async (target: Target) =>
+    JSON.parse(await commands(target).output("group export billing")).offset;
+  const contentsOf = async (target: Target) =>
+    await Promise.all(
+      ["orders", "scratch", "bills"].map((topic) =>
+        commands(target).output(`consume ${topic} --from start --exit`)
+      ),
+    );
+  {
+    const planned = await offline.succeed(`restore ${url} --data-dir ${temporaryDirectory()} --dry-run`);
+    assert.match(planned.stderr, /lacks the newest records of scratch-0/);
+    await using restored = await restoredBroker(url);
+    assert.deepEqual(await contentsOf(restored), ["a\nb\n", "a\n", "a\n"]);
+    assert.equal(await committedIn(restored), 1);
+  }
+  await cluster.start(leaderId);
+  await succeed(`backup create ${url} --keep 1ms`);
+  assert.deepEqual(await statusesOf(url), ["complete"]);
+  await using restored = await restoredBroker(url);
+  assert.deepEqual(await contentsOf(restored), ["a\nb\n", "a\nb\n", "a\nb\n"]);
+  assert.equal(await committedIn(restored), 2);
 });
