@@ -99,7 +99,7 @@ async function addPoint(
   let addedBytes = 0;
   const progress = showProgress(context, () => `${humanBytes(addedBytes)} copied`);
   const onStored = (bytes: number) => void (addedBytes += bytes);
-  const created = await createPoint(cluster, repository, { patterns, excluded, onStored }).finally(
+  const created = await createPoint(cluster, repository, { patterns, excluded, keepMs, onStored }).finally(
     progress.stop,
   );
   const { point, missed, failures, incomplete, broken, unreadable, undecided } = created;

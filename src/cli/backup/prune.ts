@@ -2,6 +2,8 @@
 
 import { prune } from "../../node/backup/pruning.ts";
 import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
+import { StoreError } from "../../engine/tier/store/object_store.ts";
+import { warn } from "../../tools/access/caller.ts";
 import { defineCommand } from "../command.ts";
 import { complain, print } from "../context.ts";
 import { dryRunFlag } from "../shared/connection/flags.ts";
@@ -27,8 +29,11 @@ export const pruneCommand = defineCommand({
   async run(options, context) {
     const { keepMs, dryRun } = options;
     const repository = await openRepository(options, context);
-    const beforeMs = context.platform.clock.wallMs() - keepMs;
-    const { points, bytes, spared, problems } = await prune(repository, { beforeMs, dryRun });
+    const timeMs = context.platform.clock.wallMs();
+    const { points, bytes, spared, problems } = await prune(repository, {
+      beforeMs: timeMs - keepMs,
+      dryRun,
+    });
     const keptPoints = spared.map(({ timeMs, topics }) => ({ time: new Date(timeMs).toISOString(), topics }));
     if (context.isJson) {
       await printJson(context, { removedPoints: points, removedBytes: bytes, keptPoints, problems });
@@ -42,6 +47,14 @@ export const pruneCommand = defineCommand({
         ),
       ];
       await print(context, `${lines.join("\n")}\n`);
+    }
+    if (!dryRun) {
+      await repository.notePruning({ timeMs, keepMs }).catch(async (error) => {
+        if (!(error instanceof StoreError)) throw error;
+        await warn(context, [
+          `${error.message}; so runs without --keep may not drop the records that compaction has erased`,
+        ]);
+      });
     }
     return await complain(context, ...problems);
   },

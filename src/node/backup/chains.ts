@@ -58,6 +58,7 @@ export class Chains {
 
   constructor(pieces: readonly Piece[]) {
     this.pieces = pieces;
+    // A piece that pruning has shortened replaces its original, because it comes later in this order.
     for (const piece of pieces.toSorted((one, other) => one.to - other.to || one.from - other.from)) {
       if (piece.from >= piece.to) continue;
       const parent = this.#nodes.get(linkKey(piece.partition, { to: piece.from, run: piece.previousRun }));

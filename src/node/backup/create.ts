@@ -63,6 +63,8 @@ export interface CreateOptions {
   /** Empty for all topics. */
   readonly patterns: readonly string[];
   readonly excluded: readonly Part[];
+  /** Set if the caller prunes after the run. */
+  readonly keepMs?: number | undefined;
   readonly onStored?: (bytes: number) => void;
 }
 
@@ -91,10 +93,11 @@ export async function createPoint(
 ): Promise<Created> {
   const { clock, random } = cluster.options;
   const startedMs = clock.wallMs();
-  const { patterns, excluded, onStored = () => {} } = options;
+  const { patterns, excluded, keepMs, onStored = () => {} } = options;
   const { hasHiddenUsers, ...settings } = await readSettings(cluster, excluded);
   await cluster.refresh([]);
   const clusterId = cluster.clusterId ?? "";
+  const pruning = keepMs === undefined ? await repository.lastPruning() : { timeMs: Infinity, keepMs };
   const id = random.bytes(6).toHex();
   const { marker, base } = await repository.begin(id);
   const run: Run = {
@@ -102,6 +105,7 @@ export async function createPoint(
     marker,
     cluster,
     repository,
+    pruning,
     committers: new Set(),
     spans: null,
     buffers: [],

@@ -1,9 +1,10 @@
 /**
  * Copies the new batches of one partition into a backup, byte for byte.
  *
- * A copy continues the chain of the last point. It begins a new chain if the log no longer continues from that point,
- * if an object of the chain is missing or corrupt, if compaction may have removed a tombstone that no run has seen, or if the chain
- * of a compacted topic has grown to twice its first size.
+ * A copy continues the chain of the last point. It begins a new chain if the log no longer continues from that point, or
+ * if an object of the chain is missing or corrupt. In a compacted topic it also does so if compaction may have removed a
+ * tombstone that no run has seen, if the chain has grown to twice its first size, or if a periodic comparison finds that
+ * the chain has records which the cluster has erased.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -21,7 +22,7 @@ import type { BatchView } from "../../common/records/batch.ts";
 import { partitionKeyOf } from "./chains.ts";
 import { isCommitMarker } from "./saved_batches.ts";
 import { isCoordinatorTopic, latestOf, type SavedPartition } from "./point.ts";
-import type { Repository, RunMarker } from "./repository.ts";
+import type { PruningNote, Repository, RunMarker } from "./repository.ts";
 import type { Span } from "./transaction_cut.ts";
 
 /** Each response becomes one object. A frame above 4 MiB would be copied once more. */
@@ -31,12 +32,17 @@ const MIN_RECOPY_BYTES = 16 * 1024 * 1024;
 /** Each copy within a run adds one hexadecimal digit to the run's id, so that its objects have names of their own. */
 const MAX_RECOPIES = 15;
 
+/** Each comparison reads a compacted partition, and may add a copy of it. Erased records outlast `keepMs` by one interval. */
+const COMPARISONS_PER_KEEP = 4;
+
 /** What the copies of one run share. */
 export interface Run {
   readonly id: string;
   readonly marker: RunMarker;
   readonly cluster: Cluster;
   readonly repository: Repository;
+  /** Null if the backup has never been pruned. The time is Infinity if this run prunes. */
+  readonly pruning: PruningNote | null;
   /** The producers that have committed since the last point. */
   readonly committers: Set<string>;
   /** The transactions that have ended; null while they are not needed. */
@@ -94,8 +100,10 @@ interface Chain {
   readonly open: Map<string, number>;
   /** No record beyond `endOffset` had been compacted at this time, in Unix milliseconds. */
   readonly sinceMs: number;
-  /** The number of stored records, counted only in the run that begins the chain. */
-  recordCount: number;
+  /** The number of stored records; null if an earlier run has not counted them. */
+  recordCount: number | null;
+  /** When the log last had all stored records, in Unix milliseconds. */
+  readonly comparedMs: number;
 }
 
 export class PartitionCopy {
@@ -161,7 +169,7 @@ export class PartitionCopy {
   }
 
   #copied({ undone, commitsEndOffset = Infinity }: PartitionCut): SavedPartition {
-    const { endOffset, run, lastBatch, firstBytes, totalBytes, open } = this.#chain!;
+    const { endOffset, run, lastBatch, firstBytes, totalBytes, open, recordCount, comparedMs } = this.#chain!;
     return {
       startOffset: Math.min(this.#startOffset, endOffset),
       endOffset,
@@ -170,6 +178,9 @@ export class PartitionCopy {
       lastBatch,
       firstBytes: firstBytes ?? totalBytes,
       totalBytes,
+      ...this.#of.deleteRetentionMs === null || recordCount === null
+        ? {}
+        : { compared: { recordCount, timeMs: comparedMs } },
       openProducers: [...open.keys()],
       undone: undone.map(({ markerOffset, producer }) => ({ offset: markerOffset, producer })),
       ...isCoordinatorTopic(this.topic) && commitsEndOffset < endOffset ? { commitsEndOffset } : {},
@@ -205,6 +216,7 @@ export class PartitionCopy {
   }
 
   #newChain(): Chain {
+    const nowMs = this.#run.cluster.options.clock.wallMs();
     return {
       endOffset: this.#startOffset,
       run: null,
@@ -212,8 +224,9 @@ export class PartitionCopy {
       firstBytes: null,
       totalBytes: 0,
       open: new Map(),
-      sinceMs: this.#run.cluster.options.clock.wallMs(),
+      sinceMs: nowMs,
       recordCount: 0,
+      comparedMs: nowMs,
     };
   }
 
@@ -228,7 +241,26 @@ export class PartitionCopy {
     if (range.from < saved.startOffset || range.to < saved.endOffset) return null;
     if (!await this.#stillHas(saved, range)) return null;
     const open = new Map(saved.openProducers.map((producer) => [producer, 0]));
-    return { ...saved, open, sinceMs: startedMs, recordCount: 0 };
+    const { recordCount = null, timeMs: comparedMs = 0 } = saved.compared ?? {};
+    const chain = { ...saved, open, sinceMs: startedMs, recordCount, comparedMs };
+    return range.from > saved.endOffset ? chain : await this.#unlessErased(chain);
+  }
+
+  /** Returns null if a comparison is due, and the chain has records that compaction has removed from the log. */
+  async #unlessErased(chain: Chain): Promise<Chain | null> {
+    const { cluster, pruning } = this.#run;
+    const nowMs = cluster.options.clock.wallMs();
+    // Another copy is of no use unless pruning goes on.
+    const hasElapsed = pruning !== null && pruning.timeMs >= chain.comparedMs &&
+      Math.abs(nowMs - chain.comparedMs) >= pruning.keepMs / COMPARISONS_PER_KEEP;
+    // The last comparison of a topic that is no longer compacted cannot wait, because the next point has no count.
+    const isDue = this.#of.deleteRetentionMs === null ? chain.recordCount !== null : hasElapsed;
+    if (!isDue) return chain;
+    const isWhole = await this.#hasAllRecords(chain).catch((error) => {
+      if (isOutOfRange(error)) return false;
+      throw error;
+    });
+    return isWhole ? { ...chain, comparedMs: nowMs } : null;
   }
 
   /**
@@ -329,7 +361,7 @@ export class PartitionCopy {
   }
 
   #note(chain: Chain, batch: BatchView): void {
-    chain.recordCount += batch.recordsCount;
+    if (chain.recordCount !== null) chain.recordCount += batch.recordsCount;
     if (!batch.isTransactional) return;
     const producer = String(batch.producerId);
     const firstOffset = chain.open.get(producer) ?? batch.baseOffset;
@@ -358,7 +390,12 @@ export class PartitionCopy {
     const { deleteRetentionMs } = this.#of;
     const ageMs = this.#run.cluster.options.clock.wallMs() - chain.sinceMs;
     if (deleteRetentionMs === null || ageMs < deleteRetentionMs) return true;
-    if (chain.firstBytes !== null) return false;
+    return chain.firstBytes === null && await this.#hasAllRecords(chain);
+  }
+
+  /** Whether the log is known to have every record of a chain. */
+  async #hasAllRecords(chain: Chain): Promise<boolean> {
+    if (chain.recordCount === null) return false;
     let count = 0;
     for await (const { storedBatches } of this.#read({ from: this.#startOffset, to: chain.endOffset })) {
       for (const { recordsCount } of storedBatches) count += recordsCount;

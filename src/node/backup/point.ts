@@ -36,6 +36,11 @@ export interface SavedPartition {
   /** The size of the first copy of the partition, and of all copies that have continued it. */
   readonly firstBytes: number;
   readonly totalBytes: number;
+  /**
+   * In a compacted topic, the number of records in the chain, and a time at which the log still had all that were stored
+   * until then, in Unix milliseconds.
+   */
+  readonly compared?: { readonly recordCount: number; readonly timeMs: number };
   /** The ids of the producers whose transactions have no marker yet. */
   readonly openProducers: readonly string[];
   /** The commit markers that a restore turns into abort markers, because their transactions may be incomplete. */

@@ -8,6 +8,7 @@
  */
 
 import { addTo, sum } from "../../common/core/collections/lists.ts";
+import { batches } from "../../common/records/batch.ts";
 import { CorruptObjectError, type StoredObject, StoreError } from "../../engine/tier/store/object_store.ts";
 import { Chains, partitionKeyOf, type Piece } from "./chains.ts";
 import { isSelected, latestOf, logsOf, type Point } from "./point.ts";
@@ -40,6 +41,13 @@ export interface Pruned {
   readonly spared: readonly { readonly timeMs: number; readonly topics: readonly string[] }[];
   /** What could not be done, and why. */
   readonly problems: readonly string[];
+}
+
+interface Needs {
+  /** The objects that a point needs. */
+  readonly keys: ReadonlySet<string>;
+  /** The pieces that begin with records which no point has, and the first offset that one has. */
+  readonly trimmed: readonly (readonly [Piece, number])[];
 }
 
 export async function prune(repository: Repository, options: PruneOptions): Promise<Pruned> {
@@ -87,14 +95,18 @@ class Pruning {
     const kept = (await repository.points()).filter(({ run }) => !removed.has(run));
     // A point that has been added since may continue chains whose ends were not listed.
     const current = kept.every(({ run }) => ended.has(run)) ? chains : await repository.chains();
-    const isNeeded = await this.#needs(kept, current);
+    const needs = await this.#needs(kept, current);
     const runs = new Set(working.map(({ run }) => run));
-    const isKept = ({ key }: StoredObject) => isNeeded(key) || runs.has(runOfObject(key));
+    const isKept = ({ key }: StoredObject) =>
+      needs === null || needs.keys.has(key) || runs.has(runOfObject(key));
     const unneeded = objects.filter((object) => !isKept(object));
     await this.#remove(unneeded);
     if (reports.size > 0) {
       const current = new Set(chains.pieces.filter(isKept).map(reportKeyOf));
       await this.#remove([...reports.difference(current)].map((key) => ({ key })));
+    }
+    for (const [piece, startOffset] of needs?.trimmed ?? []) {
+      if (!reports.has(reportKeyOf(piece))) await this.#shorten(piece, startOffset);
     }
     const bytes = sum(unneeded.map(({ sizeBytes }) => sizeBytes));
     return { points: removable.length, bytes, spared, problems: [...this.#problems] };
@@ -155,8 +167,8 @@ class Pruning {
     };
   }
 
-  /** Returns a function that says whether a point may need an object. */
-  async #needs(names: readonly PointName[], chains: Chains): Promise<(key: string) => boolean> {
+  /** Returns null if it is unknown what a point needs. */
+  async #needs(names: readonly PointName[], chains: Chains): Promise<Needs | null> {
     const needed = new Map<Piece, number>();
     /** By partition, the offsets behind missing objects. Their pieces stay, because those objects may be put back. */
     const cutOff = new Map<string, { readonly from: number; readonly to: number }>();
@@ -173,7 +185,7 @@ class Pruning {
     for await (const [, point] of this.#repository.readPoints(names)) {
       if (!(point instanceof StoreError)) note(point);
       // Another run is pruning if a point has vanished. A point that was not listed may have taken over its objects.
-      else if (point.isMissing || !this.#isLost(point)) return () => true;
+      else if (point.isMissing || !this.#isLost(point)) return null;
     }
     const keys = new Set(
       chains.pieces.filter((piece) => {
@@ -181,7 +193,29 @@ class Pruning {
         return needed.has(piece) || (range !== undefined && piece.to > range.from && piece.to <= range.to);
       }).map(({ key }) => key),
     );
-    return (key) => keys.has(key);
+    const trimmed = needed.entries().filter(([{ from, partition }, start]) =>
+      start > from && !cutOff.has(partition)
+    );
+    return { keys, trimmed: [...trimmed] };
+  }
+
+  /** Replaces a piece with one that has the same end, and lacks the batches before `startOffset`. */
+  async #shorten(piece: Piece, startOffset: number): Promise<void> {
+    if (this.#options.dryRun) return;
+    try {
+      const bytes = await this.#repository.read(piece);
+      const { at = bytes.length } = batches(bytes).find(({ nextOffset }) => nextOffset > startOffset) ?? {};
+      await this.#repository.addPiece(piece.partition, { ...piece, from: startOffset, previousRun: null }, [
+        bytes.subarray(at),
+      ]);
+      await this.#remove([piece]);
+    } catch (error) {
+      if (!(error instanceof StoreError) || error.isTransient) throw error;
+      // Another run has shortened a piece that is missing now.
+      if (!error.isMissing) {
+        this.#problems.add(`${error.message}; so records that the cluster has deleted stay in that object`);
+      }
+    }
   }
 
   /** Whether a point can never be restored. Otherwise it may only need another key or permission, which is a problem. */

@@ -42,6 +42,9 @@ const RUNS = "runs/";
 /** An empty object here reports that `verify` could not read an object with batches. */
 const REPORTS = "corrupt/";
 const REPORT_NAME = /^corrupt\/[0-9a-f]{16}$/;
+/** An empty object here has the time and the `--keep` of the last `backup prune`, for the runs that do not prune. */
+const PRUNED = "pruned/";
+const PRUNED_NAME = /^pruned\/(\d+)-keep-(\d+)$/;
 const POINT_NAME = /^points\/(\d+)-([0-9a-f]{12})-([0-9a-f]{8})\.json$/;
 const MARKER_NAME = /^runs\/([0-9a-f]{12})(?:-(\d+)(?:-\d+)?)?$/;
 const PIECE_NAME =
@@ -69,6 +72,12 @@ export interface NewestPoint {
 export interface Marker extends StoredObject {
   readonly run: string;
   readonly baseMs: number;
+}
+
+/** When a backup is pruned, and how long its points are kept. */
+export interface PruningNote {
+  readonly timeMs: number;
+  readonly keepMs: number;
 }
 
 const checksumOf = (bytes: Uint8Array) => crc32c(bytes).toString(16).padStart(8, "0");
@@ -254,6 +263,27 @@ export class Repository {
 
   async addReport(key: string): Promise<void> {
     await this.#store.put(key, NO_CONTENT);
+  }
+
+  /** Returns null if `backup prune` has never run. */
+  async lastPruning(): Promise<PruningNote | null> {
+    return (await this.#pruningNotes()).at(-1) ?? null;
+  }
+
+  async notePruning({ timeMs, keepMs }: PruningNote): Promise<void> {
+    const former = await this.#pruningNotes();
+    const key = `${PRUNED}${timeMs}-keep-${keepMs}`;
+    await this.#store.put(key, NO_CONTENT);
+    await this.remove(former.map((note) => note.key).filter((one) => one !== key));
+  }
+
+  async #pruningNotes(): Promise<(PruningNote & { readonly key: string })[]> {
+    return (await this.#store.list(PRUNED)).flatMap(({ key, sizeBytes }) => {
+      const [, timeMs, keepMs] = PRUNED_NAME.exec(key) ?? [];
+      return keepMs === undefined || sizeBytes > 0
+        ? []
+        : { key, timeMs: Number(timeMs), keepMs: Number(keepMs) };
+    }).sort((one, other) => one.timeMs - other.timeMs);
   }
 
   async markers(): Promise<Marker[]> {

@@ -12,6 +12,7 @@ import { filesIn, flipLastBit, numbers, offline, recordsOf } from "../../harness
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands } from "../../harness/command.ts";
+import { eventually } from "../../harness/eventually.ts";
 
 const ALL = { patterns: [], excluded: [] };
 
@@ -43,8 +44,8 @@ Deno.test("prune frees a full disk without a cluster, and its dry run removes no
     await commands(broker).succeed("topic delete gone --yes");
     for (let run = 0; run < 2; run++) await commands(broker).succeed(`backup create ${url}`);
   }
-  const files = filesIn(url);
   assert.match(await offline.output(`prune ${url} --keep 1h`), /^Removed 0 restore points and 0 B/);
+  const files = filesIn(url);
   assert.match(
     await offline.output(`prune ${url} --keep 1ms --dry-run`),
     /^Would remove 2 restore points and [1-9]/,
@@ -139,4 +140,65 @@ Deno.test("pruning neither cancels a long run nor waits for it, but cancels one 
   await offline.succeed(`verify ${url}`);
   await assert.rejects(overlapped(["runs", "records"]), /has cancelled this one/);
   await offline.succeed(`verify ${url}`);
+});
+
+const holdsSecret = (url: string) =>
+  filesIn(url).some((path) => new TextDecoder().decode(Deno.readFileSync(path)).includes("SECRET"));
+
+for (const isSeparate of [false, true]) {
+  const how = isSeparate ? "prune" : "create --keep";
+  Deno.test(`a value that compaction has erased leaves the backup with ${how}, and nothing else is copied again`, async () => {
+    await using broker = await startBroker({
+      configs: { "log.cleaner.backoff.ms": 100, "log.initial.task.delay.ms": 0 },
+    });
+    const { succeed, output } = commands(broker);
+    const url = temporaryDirectory();
+    const backUp = async () => {
+      const { addedBytes } = JSON.parse(
+        await output(`backup create ${url} -o json${isSeparate ? "" : " --keep 1ms"}`),
+      );
+      if (isSeparate) await offline.succeed(`prune ${url} --keep 1ms`);
+      return addedBytes;
+    };
+    await succeed("topic create people -c cleanup.policy=compact -c min.compaction.lag.ms=1h");
+    for (const line of ["ann:SECRET\n", "ann:gone\nbob:stays\n"]) {
+      await succeed("produce people -k : --compression none", line);
+      await backUp();
+    }
+    assert.equal(await backUp(), 0);
+    assert.ok(holdsSecret(url));
+    await succeed("config set --topic people min.compaction.lag.ms=0 max.compaction.lag.ms=1 segment.ms=1");
+    await eventually(async () =>
+      assert.doesNotMatch(await output("consume people --from start --exit"), /SECRET/)
+    );
+    await backUp();
+    assert.ok(!holdsSecret(url));
+    assert.equal(await backUp(), 0);
+    await succeed(`backup restore ${url} --topic people --as copy`);
+    assert.deepEqual(await recordsOf(broker, "copy"), await recordsOf(broker, "people"));
+  });
+}
+
+Deno.test("trimmed records leave the backup with the last point that has them, even if their object has others", async () => {
+  await using broker = await startBroker();
+  const { succeed } = commands(broker);
+  const url = temporaryDirectory();
+  for (const value of ["SECRET", "stays"]) await succeed("produce t --compression none", `${value}\n`);
+  await succeed(`backup create ${url}`);
+  await succeed("topic trim t --before 1");
+  await succeed("produce t", "new\n");
+  await succeed(`backup create ${url} --keep 1h`);
+  assert.ok(holdsSecret(url));
+  const whole = filesIn(`${url}/records`)[0]!;
+  const bytes = Deno.readFileSync(whole);
+  await offline.succeed(`prune ${url} --keep 1ms`);
+  assert.ok(!holdsSecret(url));
+
+  // Pruning was killed before it removed the original object.
+  Deno.writeFileSync(whole, bytes);
+  await offline.succeed(`verify ${url}`);
+  assert.equal((await succeed(`backup create ${url} --keep 1ms`)).stderr, "");
+  assert.ok(!holdsSecret(url));
+  await succeed(`backup restore ${url} --topic t --as copy`);
+  assert.deepEqual(await recordsOf(broker, "copy"), await recordsOf(broker, "t"));
 });
