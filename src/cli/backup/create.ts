@@ -117,7 +117,7 @@ async function addPoint(
   if (point.omitted.includes("users") && !excluded.includes("users")) {
     await warn(context, ["the users are left out, because these brokers never reveal their credentials"]);
   }
-  if (missed.length + failures.length === 0) await report(cluster, { created, everyMs }, context);
+  await report(cluster, { created, everyMs }, context);
   const { points: removedPoints, problems } = keepMs === undefined
     ? { points: 0, problems: [] }
     : await prune(repository, {

@@ -134,6 +134,7 @@ async function restoreCluster(
     `Restored ${counted(topics.length, "topic")} from ${time} as cluster ${clusterId}.\n` +
       (patterns.length === 0 ? "" : `That point has only the topics ${patterns.join(", ")}.\n`) +
       (omitted.length === 0 ? "" : `That point has no ${omitted.join(" and no ")}.\n`) +
+      "The backups of this cluster need a new directory or prefix.\n" +
       "Start the first node with its usual settings, and then let the others join it with empty directories:\n" +
       `  sluice broker --data-dir ${shellWord(directory)} --node-id ${nodeId}\n`,
   );

@@ -9,6 +9,9 @@ export const BackupConfig = {
   dueMs: "backup.due.time.ms",
 } as const;
 
+/** Unless their interval is known, backups count as stopped no sooner than this, so that a daily job raises no alarm. */
+export const MIN_DUE_MS = 26 * 3_600_000;
+
 export const isOverdue = (dueMs: number, nowMs: number): boolean => dueMs > 0 && nowMs >= dueMs;
 
 /** Topic configs. */

@@ -6,14 +6,14 @@
  * before all others, so a point has whatever an application did before a commit that the point has.
  */
 
-import { alterConfigs, ResourceType } from "../../client/admin/configs.ts";
+import { alterConfigs, anyBrokerConfigValue, ResourceType } from "../../client/admin/configs.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import { listTransactions } from "../../client/admin/transactions.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed, NotServedError, partitionRefusal } from "../../client/errors.ts";
 import { EARLIEST, findOffsets, LATEST, offsetsOrRefusals } from "../../client/offsets.ts";
 import { isOutage } from "../../client/outlast.ts";
-import { BackupConfig } from "../../common/core/backups.ts";
+import { BackupConfig, MIN_DUE_MS } from "../../common/core/backups.ts";
 import { uuidFromRandom, ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { messageOf } from "../../common/core/errors.ts";
@@ -51,8 +51,6 @@ const SNAPSHOTS_PER_ROUND = 16;
 /** After this many rounds, a point no longer waits for a snapshot that is clean for all producers at once. */
 const ROUNDS_FOR_COMMON_CUT = 4;
 const DEFAULT_DELETE_RETENTION_MS = 86_400_000;
-/** Without `--every`, backups count as stopped no sooner than this, so that two runs by hand raise no alarm at once. */
-const MIN_DUE_MS = 26 * 3_600_000;
 
 /** Whether the owner of a topic deletes each record as soon as it no longer needs it. */
 function isPurged(topic: string): boolean {
@@ -159,11 +157,12 @@ export async function createPoint(
 
 /**
  * Tells a Sluice cluster the time of a complete backup, and when the next one is overdue. That is after twice the
- * interval, which `everyMs` states or the point before shows. Throws `BrokerError` if it is refused.
+ * interval, which `everyMs` states or the point before shows. An incomplete backup only sets the first due time. Throws
+ * `BrokerError` if it is refused.
  */
 export async function reportPoint(
   cluster: Cluster,
-  { point, formerMs }: Created,
+  { point, formerMs, missed, failures }: Created,
   everyMs?: number,
 ): Promise<void> {
   const [brokerId = -1] = cluster.brokers.keys();
@@ -171,12 +170,12 @@ export async function reportPoint(
   const { startedMs, timeMs } = point;
   const allowedMs = everyMs !== undefined
     ? 2 * (everyMs + timeMs - startedMs) + 60_000
-    : formerMs === null
-    ? null
-    : Math.max(MIN_DUE_MS, 2 * (timeMs - formerMs));
+    : Math.max(MIN_DUE_MS, 2 * (timeMs - (formerMs ?? timeMs)));
+  const isComplete = missed.length + failures.length === 0;
+  if (!isComplete && Number(await anyBrokerConfigValue(cluster, BackupConfig.dueMs)) > 0) return;
   const changes = [
-    { name: BackupConfig.lastMs, value: String(timeMs) },
-    ...allowedMs === null ? [] : [{ name: BackupConfig.dueMs, value: String(timeMs + allowedMs) }],
+    ...isComplete ? [{ name: BackupConfig.lastMs, value: String(timeMs) }] : [],
+    { name: BackupConfig.dueMs, value: String(timeMs + allowedMs) },
   ];
   const outcome = await alterConfigs(cluster, { type: ResourceType.BROKER, name: "" }, changes);
   mustSucceed("cannot tell the cluster the time of this backup", outcome);

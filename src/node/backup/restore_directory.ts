@@ -9,7 +9,7 @@
 import { logConfigOf } from "../../engine/broker/replica/log_configs.ts";
 import { BrokerConfig } from "../../common/config/broker_config.ts";
 import { bootstrapRecords } from "../../engine/controller/bootstrap.ts";
-import { epochAfterRestore } from "../../common/core/backups.ts";
+import { BackupConfig, epochAfterRestore, MIN_DUE_MS } from "../../common/core/backups.ts";
 import { fromBase64 } from "../../common/core/bytes/base64.ts";
 import { javaUuidFromRandom, uuidFromRandom } from "../../common/core/bytes/uuid.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Offset, type Uuid } from "../../common/core/ids.ts";
@@ -61,6 +61,11 @@ export async function restoreDirectory(
       ...configRecords(ConfigResourceType.TOPIC, topic.name, configs.get(topic)!),
     ]),
     ...settingRecords(point, () => uuidFromRandom(randomBytes)),
+    // The job that backed up the original is refused for the new cluster, which must not go unnoticed.
+    ...configRecords(ConfigResourceType.BROKER, "", [
+      [BackupConfig.lastMs, String(point.timeMs)],
+      [BackupConfig.dueMs, String(nowMs + MIN_DUE_MS)],
+    ]),
     { type: "ProducerIdsRecord", data: producerIds },
   ];
   const id = { offset: records.length as Offset, epoch: 1 as LeaderEpoch };

@@ -13,6 +13,7 @@ import {
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
+import { becomes } from "../../harness/eventually.ts";
 
 async function statusesOf(url: string): Promise<string[]> {
   const { stdout } = await offline.run(`list ${url} -o json`);
@@ -119,4 +120,33 @@ Deno.test("a partition without a leader stops no other, and a partial point has 
   await using restored = await restoredBroker(url);
   assert.deepEqual(await contentsOf(restored), ["a\nb\n", "a\nb\n", "a\nb\n"]);
   assert.equal(await committedIn(restored), 2);
+});
+
+Deno.test("backups are due from the first point on, and in a restored cluster", async () => {
+  const hoursLeftIn = async (target: Target) => {
+    const dueMs = Number(await commands(target).output("config get backup.due.time.ms --all-brokers"));
+    return Math.round((dueMs - Date.now()) / 3_600_000);
+  };
+  await using broker = await startBroker();
+  const { succeed, run } = commands(broker);
+  const url = temporaryDirectory();
+  await succeed("produce t", "a\n");
+  await succeed(`backup create ${url}`);
+  await becomes(() => hoursLeftIn(broker), 26);
+  await using restored = await restoredBroker(url);
+  assert.equal(await hoursLeftIn(restored), 26);
+  assert.match((await commands(restored).run("doctor")).stdout, /backups.*the last complete one is from/);
+
+  // The cluster has never had a complete backup.
+  await succeed("config set --all-brokers backup.last.time.ms=0 backup.due.time.ms=0");
+  const missRecords = async () => {
+    await succeed("produce t", "b\n");
+    await succeed("topic trim t --before end");
+    assert.equal((await run(`backup create ${url}`)).code, 1);
+  };
+  await missRecords();
+  await becomes(() => hoursLeftIn(broker), 26);
+  await succeed("config set --all-brokers backup.due.time.ms=1");
+  await missRecords();
+  assert.match((await run("doctor")).stdout, /they have stopped: none has been complete/);
 });

@@ -295,11 +295,12 @@ async function restoreFindings(cluster: Cluster): Promise<Finding[]> {
 /** A cluster that has never had a backup gets no finding. */
 async function backupFindings(cluster: Cluster): Promise<Finding[]> {
   const lastMs = Number(await anyBrokerConfigValue(cluster, BackupConfig.lastMs));
-  if (lastMs === 0) return [];
   const dueMs = Number(await anyBrokerConfigValue(cluster, BackupConfig.dueMs));
-  const last = `the last complete one is from ${new Date(lastMs).toISOString()}`;
+  const last = lastMs === 0
+    ? "none has been complete"
+    : `the last complete one is from ${new Date(lastMs).toISOString()}`;
   if (!isOverdue(dueMs, cluster.options.clock.wallMs())) {
-    return [{ status: "ok", check: "backups", detail: last }];
+    return lastMs === 0 ? [] : [{ status: "ok", check: "backups", detail: last }];
   }
   const detail = `they have stopped: ${last}; run "sluice backup create" again, or end this finding with ` +
     `"sluice config set --all-brokers ${BackupConfig.dueMs}=0"`;
