@@ -726,7 +726,7 @@ __sluice_words() {
     "backup create")
       case $prev in
         --topic) : ;;
-        --exclude) words="groups schemas acls quotas users" ;;
+        --exclude) : ;;
         --every) : ;;
         --keep) : ;;
         --store-config) : ;;

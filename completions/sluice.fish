@@ -720,7 +720,7 @@ complete -c sluice -n '__sluice_in group import' -s o -l output -x -a 'table jso
 complete -c sluice -n '__sluice_in group import' -l heads -d 'Print table headers in a pipe'
 complete -c sluice -n '__sluice_in group import' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in backup create' -l topic -x -d 'Back up only these topics'
-complete -c sluice -n '__sluice_in backup create' -l exclude -x -a 'groups schemas acls quotas users' -d 'Leave out a part'
+complete -c sluice -n '__sluice_in backup create' -l exclude -x -d 'Leave out groups'
 complete -c sluice -n '__sluice_in backup create' -l every -x -d 'Keep running'
 complete -c sluice -n '__sluice_in backup create' -l keep -x -d 'After a run'
 complete -c sluice -n '__sluice_in backup create' -l store-config -r -F -d 'A file with the broker configs for a bucket and its encryption'

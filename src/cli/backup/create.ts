@@ -1,7 +1,7 @@
 /** `sluice backup create`. */
 
 import { type Created, createPoint, mayExist, reportPoint } from "../../node/backup/create.ts";
-import { PARTS } from "../../node/backup/point.ts";
+import { type Part, PARTS } from "../../node/backup/point.ts";
 import { prune } from "../../node/backup/pruning.ts";
 import type { Repository } from "../../node/backup/repository.ts";
 import { warn } from "../../tools/access/caller.ts";
@@ -16,15 +16,7 @@ import { exitCodeOf } from "../exit.ts";
 import { withInterrupts } from "../shared/terminal/interrupt.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
-import {
-  choice,
-  durationWithUnit,
-  message,
-  multiple,
-  option,
-  optional,
-  string,
-} from "../shared/values/options.ts";
+import { durationWithUnit, message, multiple, option, optional, string } from "../shared/values/options.ts";
 import { userTopicsOf } from "./list.ts";
 import {
   clientOptions,
@@ -41,8 +33,9 @@ const flags = {
   topics: multiple(option("--topic", string({ metavar: "PATTERN" }), {
     description: message`Back up only these topics; * matches any text. May be repeated.`,
   })),
-  excluded: multiple(option("--exclude", choice(PARTS, { metavar: "PART" }), {
-    description: message`Leave out a part. May be repeated.`,
+  excluded: multiple(option("--exclude", string({ metavar: "PART|PATTERN" }), {
+    description:
+      message`Leave out groups, schemas, acls, quotas or users, or the topics that match a pattern. Write topic:users for a topic with the name of a part. May be repeated.`,
   })),
   everyMs: optional(option("--every", durationWithUnit, {
     description:
@@ -91,17 +84,29 @@ export const createCommand = defineCommand({
   },
 });
 
+const isPart = (name: string): name is Part => PARTS.some((part) => part === name);
+
 async function addPoint(
   { cluster, repository }: { readonly cluster: Cluster; readonly repository: Repository },
-  { topics: patterns, excluded, everyMs, keepMs }: Options,
+  { topics: patterns, excluded: exclusions, everyMs, keepMs }: Options,
   context: CliContext,
 ): Promise<number> {
+  const excluded = exclusions.filter(isPart);
+  const excludedTopics = exclusions.filter((one) => !isPart(one)).map((one) => one.replace(/^topic:/, ""));
   let addedBytes = 0;
   const progress = showProgress(context, () => `${humanBytes(addedBytes)} copied`);
   const onStored = (bytes: number) => void (addedBytes += bytes);
-  const created = await createPoint(cluster, repository, { patterns, excluded, keepMs, onStored }).finally(
-    progress.stop,
-  );
+  const warnings: string[] = [];
+  const options = {
+    patterns,
+    excluded,
+    excludedTopics,
+    keepMs,
+    onStored,
+    warn: (text: string) => void warnings.push(text),
+  };
+  const created = await createPoint(cluster, repository, options)
+    .finally(progress.stop).finally(() => warn(context, warnings));
   const { point, missed, failures, incomplete, broken, unreadable, undecided } = created;
   await warn(context, [
     ...incomplete.map((topic) => `topic "${topic}" is left out, because its restore is not complete`),

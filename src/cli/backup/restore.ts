@@ -126,13 +126,16 @@ async function restoreCluster(
   );
   const time = new Date(point.timeMs).toISOString();
   const topics = userTopicsOf(point);
-  const { omitted, patterns } = point;
+  const { omitted, patterns, excludedTopics = [] } = point;
   if (context.isJson) return await printJson(context, { time, clusterId, nodeId, topics, omitted });
   if (dryRun) return await print(context, `Would restore ${counted(topics.length, "topic")} from ${time}.\n`);
   await print(
     context,
     `Restored ${counted(topics.length, "topic")} from ${time} as cluster ${clusterId}.\n` +
       (patterns.length === 0 ? "" : `That point has only the topics ${patterns.join(", ")}.\n`) +
+      (excludedTopics.length === 0
+        ? ""
+        : `That point leaves out the topics ${excludedTopics.join(", ")}.\n`) +
       (omitted.length === 0 ? "" : `That point has no ${omitted.join(" and no ")}.\n`) +
       "The backups of this cluster need a new directory or prefix.\n" +
       "Start the first node with its usual settings, and then let the others join it with empty directories:\n" +

@@ -34,6 +34,7 @@ import {
   isSelected,
   latestOf,
   type Part,
+  PARTS,
   type Point,
   POINT_FORMAT,
   savedLog,
@@ -61,9 +62,12 @@ export interface CreateOptions {
   /** Empty for all topics. */
   readonly patterns: readonly string[];
   readonly excluded: readonly Part[];
-  /** Set if the caller prunes after the run. */
+  /** The patterns of the topics to leave out. */
+  readonly excludedTopics?: readonly string[];
+  /** Set if the caller prunes after the run. Otherwise a run that succeeds deletes nothing. */
   readonly keepMs?: number | undefined;
   readonly onStored?: (bytes: number) => void;
+  readonly warn?: (text: string) => void;
 }
 
 export interface Created {
@@ -91,7 +95,7 @@ export async function createPoint(
 ): Promise<Created> {
   const { clock, random } = cluster.options;
   const startedMs = clock.wallMs();
-  const { patterns, excluded, keepMs, onStored = () => {} } = options;
+  const { patterns, excluded, excludedTopics = [], keepMs, onStored = () => {} } = options;
   const { hasHiddenUsers, ...settings } = await readSettings(cluster, excluded);
   await cluster.refresh([]);
   const clusterId = cluster.clusterId ?? "";
@@ -132,11 +136,12 @@ export async function createPoint(
       timeMs: Math.max(copier.snapshotMs, (former?.timeMs ?? 0) + 1),
       patterns,
       omitted: hasHiddenUsers ? [...excluded, "users"] : excluded,
-      excludedTopics: [...copier.incomplete],
+      excludedTopics: [...excludedTopics, ...copier.incomplete],
       ...settings,
       topics: copier.saved(cut),
     };
     await repository.addPoint(point, marker);
+    if (keepMs !== undefined) await marker.remove();
     const missed = copier.copies.filter(({ topic }) => !isPurged(topic))
       .flatMap(({ key, missed }) => missed.map((range) => ({ ...range, partition: key })));
     const { incomplete, broken } = copier;
@@ -150,8 +155,11 @@ export async function createPoint(
       unreadable: base.unreadable.map(({ message }) => message),
       undecided: cut.unclean,
     };
-  } finally {
-    await marker.remove();
+  } catch (error) {
+    await marker.remove().catch((cause) => {
+      options.warn?.(`${messageOf(cause)}; so pruning keeps the objects of this run for an hour`);
+    });
+    throw error;
   }
 }
 
@@ -395,8 +403,8 @@ class Copier {
   }
 
   #isSelected(topic: string): boolean {
-    const { patterns, excluded } = this.#options;
-    return isSelected(topic, { patterns, omitted: excluded });
+    const { patterns, excluded, excludedTopics = [] } = this.#options;
+    return isSelected(topic, { patterns, omitted: excluded, excludedTopics });
   }
 
   /**
@@ -405,7 +413,7 @@ class Copier {
    */
   async checkSelection(acls: readonly Acl[]): Promise<void> {
     const { cluster } = this.#run;
-    const { patterns } = this.#options;
+    const { patterns, excludedTopics = [], warn } = this.#options;
     const probes = [
       ...TOPICS_OF_PARTS.keys(),
       ...patterns.map((pattern) => pattern.replaceAll("*", UNNAMED_RESOURCE)),
@@ -416,7 +424,7 @@ class Copier {
     if (hidden?.name?.includes(UNNAMED_RESOURCE)) {
       throw new CommandError(
         `this user may not see all topics that match "${hidden.name.replaceAll(UNNAMED_RESOURCE, "*")}"; ` +
-          "allow DESCRIBE on them, or select others with --topic",
+          "allow DESCRIBE on them, or leave them out with --topic or --exclude",
       );
     }
     if (hidden !== undefined) {
@@ -424,10 +432,14 @@ class Copier {
       throw this.#explained(new BrokerError(`cannot back up topic "${name}"`, errorCode), name!);
     }
     const unproven = patterns.filter((one) => !one.includes("*") || !this.#former?.patterns.includes(one));
-    const existing = unproven.length === 0 ? [] : await listTopics(cluster);
-    const unmatched = unproven.find((pattern) =>
-      !existing.some(({ name }) => matchesWildcard(pattern, name))
-    );
+    const newlyExcluded = excludedTopics.filter((one) => !this.#former?.excludedTopics?.includes(one));
+    const existing = unproven.length + newlyExcluded.length === 0 ? [] : await listTopics(cluster);
+    const isUnmatched = (pattern: string) => !existing.some(({ name }) => matchesWildcard(pattern, name));
+    // This is no error, because the topic may be hidden from this user, or may be created later.
+    for (const pattern of newlyExcluded.filter(isUnmatched)) {
+      warn?.(`--exclude ${pattern}: no topic matches this name, and it is none of ${PARTS.join(", ")}`);
+    }
+    const unmatched = unproven.find(isUnmatched);
     if (unmatched !== undefined) {
       throw new CommandError(`cannot back up topic "${unmatched}": no topic matches this name`);
     }

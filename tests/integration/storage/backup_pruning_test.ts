@@ -202,3 +202,31 @@ Deno.test("trimmed records leave the backup with the last point that has them, e
   await succeed(`backup restore ${url} --topic t --as copy`);
   assert.deepEqual(await recordsOf(broker, "copy"), await recordsOf(broker, "t"));
 });
+
+Deno.test("a run without --keep deletes nothing, and pruning removes its marker with its point", async () => {
+  await using broker = await startBroker();
+  using cluster = clientOf([broker.address]);
+  const url = temporaryDirectory();
+  const denying = repositoryAt(url, (method) => {
+    if (method === "remove") throw new StoreError("access denied");
+  });
+  await commands(broker).succeed("produce gone", "a\n");
+  await createPoint(cluster, denying, ALL);
+  await commands(broker).succeed("topic delete gone --yes");
+  await createPoint(cluster, denying, ALL);
+  await offline.succeed(`prune ${url} --keep 0s`);
+  assert.deepEqual(["points", "runs", "records"].map((folder) => filesIn(`${url}/${folder}`).length), [
+    1,
+    1,
+    0,
+  ]);
+
+  const warnings: string[] = [];
+  const failing = createPoint(cluster, denying, {
+    ...ALL,
+    patterns: ["typo"],
+    warn: (text) => void warnings.push(text),
+  });
+  await assert.rejects(failing, /no topic matches/);
+  assert.match(warnings.join(), /access denied/);
+});

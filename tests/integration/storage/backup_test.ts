@@ -417,6 +417,8 @@ requires(S3_SERVER).test(
       (await run(`backup create s3://archive/plain${flags}`)).stderr,
       /holds an unencrypted backup, but encryption is on/,
     );
+    await succeed(`backup create ${url}${flags}`);
+    assert.match(await offline.output(`prune ${url} --keep 0s${flags}`), /^Removed 1 restore point/);
     await findsCorruption(url, `${server.folder}/backup`, flags);
   },
 );
@@ -450,6 +452,26 @@ Deno.test("a backup fails for what its user may not read, until that is excluded
   await succeed("acl add alice read topic:t2");
   assert.match((await run(`${create} --topic t*`)).stderr, /cannot back up topic "t2"/);
   await succeed(`${create} --topic t`);
+  await succeed(`${create} --exclude pay* --exclude t2`);
+});
+
+Deno.test("--exclude leaves out topics, and pruning keeps their last point", async () => {
+  await using broker = await startBroker();
+  const { succeed, output } = commands(broker);
+  const url = temporaryDirectory();
+  for (const topic of ["orders", "tmp-1", "users"]) await succeed(`produce ${topic}`, "a\n");
+  const topicsWith = async (flags: string) =>
+    JSON.parse(await output(`backup create ${url} ${flags} -o json`)).topics;
+  assert.deepEqual(await topicsWith("--exclude users"), ["orders", "tmp-1", "users"]);
+  assert.deepEqual(await topicsWith("--exclude tmp-* --exclude topic:users --keep 1ms"), ["orders"]);
+  assert.match(
+    await offline.output(`restore ${url} --data-dir ${temporaryDirectory()}`),
+    /That point leaves out the topics tmp-\*, users\./,
+  );
+  await succeed(`backup restore ${url} --topic users --as copy`);
+  const mistyped = `backup create ${url} --exclude group`;
+  assert.match((await succeed(mistyped)).stderr, /--exclude group: no topic matches/);
+  assert.equal((await succeed(mistyped)).stderr, "");
 });
 
 Deno.test("the metrics have the time of the last backup, and say when the next one is overdue", async () => {
