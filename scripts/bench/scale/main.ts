@@ -21,7 +21,7 @@ const USAGE =
   "[--only REGEX] [--no-stalls]\n" +
   "       deno task scale --teams [--program PATH] [--only REGEX] [--seconds N]\n" +
   "       deno task scale --tiered-storage [--program PATH] [--only REGEX]\n" +
-  "       deno task scale --backups [--program PATH] [--sizes 1,10]\n" +
+  "       deno task scale --backups [--program PATH] [--sizes 1,10] [--only REGEX]\n" +
   "       deno task scale --large-topics [--program PATH] [--only REGEX] [--no-kafka] [--minutes N]";
 
 const { values: options } = parseArgs({
@@ -63,7 +63,7 @@ if (options["large-topics"]) {
   Deno.exit();
 }
 if (options.backups) {
-  await measureBackups(options.program, sizes);
+  await measureBackups(options.program, { sizes, only });
   Deno.exit();
 }
 if (options.teams) {

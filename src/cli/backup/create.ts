@@ -43,7 +43,7 @@ const flags = {
   })),
   keepMs: optional(option("--keep", durationWithUnit, {
     description:
-      message`After a run, remove the points that are older than this, and the records that only they have.`,
+      message`After a run, remove the points that are older than this, and the records that only they have. A backup with more than 1,000 objects is pruned every six hours.`,
   })),
 };
 
@@ -123,10 +123,11 @@ async function addPoint(
     await warn(context, ["the users are left out, because these brokers never reveal their credentials"]);
   }
   await report(cluster, { created, everyMs }, context);
-  const { points: removedPoints, problems } = keepMs === undefined
+  const { points: removedPoints, problems } = keepMs === undefined || !created.isPruningDue
     ? { points: 0, problems: [] }
     : await prune(repository, {
       beforeMs: point.timeMs - keepMs,
+
       mayExist: (topic) => mayExist(cluster, topic),
     });
   const time = new Date(point.timeMs).toISOString();

@@ -41,8 +41,9 @@ import {
   type SavedTopic,
   TOPICS_OF_PARTS,
 } from "./point.ts";
-import { intactOf, type Repository } from "./repository.ts";
+import type { Repository } from "./repository.ts";
 import { type Cut, cutOf, type Snapshot, type Span } from "./transaction_cut.ts";
+import { planUpkeep } from "./upkeep.ts";
 
 /** Each copy holds two objects in memory. */
 const COPIES = { atOnce: 3 };
@@ -64,7 +65,7 @@ export interface CreateOptions {
   readonly excluded: readonly Part[];
   /** The patterns of the topics to leave out. */
   readonly excludedTopics?: readonly string[];
-  /** Set if the caller prunes after the run. Otherwise a run that succeeds deletes nothing. */
+  /** Set if the caller prunes when that is due. Otherwise a run that succeeds deletes nothing. */
   readonly keepMs?: number | undefined;
   readonly onStored?: (bytes: number) => void;
   readonly warn?: (text: string) => void;
@@ -74,6 +75,8 @@ export interface Created {
   readonly point: Point;
   /** The time of the point before; null for the first. */
   readonly formerMs: number | null;
+  /** Whether the caller has to prune now. The point records that it does. */
+  readonly isPruningDue: boolean;
   /** The offsets that the cluster has deleted before they could be copied. */
   readonly missed: readonly (OffsetRange & { readonly partition: string })[];
   /** The partitions that could not be read, which make the point partial. */
@@ -101,7 +104,7 @@ export async function createPoint(
   const clusterId = cluster.clusterId ?? "";
   const pruning = keepMs === undefined ? await repository.lastPruning() : { timeMs: Infinity, keepMs };
   const id = random.bytes(6).toHex();
-  const { marker, base } = await repository.begin(id);
+  const { marker, base } = await repository.begin(id, startedMs);
   const run: Run = {
     id,
     marker,
@@ -121,11 +124,11 @@ export async function createPoint(
           "choose another directory or prefix",
       );
     }
-    const copier = new Copier(
-      run,
-      former && { ...former, chains: intactOf(await repository.chains(), await repository.reports()) },
-      options,
-    );
+    const { chains, prunes, upkeep } = await planUpkeep(repository, former?.upkeep, {
+      nowMs: startedMs,
+      keepMs,
+    });
+    const copier = new Copier(run, former && { ...former, chains }, options);
     await copier.checkSelection(settings.acls);
     const cut = await copier.copyAll();
     const point: Point = {
@@ -137,6 +140,7 @@ export async function createPoint(
       patterns,
       omitted: hasHiddenUsers ? [...excluded, "users"] : excluded,
       excludedTopics: [...excludedTopics, ...copier.incomplete],
+      upkeep,
       ...settings,
       topics: copier.saved(cut),
     };
@@ -148,6 +152,7 @@ export async function createPoint(
     return {
       point,
       formerMs: former?.timeMs ?? null,
+      isPruningDue: prunes,
       missed,
       failures: copier.failures,
       incomplete: [...incomplete],
@@ -203,8 +208,8 @@ interface TopicCopy {
   readonly copies: PartitionCopy[];
 }
 
-/** The last point, and the objects that the backup has now. */
-type Former = Point & { readonly chains: Chains };
+/** The last point, and the intact objects of the backup if this run has listed them. */
+type Former = Point & { readonly chains: Chains | null };
 
 /** Copies the selected topics until their end offsets are consistent with each other. */
 class Copier {
@@ -489,7 +494,7 @@ class Copier {
       const { endOffset } = latestOf(original?.partitions[index] ?? EMPTY);
       const saved = same?.partitions[index] ?? { ...EMPTY, startOffset: endOffset, endOffset };
       const isBroken = same?.partitions[index] !== undefined &&
-        point!.chains.gapIn(savedLog(same, index, latestOf(saved))) !== null;
+        (point!.chains?.gapIn(savedLog(same, index, latestOf(saved))) ?? null) !== null;
       if (isBroken) this.broken.add(`${name}-${index}`);
       const { staleSinceMs } = latestOf(saved);
       const former = isContinued && staleSinceMs !== 0

@@ -21,8 +21,8 @@ import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { BatchView } from "../../common/records/batch.ts";
 import { partitionKeyOf } from "./chains.ts";
 import { isCommitMarker } from "./saved_batches.ts";
-import { isCoordinatorTopic, latestOf, type SavedPartition } from "./point.ts";
-import type { PruningNote, Repository, RunMarker } from "./repository.ts";
+import { isCoordinatorTopic, latestOf, type PruningNote, type SavedPartition } from "./point.ts";
+import type { Repository, RunMarker } from "./repository.ts";
 import type { Span } from "./transaction_cut.ts";
 
 /** Each response becomes one object. A frame above 4 MiB would be copied once more. */
@@ -41,7 +41,7 @@ export interface Run {
   readonly marker: RunMarker;
   readonly cluster: Cluster;
   readonly repository: Repository;
-  /** Null if the backup has never been pruned. The time is Infinity if this run prunes. */
+  /** Null if the backup has never been pruned. The time is Infinity if this run has `--keep`. */
   readonly pruning: PruningNote | null;
   /** The producers that have committed since the last point. */
   readonly committers: Set<string>;

@@ -90,6 +90,23 @@ export interface SavedSettings {
   readonly users: readonly SavedCredential[];
 }
 
+/** When a backup is pruned, in Unix milliseconds, and how long its points are kept. */
+export interface PruningNote {
+  readonly timeMs: number;
+  readonly keepMs: number;
+}
+
+/** When runs last did the work that follows the size of the backup. The times are in Unix milliseconds. */
+export interface Upkeep {
+  /** The number of points and objects with batches at the last check. */
+  readonly objectCount: number;
+  /** When a run last checked that no object is missing, and the checksum of the reports that it knew. */
+  readonly checkedMs: number;
+  readonly reports: string;
+  /** When a run last pruned, and with which `--keep`; null if none has. */
+  readonly pruned: PruningNote | null;
+}
+
 export interface Point extends SavedSettings {
   readonly format: typeof POINT_FORMAT;
   readonly run: string;
@@ -103,6 +120,8 @@ export interface Point extends SavedSettings {
   readonly omitted: readonly Part[];
   /** The patterns of the topics that are left out, although `patterns` selects them. Default: none. */
   readonly excludedTopics?: readonly string[];
+  /** Default: all upkeep is due. */
+  readonly upkeep?: Upkeep;
   readonly topics: readonly SavedTopic[];
 }
 

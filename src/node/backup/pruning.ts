@@ -13,6 +13,7 @@ import { CorruptObjectError, type StoredObject, StoreError } from "../../engine/
 import { Chains, partitionKeyOf, type Piece } from "./chains.ts";
 import { isSelected, latestOf, logsOf, type Point } from "./point.ts";
 import {
+  gapReportKeyOf,
   intactOf,
   type Marker,
   piecesAmong,
@@ -43,9 +44,18 @@ export interface Pruned {
   readonly problems: readonly string[];
 }
 
+/** All objects with batches, and the reports that were there before them. */
+interface Listing {
+  readonly reports: ReadonlySet<string>;
+  readonly objects: readonly StoredObject[];
+  readonly chains: Chains;
+}
+
 interface Needs {
   /** The objects that a point needs. */
   readonly keys: ReadonlySet<string>;
+  /** The reports of the objects that a point lacks. */
+  readonly gapReports: ReadonlySet<string>;
   /** The pieces that begin with records which no point has, and the first offset that one has. */
   readonly trimmed: readonly (readonly [Piece, number])[];
 }
@@ -66,10 +76,13 @@ class Pruning {
 
   async run(): Promise<Pruned> {
     const repository = this.#repository;
+    const { beforeMs } = this.#options;
     const names = await repository.existingPoints();
     const { newest, unreadable } = await repository.newestPoint(names);
     if (newest === null) {
-      throw unreadable[0] ?? new StoreError(`the points of ${repository.name} were removed meanwhile`);
+      if (unreadable.length > 0) throw unreadable[0];
+      // Another run has pruned all of them meanwhile.
+      return { points: 0, bytes: 0, spared: [], problems: [] };
     }
     const reports = await repository.reports();
     const objects = await repository.recordObjects();
@@ -78,38 +91,51 @@ class Pruning {
     const markers = await repository.markers();
     const working = await this.#cancelAbandoned(markers.filter(({ run }) => !ended.has(run)), objects);
 
-    const limitMs = Math.min(
-      this.#options.beforeMs,
-      newest.name.timeMs,
-      ...working.map(({ baseMs }) => baseMs),
+    const limitMs = working.reduce(
+      (least, { baseMs }) => Math.min(least, baseMs),
+      Math.min(beforeMs, newest.name.timeMs),
     );
-    const expired = names.filter(({ timeMs }) => timeMs < limitMs);
-    const { removable, spared } = await this.#choose(expired, {
+    const { removable, spared } = await this.#choose(names.filter(({ timeMs }) => timeMs < limitMs), {
       newest: newest.name,
       chains: intactOf(chains, reports),
     });
     await this.#remove(removable);
     const removed = new Set(removable.map(({ run }) => run));
     await this.#remove(markers.filter(({ run }) => removed.has(run)));
+    const bytes = await this.#sweep({ reports, objects, chains }, {
+      ended,
+      removed,
+      working: new Set(working.map(({ run }) => run)),
+    });
+    return { points: removable.length, bytes, spared, problems: [...this.#problems] };
+  }
 
-    const kept = (await repository.points()).filter(({ run }) => !removed.has(run));
+  /**
+   * Removes the objects that no point needs, and returns their size. The sets have the runs whose points were listed
+   * before the objects, those whose points are removed, and those that are working.
+   */
+  async #sweep(
+    { reports, objects, chains }: Listing,
+    { ended, removed, working }: Readonly<Record<"ended" | "removed" | "working", ReadonlySet<string>>>,
+  ): Promise<number> {
+    const kept = (await this.#repository.points()).filter(({ run }) => !removed.has(run));
     // A point that has been added since may continue chains whose ends were not listed.
-    const current = kept.every(({ run }) => ended.has(run)) ? chains : await repository.chains();
-    const needs = await this.#needs(kept, current);
-    const runs = new Set(working.map(({ run }) => run));
-    const isKept = ({ key }: StoredObject) =>
-      needs === null || needs.keys.has(key) || runs.has(runOfObject(key));
+    const needs = await this.#needs(
+      kept,
+      kept.every(({ run }) => ended.has(run)) ? chains : await this.#repository.chains(),
+    );
+    if (needs === null) return 0;
+    const isKept = ({ key }: StoredObject) => needs.keys.has(key) || working.has(runOfObject(key));
     const unneeded = objects.filter((object) => !isKept(object));
     await this.#remove(unneeded);
     if (reports.size > 0) {
-      const current = new Set(chains.pieces.filter(isKept).map(reportKeyOf));
-      await this.#remove([...reports.difference(current)].map((key) => ({ key })));
+      const current = new Set([...needs.gapReports, ...chains.pieces.filter(isKept).map(reportKeyOf)]);
+      await this.#remove([...reports].filter((key) => !current.has(key)).map((key) => ({ key })));
     }
-    for (const [piece, startOffset] of needs?.trimmed ?? []) {
+    for (const [piece, startOffset] of needs.trimmed) {
       if (!reports.has(reportKeyOf(piece))) await this.#shorten(piece, startOffset);
     }
-    const bytes = sum(unneeded.map(({ sizeBytes }) => sizeBytes));
-    return { points: removable.length, bytes, spared, problems: [...this.#problems] };
+    return sum(unneeded.map(({ sizeBytes }) => sizeBytes));
   }
 
   /** Returns the markers of the runs that are still working. All times are those of the store. */
@@ -154,7 +180,9 @@ class Pruning {
         if (
           topic.partitions.some((saved) => latestOf(saved).staleSinceMs === 0) && lastWith.has(topic.name)
         ) continue;
-        if (logsOf([topic]).every((log) => chains.gapIn(log) === null)) lastWith.set(topic.name, name);
+        if (logsOf([topic]).every((log) => chains.gapIn(log) === null)) {
+          lastWith.set(topic.name, name);
+        }
       }
     }
     const topicsOf = new Map<PointName, string[]>();
@@ -170,6 +198,7 @@ class Pruning {
   /** Returns null if it is unknown what a point needs. */
   async #needs(names: readonly PointName[], chains: Chains): Promise<Needs | null> {
     const needed = new Map<Piece, number>();
+    const gapReports = new Set<string>();
     /** By partition, the offsets behind missing objects. Their pieces stay, because those objects may be put back. */
     const cutOff = new Map<string, { readonly from: number; readonly to: number }>();
     const note = ({ topics }: Point) => {
@@ -177,6 +206,7 @@ class Pruning {
         chains.collect(log, needed);
         const gap = chains.gapIn(log);
         if (gap === null) continue;
+        gapReports.add(gapReportKeyOf(log, gap));
         const partition = partitionKeyOf(log.topic.id, log.index);
         const { from = Infinity, to = 0 } = cutOff.get(partition) ?? {};
         cutOff.set(partition, { from: Math.min(from, log.startOffset), to: Math.max(to, gap.to) });
@@ -196,7 +226,7 @@ class Pruning {
     const trimmed = needed.entries().filter(([{ from, partition }, start]) =>
       start > from && !cutOff.has(partition)
     );
-    return { keys, trimmed: [...trimmed] };
+    return { keys, gapReports, trimmed: [...trimmed] };
   }
 
   /** Replaces a piece with one that has the same end, and lacks the batches before `startOffset`. */

@@ -33,13 +33,13 @@ import {
   StoreError,
 } from "../../engine/tier/store/object_store.ts";
 import { keyRingOf, openPlainStore, type StoreSettings } from "../../engine/tier/store/open_store.ts";
-import { Chains, type Link, type Piece } from "./chains.ts";
-import { type Point, POINT_FORMAT } from "./point.ts";
+import { Chains, type Gap, type Link, partitionKeyOf, type Piece } from "./chains.ts";
+import { type Point, POINT_FORMAT, type PruningNote, type SavedLog } from "./point.ts";
 
 const POINTS = "points/";
 const RECORDS = "records/";
 const RUNS = "runs/";
-/** An empty object here reports that `verify` could not read an object with batches. */
+/** An empty object here reports that `verify` could not find or read an object with batches. */
 const REPORTS = "corrupt/";
 const REPORT_NAME = /^corrupt\/[0-9a-f]{16}$/;
 /** An empty object here has the time and the `--keep` of the last `backup prune`, for the runs that do not prune. */
@@ -53,6 +53,8 @@ const RUN_ID_LENGTH = 12;
 const POINT_READS = { atOnce: 16 };
 /** How often a run that only reads shows that it is working. */
 const RENEWAL_MS = 600_000;
+/** A run lists the points of this period first, because the newest one is usually among them. */
+const RECENT_MS = 3_600_000;
 const NO_CONTENT = contentOf(new Uint8Array(0));
 
 export interface PointName {
@@ -61,6 +63,8 @@ export interface PointName {
   readonly run: string;
   readonly checksum: string;
 }
+
+type PointTime = Pick<PointName, "key" | "timeMs">;
 
 export interface NewestPoint {
   readonly newest: { readonly name: PointName; readonly point: Point } | null;
@@ -74,17 +78,16 @@ export interface Marker extends StoredObject {
   readonly baseMs: number;
 }
 
-/** When a backup is pruned, and how long its points are kept. */
-export interface PruningNote {
-  readonly timeMs: number;
-  readonly keepMs: number;
-}
-
-const checksumOf = (bytes: Uint8Array) => crc32c(bytes).toString(16).padStart(8, "0");
+export const checksumOf = (bytes: Uint8Array): string => crc32c(bytes).toString(16).padStart(8, "0");
 const markerKey = ({ run, baseMs }: Pick<Marker, "run" | "baseMs">) => `${RUNS}${run}-${baseMs}`;
 
-export const reportKeyOf = ({ key, checksum }: Piece): string =>
+export const reportKeyOf = ({ key, checksum }: Pick<Piece, "key" | "checksum">): string =>
   REPORTS + checksumOf(encodeUtf8(key)) + checksum;
+
+/** The report of a missing object, whose name is unknown. It only makes the next run check the backup. */
+export function gapReportKeyOf({ topic, index }: SavedLog, { to, run }: Gap): string {
+  return reportKeyOf({ key: `${partitionKeyOf(topic.id, index)}-${to}-${run}`, checksum: "00000000" });
+}
 
 /** Leaves out the objects that are reported as corrupt. */
 export function intactOf(chains: Chains, reports: ReadonlySet<string>): Chains {
@@ -171,9 +174,9 @@ export class Repository {
   }
 
   /** Lists the points, oldest first: all, or those after `earlier`. */
-  async points(earlier?: PointName): Promise<PointName[]> {
+  async points(earlier?: PointTime): Promise<PointName[]> {
     const objects = await this.#store.list(POINTS, earlier && { after: earlier.key });
-    const compare = (one: PointName, other: PointName) =>
+    const compare = (one: PointTime, other: PointTime) =>
       one.timeMs - other.timeMs || compareTexts(one.key, other.key);
     return objects.flatMap(({ key }) => {
       const [, time, run, checksum] = POINT_NAME.exec(key) ?? [];
@@ -324,9 +327,17 @@ export class Repository {
   }
 
   /** Begins a run, and returns the point that it continues. */
-  async begin(run: string): Promise<{ readonly marker: RunMarker; readonly base: NewestPoint }> {
-    const names = await this.points();
-    const first = await this.newestPoint(names);
+  async begin(
+    run: string,
+    nowMs: number,
+  ): Promise<{ readonly marker: RunMarker; readonly base: NewestPoint }> {
+    const sinceMs = nowMs - RECENT_MS;
+    let names = await this.points({ key: POINTS + sinceMs, timeMs: sinceMs });
+    let first = await this.newestPoint(names);
+    if (first.newest === null) {
+      names = await this.points();
+      first = await this.newestPoint(names);
+    }
     // Without a readable point, an error other than corruption means that this run has the wrong settings.
     const refusal = first.newest === null &&
       first.unreadable.find((one) => !(one instanceof CorruptObjectError));

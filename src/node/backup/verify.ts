@@ -1,4 +1,4 @@
-/** Reads a whole backup, and reports its corrupt objects to the next run. */
+/** Reads a whole backup, and reports its missing and corrupt objects to the next run. */
 
 import { addTo } from "../../common/core/collections/lists.ts";
 import { DecodeError } from "../../common/core/errors.ts";
@@ -6,7 +6,7 @@ import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import { StoreError } from "../../engine/tier/store/object_store.ts";
 import { type Chains, missingError, type Piece } from "./chains.ts";
 import { logsOf, type SavedLog } from "./point.ts";
-import { reportKeyOf, type Repository } from "./repository.ts";
+import { gapReportKeyOf, reportKeyOf, type Repository } from "./repository.ts";
 import { verifyPiece } from "./saved_batches.ts";
 
 const READS = { atOnce: 4 };
@@ -24,9 +24,12 @@ export async function verify(repository: Repository, onRead: (bytes: number) => 
   const names = await repository.existingPoints();
   const chains = await repository.chains();
   const needed = new Map<Piece, number>();
+  const gapReports = new Set<string>();
   for await (const [, point] of repository.readPoints(names)) {
-    if (!(point instanceof StoreError)) {
-      for (const log of logsOf(point.topics)) chains.collect(log, needed);
+    for (const log of point instanceof StoreError ? [] : logsOf(point.topics)) {
+      chains.collect(log, needed);
+      const gap = chains.gapIn(log);
+      if (gap !== null) gapReports.add(gapReportKeyOf(log, gap));
     }
   }
   const faults = new Map<Piece, Error>();
@@ -51,7 +54,7 @@ export async function verify(repository: Repository, onRead: (bytes: number) => 
       : logsOf(point.topics).flatMap((log) => [...problemsOf(log, { chains, intact, faults })]);
     for (const problem of new Set(found)) addTo(problems, problem, timeMs);
   }
-  const unreported = await updateReports(repository, { read: [...needed.keys()], faults }).then(
+  const unreported = await updateReports(repository, { read: [...needed.keys()], faults, gapReports }).then(
     () => null,
     (error) => {
       if (error instanceof StoreError) return error;
@@ -77,17 +80,20 @@ function* problemsOf(
   }
 }
 
-/** Adds a report for each corrupt object, and withdraws those of the objects that have been put back. */
+/** Adds a report for each missing or corrupt object, and withdraws those of the objects that are intact again. */
 async function updateReports(
   repository: Repository,
-  { read, faults }: { readonly read: readonly Piece[]; readonly faults: ReadonlyMap<Piece, Error> },
+  { read, faults, gapReports }: {
+    readonly read: readonly Piece[];
+    readonly faults: ReadonlyMap<Piece, Error>;
+    readonly gapReports: ReadonlySet<string>;
+  },
 ): Promise<void> {
   const reports = await repository.reports();
-  for (const [piece, fault] of faults) {
-    const key = reportKeyOf(piece);
-    if (!reports.has(key) && !(fault instanceof StoreError && fault.isMissing)) {
-      await repository.addReport(key);
-    }
+  // An object that has vanished since the listing was pruned.
+  const corrupt = faults.entries().filter(([, fault]) => !(fault instanceof StoreError && fault.isMissing));
+  for (const key of [...gapReports, ...corrupt.map(([piece]) => reportKeyOf(piece))]) {
+    if (!reports.has(key)) await repository.addReport(key);
   }
   if (reports.size === 0) return;
   await repository.remove(

@@ -1,6 +1,7 @@
 /** `sluice backup prune` and `--keep`. */
 
 import assert from "node:assert/strict";
+import { Cluster } from "../../../src/client/cluster.ts";
 import { createPoint } from "../../../src/node/backup/create.ts";
 import { Repository } from "../../../src/node/backup/repository.ts";
 import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
@@ -17,12 +18,15 @@ import { eventually } from "../../harness/eventually.ts";
 const ALL = { patterns: [], excluded: [] };
 
 /** Opens the backup in a directory. `before` sees each request to the store, and may delay or refuse it. */
-function repositoryAt(url: string, before: (method: string, key: string) => unknown): Repository {
+function repositoryAt(
+  url: string,
+  before: (method: string, key: string, options: unknown) => unknown,
+): Repository {
   const platform = denoPlatform();
   const folder = new FolderStore(platform.disk, url);
   const store = new Proxy<ObjectStore>(folder, {
-    get: (_, method: "get") => async (key: string, ...rest: []) => {
-      await before(method, key);
+    get: (_, method: "get") => async (key: string, ...rest: [undefined]) => {
+      await before(method, key, rest[0]);
       return await folder[method](key, ...rest);
     },
   });
@@ -229,4 +233,52 @@ Deno.test("a run without --keep deletes nothing, and pruning removes its marker 
   });
   await assert.rejects(failing, /no topic matches/);
   assert.match(warnings.join(), /access denied/);
+});
+
+Deno.test("a run on a large backup lists all objects only every six hours, or after a report of verify", async () => {
+  await using broker = await startBroker();
+  const { succeed } = commands(broker);
+  const url = temporaryDirectory();
+  await succeed("produce t", "a\n");
+  await succeed(`backup create ${url}`);
+  const [piece] = filesIn(`${url}/records`);
+  for (let at = 1; at <= 1_000; at++) {
+    Deno.writeTextFileSync(
+      piece!.replace(/0-0-1-[^/]*$/, `0-${at}-${at + 1}-0123456789ab0-first-00000000.log`),
+      "",
+    );
+  }
+
+  let skewMs = 0;
+  using client = clientOf([broker.address]);
+  const { clock } = client.options;
+  const wallMs = () => clock.wallMs() + skewMs;
+  using stack = new DisposableStack();
+  const skewed = { wallMs, monotonicMs: () => clock.monotonicMs() };
+  const cluster = stack.adopt(
+    new Cluster({ ...client.options, clock: { ...clock, ...skewed } }),
+    (one) => one.close(),
+  );
+  const scheduledRun = async (keepMs = 3_600_000) => {
+    const requests: string[] = [];
+    const repository = repositoryAt(
+      url,
+      (method, key, options) => requests.push(`${method} ${key}${options ? " after" : ""}`),
+    );
+    const { isPruningDue, broken } = await createPoint(cluster, repository, { ...ALL, keepMs });
+    const listsAll = requests.includes("list records/") || requests.includes("list points/");
+    return { isPruningDue, listsAll, broken };
+  };
+  const ordinary = { isPruningDue: false, listsAll: false, broken: [] };
+  assert.deepEqual(await scheduledRun(), { isPruningDue: true, listsAll: true, broken: [] });
+  assert.deepEqual(await scheduledRun(), ordinary);
+
+  Deno.removeSync(piece!);
+  await offline.run(`verify ${url}`);
+  assert.deepEqual((await scheduledRun()).broken, ["t-0"]);
+  assert.deepEqual(await scheduledRun(), ordinary);
+  skewMs = 6 * 3_600_000;
+  assert.deepEqual(await scheduledRun(), { isPruningDue: true, listsAll: true, broken: [] });
+  assert.deepEqual(await scheduledRun(), ordinary);
+  assert.ok((await scheduledRun(60_000)).isPruningDue);
 });
