@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { cpSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { Transaction } from "../../../src/client/transactions/transaction.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
@@ -529,4 +530,31 @@ Deno.test("a start leaves the files of other programs in the directory of a log"
   await using broker = await startBroker({ dataDir });
   assert.equal(await commands(broker).output("consume orders --exit".split(" ")), "v\nv\nv\n");
   for (const name of others) assert.equal(Deno.readTextFileSync(`${dataDir}/${name}`), "mine");
+});
+
+Deno.test("a backup of the first release is restored, continued and pruned", async () => {
+  const unpacked = temporaryDirectory();
+  const archive = fileURLToPath(new URL("../../golden/sluice_first_backup.tar.gz", import.meta.url));
+  assert.ok((await new Deno.Command("tar", { args: ["-xzf", archive, "-C", unpacked] }).output()).success);
+  const url = `${unpacked}/backup`;
+  const restoredContents = async () => {
+    await offline.succeed(`verify ${url}`);
+    await using restored = await restoredBroker(url);
+    const { output } = commands(restored);
+    const values = await output("consume orders --from start --exit") +
+      await output("consume people --from start --exit");
+    return { values, committed: JSON.parse(await output("group export billing")).offset };
+  };
+  assert.deepEqual(await restoredContents(), { values: "b\nc\n1\n2\n", committed: 3 });
+
+  await using broker = await startBroker({ dataDir: `${unpacked}/data` });
+  await commands(broker).succeed("produce orders", "d\n");
+  const stored = filesIn(`${url}/records`).filter((path) => path.includes("/0-3-4-"));
+  assert.equal((await commands(broker).succeed(`backup create ${url} --keep 1ms`)).stderr, "");
+  assert.equal(filesIn(`${url}/points`).length, 1);
+  assert.ok(
+    stored.length === 1 && filesIn(url).includes(stored[0]!),
+    "the run has continued the stored objects",
+  );
+  assert.deepEqual(await restoredContents(), { values: "b\nc\nd\n1\n2\n", committed: 3 });
 });
