@@ -6,13 +6,18 @@
  * "state" and deletes the next key, and commits N as the metadata of an offset of the writer's group.
  *
  * Step N of an application writes N to its own topic, with or without a transaction, and then commits N outside of it.
+ *
+ * Meanwhile the backup is pruned, and its objects are lost or corrupted. Each point is restored from the objects that
+ * were left just before its removal, with the damaged ones put back. A last run must repair the damage by itself.
  */
 
 import assert from "node:assert/strict";
 import { createPoint } from "../../src/node/backup/create.ts";
 import type { Point } from "../../src/node/backup/point.ts";
+import { prune } from "../../src/node/backup/pruning.ts";
 import { Repository } from "../../src/node/backup/repository.ts";
 import { restoreDirectory } from "../../src/node/backup/restore_directory.ts";
+import { verify } from "../../src/node/backup/verify.ts";
 import { createMissingTopics } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { RangeReader } from "../../src/client/consumer/range_reader.ts";
@@ -25,6 +30,12 @@ import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { nodeId } from "../../src/common/core/ids.ts";
 import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
 import { KeyRing } from "../../src/engine/tier/encoding/key_ring.ts";
+import type { Platform } from "../../src/common/platform/platform.ts";
+import {
+  CorruptObjectError,
+  type ObjectStore,
+  StoreError,
+} from "../../src/engine/tier/store/object_store.ts";
 import { MemoryStore } from "../harness/memory_store.ts";
 import { seeds } from "../harness/sample.ts";
 import { Prng } from "../simulator/prng.ts";
@@ -35,6 +46,8 @@ const APPLICATIONS = ["plain", "transactional"];
 const PARTITIONS = [0, 1, 2];
 const KEYS = 5;
 const LOAD_MS = 9_000;
+const KEEP_MS = 1_000;
+const ALL = { patterns: [], excluded: [] };
 const SETTINGS = { "offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2 };
 
 /** The transactions of a writer whose commit it has requested, and those of them that were confirmed. */
@@ -49,6 +62,63 @@ interface Taken {
   readonly confirmed: ReadonlyMap<string, number>;
 }
 
+type Objects = ReadonlyMap<string, Uint8Array>;
+
+function repositoryOf(store: ObjectStore, loop: Platform): Repository {
+  const seal = { keys: new KeyRing(new Map()), loop, randomBytes: () => assert.fail() };
+  return new Repository("memory", store, { seal, keyPairId: null });
+}
+
+/** A backup whose requests take time, so that runs and pruning interleave. */
+class Backup {
+  readonly store = new MemoryStore();
+  readonly repository: Repository;
+  /** By run, the objects from the last moment at which its point was intact. */
+  readonly lastStates = new Map<string, Objects>();
+  /** The original contents of the damaged objects with batches. */
+  readonly originals = new Map<string, Uint8Array>();
+  prunedPoints = 0;
+
+  constructor(platform: Platform, prng: Prng) {
+    const slow = new Proxy<ObjectStore>(this.store, {
+      get: (store, method: "remove") => async (...keys: string[]) => {
+        await platform.timers.sleep(prng.chance(0.03) ? 100 : 1);
+        if (method === "remove") this.remember(keys);
+        return await store[method](...keys);
+      },
+    });
+    this.repository = repositoryOf(slow, platform);
+  }
+
+  /** Records the state for the points among `keys`, unless they are gone or corrupt already. */
+  remember(keys: Iterable<string>): void {
+    for (const key of keys) {
+      const [, run] = /^points\/\d+-(\w+)-/.exec(key) ?? [];
+      if (run === undefined || this.lastStates.has(run)) continue;
+      this.lastStates.set(run, new Map([...this.store.objects, ...this.originals]));
+    }
+  }
+
+  damage(prng: Prng): void {
+    const { objects } = this.store;
+    const folder = prng.chance(0.3) ? "points/" : "records/";
+    const keys = [...objects.keys()].filter((key) => key.startsWith(folder) && !this.originals.has(key));
+    if (keys.length === 0) return;
+    const key = prng.pick(keys);
+    const bytes = objects.get(key)!;
+    if (folder === "points/") this.remember([key]);
+    else this.originals.set(key, bytes);
+    if (folder === "records/" && prng.chance(0.5)) objects.delete(key);
+    else objects.set(key, bytes.with(-1, bytes.at(-1)! + 1));
+  }
+
+  async prune(nowMs: number): Promise<void> {
+    const { points, problems } = await prune(this.repository, { beforeMs: nowMs - KEEP_MS });
+    assert.deepEqual(problems, []);
+    this.prunedPoints += points;
+  }
+}
+
 interface Load {
   readonly cluster: Cluster;
   readonly prng: Prng;
@@ -57,7 +127,10 @@ interface Load {
 
 /** A kill makes requests fail, and the load then starts over. */
 function ignoreFailure(error: unknown): void {
-  if (error instanceof InvariantError || error instanceof TypeError) throw error;
+  if (error instanceof InvariantError || error instanceof TypeError || error instanceof StoreError) {
+    throw error;
+  }
+  assert.doesNotMatch(String(error), /has cancelled this one/);
 }
 
 async function write({ cluster, prng, isRunning }: Load, writer: string, history: History): Promise<void> {
@@ -141,26 +214,43 @@ function withSlowLinks(load: Load): Load {
   return load;
 }
 
+function lastConfirmed(histories: ReadonlyMap<string, History>): Map<string, number> {
+  return new Map([...histories].map(([writer, { confirmed }]) => [writer, confirmed.at(-1) ?? 0]));
+}
+
 async function backUp(
   load: Load,
-  repository: Repository,
+  backup: Backup,
   histories: ReadonlyMap<string, History>,
 ): Promise<Taken[]> {
   const taken: Taken[] = [];
   while (load.isRunning()) {
     await load.cluster.options.timers.sleep(load.prng.pick([100, 500, 2_500]));
-    const confirmed = new Map(
-      [...histories].map(([writer, { confirmed }]) => [writer, confirmed.at(-1) ?? 0]),
-    );
-    await createPoint(load.cluster, repository, { patterns: [], excluded: [] }).then(
-      ({ point, missed, failures }) => {
-        assert.deepEqual(missed, []);
-        taken.push({ point, confirmed: failures.length === 0 ? confirmed : new Map() });
-      },
-      ignoreFailure,
-    );
+    const confirmed = lastConfirmed(histories);
+    const keepMs = load.prng.pick([KEEP_MS, undefined]);
+    await createPoint(load.cluster, backup.repository, { ...ALL, keepMs }).then(async (created) => {
+      const { point, missed, failures, isPruningDue } = created;
+      assert.deepEqual(missed, []);
+      taken.push({ point, confirmed: failures.length === 0 ? confirmed : new Map() });
+      if (isPruningDue) await backup.prune(point.timeMs).catch(ignoreCorruptPoints);
+    }, ignoreFailure);
   }
   return taken;
+}
+
+/** Pruning refuses to work if no point is intact. */
+function ignoreCorruptPoints(error: unknown): void {
+  if (!(error instanceof CorruptObjectError && error.message.startsWith("read points/"))) throw error;
+}
+
+async function maintain({ cluster: { options: { clock, timers } }, prng, isRunning }: Load, backup: Backup) {
+  while (isRunning()) {
+    await timers.sleep(prng.below(1_000));
+    if ((await backup.repository.points()).length === 0) continue;
+    if (prng.chance(0.4)) backup.damage(prng);
+    if (prng.chance(0.3)) await verify(backup.repository, () => {});
+    await backup.prune(clock.wallMs()).catch(ignoreCorruptPoints);
+  }
 }
 
 async function killNodes({ cluster: { options: { timers } }, prng, isRunning }: Load, staged: StagedCluster) {
@@ -254,9 +344,7 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
     const staged = new StagedCluster([BOTH, BOTH, BOTH], { ...SETTINGS, "min.insync.replicas": 2 });
     await staged.start();
     const { platform } = staged.world.addMachine("10.0.2.1").boot();
-    const seal = { keys: new KeyRing(new Map()), loop: platform, randomBytes: () => assert.fail() };
-    const store = new MemoryStore();
-    const repository = new Repository("memory", store, { seal, keyPairId: null });
+    const backup = new Backup(platform, prng);
     const histories = new Map(
       WRITERS.map((one): [string, History] => [one, { requested: new Set(), confirmed: [] }]),
     );
@@ -283,15 +371,30 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
         isRunning,
       });
       const [some, more] = await Promise.all([
-        backUp(withSlowLinks(load()), repository, histories),
-        backUp(withSlowLinks(load()), repository, histories),
+        backUp(withSlowLinks(load()), backup, histories),
+        backUp(withSlowLinks(load()), backup, histories),
         ...APPLICATIONS.map((name) => runApplication(load(), name)),
         killNodes(load(), staged),
+        maintain(load(), backup),
         ...[...histories].map(([writer, history]) => write(load(), writer, history)),
       ]);
       return [...some, ...more];
     });
     assert.ok(taken.length >= 2 && [...histories.values()].every(({ confirmed }) => confirmed.length > 5));
+
+    backup.remember(backup.store.objects.keys());
+    await staged.reach(() => staged.cluster.isWhole);
+    const { point: last, failures } = await staged.withClient(async (cluster) => {
+      backup.damage(prng);
+      await verify(backup.repository, () => {});
+      const created = await createPoint(cluster, backup.repository, ALL);
+      await backup.prune(Infinity);
+      assert.deepEqual((await verify(backup.repository, () => {})).problems, new Map());
+      return created;
+    });
+    assert.ok(failures.length === 0 && backup.prunedPoints > 0);
+    backup.lastStates.set(last.run, backup.store.objects);
+    taken.push({ point: last, confirmed: lastConfirmed(histories) });
 
     const committers = new Set<string>();
     for (const one of taken) {
@@ -299,7 +402,9 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
       const { machine } = restored.node(1);
       const { platform } = machine.boot();
       platform.disk.makeDirectory("/data");
-      const reader = new Repository("memory", store, { seal: { ...seal, loop: platform }, keyPairId: null });
+      const store = new MemoryStore();
+      for (const [key, bytes] of backup.lastStates.get(one.point.run)!) store.objects.set(key, bytes);
+      const reader = repositoryOf(store, platform);
       const source = { repository: reader, chains: await reader.chains(), platform, onRead: () => {} };
       await restored.until(
         restoreDirectory(source, one.point, { directory: "/data", nodeId: nodeId(1), warn: assert.fail }),

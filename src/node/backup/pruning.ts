@@ -51,6 +51,15 @@ interface Listing {
   readonly chains: Chains;
 }
 
+interface Runs {
+  /** The runs whose points were listed before the objects, and those of them whose points are removed. */
+  readonly ended: ReadonlySet<string>;
+  readonly removed: ReadonlySet<string>;
+  readonly working: ReadonlySet<string>;
+  /** Whether another run may be continuing a point, which it can have read before the point became corrupt. */
+  readonly mayBeBase: (name: PointName) => boolean;
+}
+
 interface Needs {
   /** The objects that a point needs. */
   readonly keys: ReadonlySet<string>;
@@ -91,10 +100,8 @@ class Pruning {
     const markers = await repository.markers();
     const working = await this.#cancelAbandoned(markers.filter(({ run }) => !ended.has(run)), objects);
 
-    const limitMs = working.reduce(
-      (least, { baseMs }) => Math.min(least, baseMs),
-      Math.min(beforeMs, newest.name.timeMs),
-    );
+    const baseMs = Math.min(...working.map(({ baseMs }) => baseMs));
+    const limitMs = Math.min(beforeMs, newest.name.timeMs, baseMs);
     const { removable, spared } = await this.#choose(names.filter(({ timeMs }) => timeMs < limitMs), {
       newest: newest.name,
       chains: intactOf(chains, reports),
@@ -106,23 +113,22 @@ class Pruning {
       ended,
       removed,
       working: new Set(working.map(({ run }) => run)),
+      mayBeBase: ({ run, timeMs }) => timeMs >= baseMs || run === newest.name.run || !ended.has(run),
     });
     return { points: removable.length, bytes, spared, problems: [...this.#problems] };
   }
 
-  /**
-   * Removes the objects that no point needs, and returns their size. The sets have the runs whose points were listed
-   * before the objects, those whose points are removed, and those that are working.
-   */
+  /** Removes the objects that no point needs, and returns their size. */
   async #sweep(
     { reports, objects, chains }: Listing,
-    { ended, removed, working }: Readonly<Record<"ended" | "removed" | "working", ReadonlySet<string>>>,
+    { ended, removed, working, mayBeBase }: Runs,
   ): Promise<number> {
     const kept = (await this.#repository.points()).filter(({ run }) => !removed.has(run));
     // A point that has been added since may continue chains whose ends were not listed.
     const needs = await this.#needs(
       kept,
       kept.every(({ run }) => ended.has(run)) ? chains : await this.#repository.chains(),
+      mayBeBase,
     );
     if (needs === null) return 0;
     const isKept = ({ key }: StoredObject) => needs.keys.has(key) || working.has(runOfObject(key));
@@ -196,7 +202,11 @@ class Pruning {
   }
 
   /** Returns null if it is unknown what a point needs. */
-  async #needs(names: readonly PointName[], chains: Chains): Promise<Needs | null> {
+  async #needs(
+    names: readonly PointName[],
+    chains: Chains,
+    mayBeBase: Runs["mayBeBase"],
+  ): Promise<Needs | null> {
     const needed = new Map<Piece, number>();
     const gapReports = new Set<string>();
     /** By partition, the offsets behind missing objects. Their pieces stay, because those objects may be put back. */
@@ -212,10 +222,10 @@ class Pruning {
         cutOff.set(partition, { from: Math.min(from, log.startOffset), to: Math.max(to, gap.to) });
       }
     };
-    for await (const [, point] of this.#repository.readPoints(names)) {
+    for await (const [name, point] of this.#repository.readPoints(names)) {
       if (!(point instanceof StoreError)) note(point);
       // Another run is pruning if a point has vanished. A point that was not listed may have taken over its objects.
-      else if (point.isMissing || !this.#isLost(point)) return null;
+      else if (point.isMissing || !this.#isLost(point) || mayBeBase(name)) return null;
     }
     const keys = new Set(
       chains.pieces.filter((piece) => {
