@@ -1,5 +1,11 @@
 /** What the tests of `sluice backup` share. */
 
+import assert from "node:assert/strict";
+import { Repository } from "../../src/node/backup/repository.ts";
+import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
+import { KeyRing } from "../../src/engine/tier/encoding/key_ring.ts";
+import { FolderStore } from "../../src/engine/tier/store/folder_store.ts";
+import type { ObjectStore } from "../../src/engine/tier/store/object_store.ts";
 import { type BrokerOptions, startBroker, temporaryDirectory } from "./broker.ts";
 import { commands } from "./command.ts";
 
@@ -33,4 +39,21 @@ export async function restoredBroker(url: string, options: BrokerOptions = {}, f
 export function flipLastBit(path: string): void {
   const bytes = Deno.readFileSync(path);
   Deno.writeFileSync(path, bytes.with(-1, bytes.at(-1)! ^ 1));
+}
+
+/** Opens the backup in a directory. `before` sees each request to the store, and may delay or refuse it. */
+export function repositoryAt(
+  url: string,
+  before: (method: string, key: string, options: unknown) => unknown = () => {},
+): Repository {
+  const platform = denoPlatform();
+  const folder = new FolderStore(platform.disk, url);
+  const store = new Proxy<ObjectStore>(folder, {
+    get: (_, method: "get") => async (key: string, ...rest: [undefined]) => {
+      await before(method, key, rest[0]);
+      return await folder[method](key, ...rest);
+    },
+  });
+  const seal = { keys: new KeyRing(new Map()), loop: platform, randomBytes: () => assert.fail() };
+  return new Repository(url, store, { seal, keyPairId: null });
 }

@@ -127,7 +127,6 @@ async function addPoint(
     ? { points: 0, problems: [] }
     : await prune(repository, {
       beforeMs: point.timeMs - keepMs,
-
       mayExist: (topic) => mayExist(cluster, topic),
     });
   const time = new Date(point.timeMs).toISOString();

@@ -131,6 +131,7 @@ export async function createPoint(
     const copier = new Copier(run, former && { ...former, chains }, options);
     await copier.checkSelection(settings.acls);
     const cut = await copier.copyAll();
+    const { failures } = copier;
     const point: Point = {
       format: POINT_FORMAT,
       run: run.id,
@@ -140,7 +141,8 @@ export async function createPoint(
       patterns,
       omitted: hasHiddenUsers ? [...excluded, "users"] : excluded,
       excludedTopics: [...excludedTopics, ...copier.incomplete],
-      upkeep,
+      // The next run checks again, because a damaged partition may be among those that this one could not copy.
+      upkeep: failures.length > 0 && copier.broken.size > 0 ? { ...upkeep, checkedMs: 0 } : upkeep,
       ...settings,
       topics: copier.saved(cut),
     };
@@ -154,9 +156,9 @@ export async function createPoint(
       formerMs: former?.timeMs ?? null,
       isPruningDue: prunes,
       missed,
-      failures: copier.failures,
+      failures,
       incomplete: [...incomplete],
-      broken: [...broken],
+      broken: [...broken.difference(new Set(failures.map(({ partition }) => partition)))],
       unreadable: base.unreadable.map(({ message }) => message),
       undecided: cut.unclean,
     };

@@ -1,16 +1,20 @@
 /** One fault of a backup or of its cluster costs only its part. */
 
 import assert from "node:assert/strict";
+import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
+import { createPoint } from "../../../src/node/backup/create.ts";
 import {
   filesIn,
   flipLastBit,
   numbers,
   offline,
   recordsOf,
+  repositoryAt,
   restoredBroker,
   type Target,
 } from "../../harness/backups.ts";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { clientOf } from "../../harness/client.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
@@ -149,4 +153,36 @@ Deno.test("backups are due from the first point on, and in a restored cluster", 
   await succeed("config set --all-brokers backup.due.time.ms=1");
   await missRecords();
   assert.match((await run("doctor")).stdout, /they have stopped: none has been complete/);
+});
+
+Deno.test("a point has the results of its commits, however slowly the run learns the end offsets", async () => {
+  await using broker = await startBroker();
+  const { succeed } = commands(broker);
+  const url = temporaryDirectory();
+  await succeed("produce orders -k :", numbers(0, 100));
+  let number = 0;
+  const step = async () => {
+    number++;
+    for (const topic of ["results", `result-${number}`]) await succeed(`produce ${topic}`, `${number}\n`);
+    await succeed(`group reset billing --topic orders --to ${number}`);
+  };
+  await step();
+  using cluster = clientOf([broker.address]);
+  const send = cluster.send.bind(cluster);
+  cluster.send = async (brokerId, api, ...rest) => {
+    if (api.key === listOffsets.key) await step();
+    return await send(brokerId, api, ...rest);
+  };
+  await createPoint(cluster, repositoryAt(url), { patterns: [], excluded: [] });
+
+  await using restored = await restoredBroker(url);
+  const { output } = commands(restored);
+  const { offset } = JSON.parse(await output("group export billing"));
+  assert.ok(offset > 1);
+  for (const topic of ["results", `result-${offset}`]) {
+    assert.ok(
+      (await output(`consume ${topic} --from start --exit`)).split("\n").includes(String(offset)),
+      topic,
+    );
+  }
 });

@@ -3,13 +3,9 @@
 import assert from "node:assert/strict";
 import { Cluster } from "../../../src/client/cluster.ts";
 import { createPoint } from "../../../src/node/backup/create.ts";
-import { Repository } from "../../../src/node/backup/repository.ts";
-import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
-import { KeyRing } from "../../../src/engine/tier/encoding/key_ring.ts";
-import { FolderStore } from "../../../src/engine/tier/store/folder_store.ts";
-import { type ObjectStore, StoreError } from "../../../src/engine/tier/store/object_store.ts";
+import { StoreError } from "../../../src/engine/tier/store/object_store.ts";
 import { prune } from "../../../src/node/backup/pruning.ts";
-import { filesIn, flipLastBit, numbers, offline, recordsOf } from "../../harness/backups.ts";
+import { filesIn, flipLastBit, numbers, offline, recordsOf, repositoryAt } from "../../harness/backups.ts";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands } from "../../harness/command.ts";
@@ -17,22 +13,7 @@ import { eventually } from "../../harness/eventually.ts";
 
 const ALL = { patterns: [], excluded: [] };
 
-/** Opens the backup in a directory. `before` sees each request to the store, and may delay or refuse it. */
-function repositoryAt(
-  url: string,
-  before: (method: string, key: string, options: unknown) => unknown,
-): Repository {
-  const platform = denoPlatform();
-  const folder = new FolderStore(platform.disk, url);
-  const store = new Proxy<ObjectStore>(folder, {
-    get: (_, method: "get") => async (key: string, ...rest: [undefined]) => {
-      await before(method, key, rest[0]);
-      return await folder[method](key, ...rest);
-    },
-  });
-  const seal = { keys: new KeyRing(new Map()), loop: platform, randomBytes: () => assert.fail() };
-  return new Repository(url, store, { seal, keyPairId: null });
-}
+const timeOf = (path: string) => new Date(Number(/points\/(\d+)/.exec(path)![1])).toISOString();
 
 const topicsOfPoints = async (url: string) =>
   JSON.parse((await offline.run(`list ${url} -o json`)).stdout).map(({ topics }: { topics: string[] }) =>
@@ -113,8 +94,6 @@ Deno.test("pruning keeps the last intact point, and removes an expired point tha
   await commands(broker).succeed(`backup restore ${url} --topic t --as u --at ${timeOf(points[1]!)}`);
   assert.equal(await commands(broker).output("consume u --from start --exit"), "v\nv\n");
 });
-
-const timeOf = (path: string) => new Date(Number(/points\/(\d+)/.exec(path)![1])).toISOString();
 
 Deno.test("pruning neither cancels a long run nor waits for it, but cancels one that has been silent for an hour", async () => {
   await using broker = await startBroker();
