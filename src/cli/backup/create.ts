@@ -1,29 +1,22 @@
 /** `sluice backup create`. */
 
-import { type Created, createPoint, reportPoint } from "../../node/backup/create.ts";
-import { PARTS } from "../../node/backup/point.ts";
+import { type Created, createPoint, mayExist, reportPoint } from "../../node/backup/create.ts";
+import { type Part, PARTS } from "../../node/backup/point.ts";
+import { prune } from "../../node/backup/pruning.ts";
 import type { Repository } from "../../node/backup/repository.ts";
 import { warn } from "../../tools/access/caller.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
-import { counted, humanBytes } from "../../common/core/text/amounts.ts";
+import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type CliContext, complain, ExitCode, print } from "../context.ts";
 import { exitCodeOf } from "../exit.ts";
 import { withInterrupts } from "../shared/terminal/interrupt.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
-import {
-  choice,
-  durationWithUnit,
-  message,
-  multiple,
-  option,
-  optional,
-  string,
-} from "../shared/values/options.ts";
+import { durationWithUnit, message, multiple, option, optional, string } from "../shared/values/options.ts";
 import { userTopicsOf } from "./list.ts";
 import {
   clientOptions,
@@ -33,13 +26,16 @@ import {
   urlArgument,
 } from "./repository_flags.ts";
 
+const SHOWN_PARTITIONS = 10;
+
 const flags = {
   url: urlArgument,
   topics: multiple(option("--topic", string({ metavar: "PATTERN" }), {
     description: message`Back up only these topics; * matches any text. May be repeated.`,
   })),
-  excluded: multiple(option("--exclude", choice(PARTS, { metavar: "PART" }), {
-    description: message`Leave out a part. May be repeated.`,
+  excluded: multiple(option("--exclude", string({ metavar: "PART|PATTERN" }), {
+    description:
+      message`Leave out groups, schemas, acls, quotas or users, or the topics that match a pattern. Write topic:users for a topic with the name of a part. May be repeated.`,
   })),
   everyMs: optional(option("--every", durationWithUnit, {
     description:
@@ -47,7 +43,7 @@ const flags = {
   })),
   keepMs: optional(option("--keep", durationWithUnit, {
     description:
-      message`After a run, remove the points that are older than this, and the records that only they have.`,
+      message`After a run, remove the points that are older than this, and the records that only they have. A backup with more than 1,000 objects is pruned every six hours.`,
   })),
 };
 
@@ -58,7 +54,7 @@ export const createCommand = defineCommand({
   section: { title: "Bucket", options: repositoryFlags },
   sharedOptions: { ...clusterFlags, ...outputFlags },
   description:
-    message`Adds a restore point to the backup of a running Sluice or Kafka cluster, and copies only what is new. A point has the records with their offsets, topic configs, committed offsets, the state of queues, schemas, ACLs, quotas and users. It exits with 1 if the cluster has deleted records before any run could copy them.`,
+    message`Adds a restore point to the backup of a running Sluice or Kafka cluster, and copies only what is new. A point has the records with their offsets, topic configs, committed offsets, the state of queues, schemas, ACLs, quotas and users. It exits with 1 if a partition cannot be read, or if the cluster has deleted records before any run could copy them.`,
   examples: [
     ["sluice backup create /mnt/backup", "Add one point"],
     ["sluice backup create s3://backups/production --every 1m --keep 30d", "Add a point every minute"],
@@ -88,32 +84,54 @@ export const createCommand = defineCommand({
   },
 });
 
+const isPart = (name: string): name is Part => PARTS.some((part) => part === name);
+
 async function addPoint(
   { cluster, repository }: { readonly cluster: Cluster; readonly repository: Repository },
-  { topics: patterns, excluded, everyMs, keepMs }: Options,
+  { topics: patterns, excluded: exclusions, everyMs, keepMs }: Options,
   context: CliContext,
 ): Promise<number> {
+  const excluded = exclusions.filter(isPart);
+  const excludedTopics = exclusions.filter((one) => !isPart(one)).map((one) => one.replace(/^topic:/, ""));
   let addedBytes = 0;
   const progress = showProgress(context, () => `${humanBytes(addedBytes)} copied`);
   const onStored = (bytes: number) => void (addedBytes += bytes);
-  const created = await createPoint(cluster, repository, { patterns, excluded, onStored }).finally(
-    progress.stop,
-  );
-  const { point, missed, incomplete, broken } = created;
+  const warnings: string[] = [];
+  const options = {
+    patterns,
+    excluded,
+    excludedTopics,
+    keepMs,
+    onStored,
+    warn: (text: string) => void warnings.push(text),
+  };
+  const created = await createPoint(cluster, repository, options)
+    .finally(progress.stop).finally(() => warn(context, warnings));
+  const { point, missed, failures, incomplete, broken, unreadable, undecided } = created;
   await warn(context, [
     ...incomplete.map((topic) => `topic "${topic}" is left out, because its restore is not complete`),
     ...broken.map((partition) =>
-      `${partition} was copied anew, because an object of it is missing; "sluice backup verify" names the affected points`
+      `${partition} was copied anew, because an object of it is missing or corrupt; "sluice backup verify" names the affected points`
+    ),
+    ...unreadable.map((problem) => `${problem}; this run does not continue that point`),
+    ...undecided.map((producer) =>
+      `no coordinator has reported on the open transaction of producer ${producer}, so a restore aborts it even if ` +
+      'it was committed; allow DESCRIBE on its transactional id, and look for a hanging transaction with "sluice transaction list"'
     ),
   ]);
   if (point.omitted.includes("users") && !excluded.includes("users")) {
     await warn(context, ["the users are left out, because these brokers never reveal their credentials"]);
   }
-  if (missed.length === 0) await report(cluster, { created, everyMs }, context);
-  const removedPoints = keepMs === undefined ? 0 : await repository.prune(point.timeMs - keepMs);
+  await report(cluster, { created, everyMs }, context);
+  const { points: removedPoints, problems } = keepMs === undefined || !created.isPruningDue
+    ? { points: 0, problems: [] }
+    : await prune(repository, {
+      beforeMs: point.timeMs - keepMs,
+      mayExist: (topic) => mayExist(cluster, topic),
+    });
   const time = new Date(point.timeMs).toISOString();
   const topics = userTopicsOf(point);
-  if (context.isJson) await printJson(context, { time, topics, addedBytes, removedPoints, missed });
+  if (context.isJson) await printJson(context, { time, topics, addedBytes, removedPoints, missed, failures });
   else {
     const removed = removedPoints === 0 ? "" : `, ${counted(removedPoints, "old point")} removed`;
     await print(
@@ -123,12 +141,19 @@ async function addPoint(
       } copied${removed}\n`,
     );
   }
-  if (missed.length === 0) return ExitCode.DONE;
   return await complain(
     context,
     ...missed.map(({ partition, from, to }) =>
       `the cluster deleted offsets ${from} to ${to - 1} of ${partition} before they could be copied`
     ),
+    ...Array.from(
+      Map.groupBy(failures, ({ reason }) => reason),
+      ([reason, some]) =>
+        `the point lacks the new records of ${
+          firstOf(some.map(({ partition }) => partition), SHOWN_PARTITIONS)
+        }: ${reason}`,
+    ),
+    ...problems,
   );
 }
 

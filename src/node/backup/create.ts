@@ -2,40 +2,48 @@
  * Adds a restore point to a backup, as a client of Sluice or Apache Kafka.
  *
  * Committed offsets and the state of queues are copied as the internal topics that hold them. So the offsets that a
- * transaction has committed are restored if and only if its records are.
+ * transaction has committed are restored if and only if its records are. The end offsets of these topics are read
+ * before all others, so a point has whatever an application did before a commit that the point has.
  */
 
-import { alterConfigs, ResourceType } from "../../client/admin/configs.ts";
+import { alterConfigs, anyBrokerConfigValue, ResourceType } from "../../client/admin/configs.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import { listTransactions } from "../../client/admin/transactions.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
-import { BrokerError, mustSucceed } from "../../client/errors.ts";
-import { EARLIEST, findOffsets, LATEST } from "../../client/offsets.ts";
+import { BrokerError, mustSucceed, NotServedError, partitionRefusal } from "../../client/errors.ts";
+import { EARLIEST, findOffsets, LATEST, offsetsOrRefusals } from "../../client/offsets.ts";
 import { isOutage } from "../../client/outlast.ts";
-import { BackupConfig } from "../../common/core/backups.ts";
+import { BackupConfig, MIN_DUE_MS } from "../../common/core/backups.ts";
 import { uuidFromRandom, ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { CommandError } from "../../common/core/command_error.ts";
+import { messageOf } from "../../common/core/errors.ts";
 import { matchesWildcard } from "../../common/core/text/wildcards.ts";
-import {
-  OFFSETS_TOPIC,
-  SCHEMAS_TOPIC,
-  SHARE_STATE_TOPIC,
-  topicNameProblem,
-  TRANSACTIONS_TOPIC,
-} from "../../common/core/topic_names.ts";
+import { SHARE_STATE_TOPIC, topicNameProblem } from "../../common/core/topic_names.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import type { OffsetRange } from "../../engine/log/offset_range.ts";
 import { REPARTITION_TOPIC } from "../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { exportCredentials } from "../../common/protocol/own/backups.ts";
-import { APPLICATION_LOGS_TOPIC } from "../../common/protocol/records/stream_applications.ts";
 import { type Acl, representativeNames, UNNAMED_RESOURCE } from "../../common/security/acl/acl.ts";
 import { ResourceType as AclResource } from "../../common/security/acl/names.ts";
+import type { Chains } from "./chains.ts";
 import { readSettings, readTopicSettings, type TopicSettings, unreadable } from "./cluster_settings.ts";
-import { PartitionCopy, type Run } from "./partition_copy.ts";
-import { type Part, type Point, POINT_FORMAT, type SavedPartition, type SavedTopic } from "./point.ts";
-import { hasChain, type Pieces, type Repository } from "./repository.ts";
-import { cutOf, type Snapshot, type Span } from "./transaction_cut.ts";
+import { EMPTY, PartitionCopy, type Run } from "./partition_copy.ts";
+import {
+  isCoordinatorTopic,
+  isSelected,
+  latestOf,
+  type Part,
+  PARTS,
+  type Point,
+  POINT_FORMAT,
+  savedLog,
+  type SavedTopic,
+  TOPICS_OF_PARTS,
+} from "./point.ts";
+import type { Repository } from "./repository.ts";
+import { type Cut, cutOf, type Snapshot, type Span } from "./transaction_cut.ts";
+import { planUpkeep } from "./upkeep.ts";
 
 /** Each copy holds two objects in memory. */
 const COPIES = { atOnce: 3 };
@@ -45,20 +53,6 @@ const SNAPSHOTS_PER_ROUND = 16;
 /** After this many rounds, a point no longer waits for a snapshot that is clean for all producers at once. */
 const ROUNDS_FOR_COMMON_CUT = 4;
 const DEFAULT_DELETE_RETENTION_MS = 86_400_000;
-/** Without `--every`, backups count as stopped no sooner than this, so that two runs by hand raise no alarm at once. */
-const MIN_DUE_MS = 26 * 3_600_000;
-
-/** The topics that belong to a part, whichever topics the patterns select. */
-const TOPICS_OF_PARTS: ReadonlyMap<string, Part> = new Map([
-  [OFFSETS_TOPIC, "groups"],
-  [SHARE_STATE_TOPIC, "groups"],
-  [SCHEMAS_TOPIC, "schemas"],
-]);
-
-/** The records of these topics mean nothing in another cluster, or are needed only for minutes. */
-function isUseless(topic: string): boolean {
-  return [TRANSACTIONS_TOPIC, "__remote_log_metadata", APPLICATION_LOGS_TOPIC].includes(topic);
-}
 
 /** Whether the owner of a topic deletes each record as soon as it no longer needs it. */
 function isPurged(topic: string): boolean {
@@ -69,19 +63,32 @@ export interface CreateOptions {
   /** Empty for all topics. */
   readonly patterns: readonly string[];
   readonly excluded: readonly Part[];
+  /** The patterns of the topics to leave out. */
+  readonly excludedTopics?: readonly string[];
+  /** Set if the caller prunes when that is due. Otherwise a run that succeeds deletes nothing. */
+  readonly keepMs?: number | undefined;
   readonly onStored?: (bytes: number) => void;
+  readonly warn?: (text: string) => void;
 }
 
 export interface Created {
   readonly point: Point;
   /** The time of the point before; null for the first. */
   readonly formerMs: number | null;
+  /** Whether the caller has to prune now. The point records that it does. */
+  readonly isPruningDue: boolean;
   /** The offsets that the cluster has deleted before they could be copied. */
   readonly missed: readonly (OffsetRange & { readonly partition: string })[];
+  /** The partitions that could not be read, which make the point partial. */
+  readonly failures: readonly { readonly partition: string; readonly reason: string }[];
   /** The topics that are left out, because their restore is not complete. */
   readonly incomplete: readonly string[];
-  /** The partitions that were copied anew, because the backup has lost an object of theirs. */
+  /** The partitions that were copied anew, because an object of theirs is missing or corrupt. */
   readonly broken: readonly string[];
+  /** Why the newest points could not be continued. */
+  readonly unreadable: readonly string[];
+  /** The producers with an open transaction that their coordinators may have committed already. */
+  readonly undecided: readonly string[];
 }
 
 export async function createPoint(
@@ -91,33 +98,40 @@ export async function createPoint(
 ): Promise<Created> {
   const { clock, random } = cluster.options;
   const startedMs = clock.wallMs();
-  const { patterns, excluded, onStored = () => {} } = options;
+  const { patterns, excluded, excludedTopics = [], keepMs, onStored = () => {} } = options;
   const { hasHiddenUsers, ...settings } = await readSettings(cluster, excluded);
   await cluster.refresh([]);
   const clusterId = cluster.clusterId ?? "";
+  const pruning = keepMs === undefined ? await repository.lastPruning() : { timeMs: Infinity, keepMs };
+  const id = random.bytes(6).toHex();
+  const { marker, base } = await repository.begin(id, startedMs);
   const run: Run = {
-    id: random.bytes(6).toHex(),
+    id,
+    marker,
     cluster,
     repository,
+    pruning,
     committers: new Set(),
     spans: null,
     buffers: [],
     onStored,
   };
-  await repository.begin(run.id);
   try {
-    const newest = (await repository.points()).at(-1);
-    if (newest !== undefined) await repository.checkEncryption(newest);
-    const former = newest === undefined ? null : await repository.readPoint(newest);
+    const former = base.newest?.point ?? null;
     if (former !== null && former.clusterId !== clusterId) {
       throw new CommandError(
         `${repository.name} holds the backup of cluster ${former.clusterId}, but this is cluster ${clusterId}; ` +
           "choose another directory or prefix",
       );
     }
-    const copier = new Copier(run, former && { ...former, pieces: await repository.pieces() }, options);
+    const { chains, prunes, upkeep } = await planUpkeep(repository, former?.upkeep, {
+      nowMs: startedMs,
+      keepMs,
+    });
+    const copier = new Copier(run, former && { ...former, chains }, options);
     await copier.checkSelection(settings.acls);
-    const undone = Map.groupBy(await copier.copyAll(), ({ partition }) => partition);
+    const cut = await copier.copyAll();
+    const { failures } = copier;
     const point: Point = {
       format: POINT_FORMAT,
       run: run.id,
@@ -126,40 +140,44 @@ export async function createPoint(
       timeMs: Math.max(copier.snapshotMs, (former?.timeMs ?? 0) + 1),
       patterns,
       omitted: hasHiddenUsers ? [...excluded, "users"] : excluded,
+      excludedTopics: [...excludedTopics, ...copier.incomplete],
+      // The next run checks again, because a damaged partition may be among those that this one could not copy.
+      upkeep: failures.length > 0 && copier.broken.size > 0 ? { ...upkeep, checkedMs: 0 } : upkeep,
       ...settings,
-      topics: Array.from(
-        copier.topics.values(),
-        ({ name, id, settings: { restore: _, ...settings }, copies }) => ({
-          name,
-          id,
-          ...settings,
-          partitions: copies.map((copy) => copy.saved(undone.get(copy.key) ?? [])),
-        }),
-      ),
+      topics: copier.saved(cut),
     };
-    await repository.addPoint(point);
+    await repository.addPoint(point, marker);
+    if (keepMs !== undefined) await marker.remove();
     const missed = copier.copies.filter(({ topic }) => !isPurged(topic))
       .flatMap(({ key, missed }) => missed.map((range) => ({ ...range, partition: key })));
     const { incomplete, broken } = copier;
     return {
       point,
       formerMs: former?.timeMs ?? null,
+      isPruningDue: prunes,
       missed,
+      failures,
       incomplete: [...incomplete],
-      broken: [...broken],
+      broken: [...broken.difference(new Set(failures.map(({ partition }) => partition)))],
+      unreadable: base.unreadable.map(({ message }) => message),
+      undecided: cut.unclean,
     };
-  } finally {
-    await repository.end(run.id);
+  } catch (error) {
+    await marker.remove().catch((cause) => {
+      options.warn?.(`${messageOf(cause)}; so pruning keeps the objects of this run for an hour`);
+    });
+    throw error;
   }
 }
 
 /**
  * Tells a Sluice cluster the time of a complete backup, and when the next one is overdue. That is after twice the
- * interval, which `everyMs` states or the point before shows. Throws `BrokerError` if it is refused.
+ * interval, which `everyMs` states or the point before shows. An incomplete backup only sets the first due time. Throws
+ * `BrokerError` if it is refused.
  */
 export async function reportPoint(
   cluster: Cluster,
-  { point, formerMs }: Created,
+  { point, formerMs, missed, failures }: Created,
   everyMs?: number,
 ): Promise<void> {
   const [brokerId = -1] = cluster.brokers.keys();
@@ -167,15 +185,20 @@ export async function reportPoint(
   const { startedMs, timeMs } = point;
   const allowedMs = everyMs !== undefined
     ? 2 * (everyMs + timeMs - startedMs) + 60_000
-    : formerMs === null
-    ? null
-    : Math.max(MIN_DUE_MS, 2 * (timeMs - formerMs));
+    : Math.max(MIN_DUE_MS, 2 * (timeMs - (formerMs ?? timeMs)));
+  const isComplete = missed.length + failures.length === 0;
+  if (!isComplete && Number(await anyBrokerConfigValue(cluster, BackupConfig.dueMs)) > 0) return;
   const changes = [
-    { name: BackupConfig.lastMs, value: String(timeMs) },
-    ...allowedMs === null ? [] : [{ name: BackupConfig.dueMs, value: String(timeMs + allowedMs) }],
+    ...isComplete ? [{ name: BackupConfig.lastMs, value: String(timeMs) }] : [],
+    { name: BackupConfig.dueMs, value: String(timeMs + allowedMs) },
   ];
   const outcome = await alterConfigs(cluster, { type: ResourceType.BROKER, name: "" }, changes);
   mustSucceed("cannot tell the cluster the time of this backup", outcome);
+}
+
+/** Whether a topic exists, or is hidden from this user. */
+export async function mayExist(cluster: Cluster, topic: string): Promise<boolean> {
+  return (await cluster.refresh([topic])).topics[0]?.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 interface TopicCopy {
@@ -187,21 +210,8 @@ interface TopicCopy {
   readonly copies: PartitionCopy[];
 }
 
-/** The partition of a topic that was created after the last point: whatever it lacks was never copied. */
-const EMPTY: SavedPartition = {
-  startOffset: 0,
-  endOffset: 0,
-  leaderEpoch: -1,
-  run: null,
-  lastBatch: null,
-  firstBytes: 0,
-  totalBytes: 0,
-  openProducers: [],
-  undone: [],
-};
-
-/** The last point, and the objects that the backup has now. */
-type Former = Point & { readonly pieces: Pieces };
+/** The last point, and the intact objects of the backup if this run has listed them. */
+type Former = Point & { readonly chains: Chains | null };
 
 /** Copies the selected topics until their end offsets are consistent with each other. */
 class Copier {
@@ -213,6 +223,8 @@ class Copier {
   readonly #run: Run;
   readonly #former: Former | null;
   readonly #options: CreateOptions;
+  /** The start offsets of the partitions before the first snapshot. */
+  #firstStarts: ReadonlyMap<string, number> = new Map();
 
   constructor(run: Run, former: Former | null, options: CreateOptions) {
     this.#run = run;
@@ -220,61 +232,122 @@ class Copier {
     this.#options = options;
   }
 
+  /** The copies that have not failed. */
   get copies(): PartitionCopy[] {
-    return [...this.topics.values()].flatMap(({ copies }) => copies);
+    return [...this.topics.values()].flatMap(({ copies }) =>
+      copies.filter(({ failure }) => failure === null)
+    );
   }
 
-  /** Resolves with the commits that the point must undo. */
-  async copyAll(): Promise<readonly Span[]> {
+  get failures(): Created["failures"] {
+    return [...this.topics.values()].flatMap(({ copies }) =>
+      copies.flatMap(({ key, failure }) => failure === null ? [] : { partition: key, reason: failure })
+    );
+  }
+
+  saved(cut: Cut): SavedTopic[] {
+    const undone = Map.groupBy(cut.undone, ({ partition }) => partition);
+    const options = { isPartial: this.failures.length > 0 };
+    return Array.from(
+      this.topics.values(),
+      ({ name, id, settings: { restore: _, ...settings }, copies }) => ({
+        name,
+        id,
+        ...settings,
+        partitions: copies.map((copy) =>
+          copy.saved(
+            { undone: undone.get(copy.key) ?? [], commitsEndOffset: cut.commitEnds.get(copy.key) },
+            options,
+          )
+        ),
+      }),
+    );
+  }
+
+  get #openSpans(): Span[] {
+    return this.copies.flatMap(({ openSpans }) => openSpans);
+  }
+
+  async copyAll(): Promise<Cut> {
     const run = this.#run;
     await this.#findTopics();
     /** The snapshots since the last round that has made the earlier ones useless. */
     let snapshots: Snapshot[] = [];
-    let problem = "its topics kept changing, or were compacted while they were read";
     for (let round = 1; round <= MAX_ROUNDS; round++) {
       // The first snapshot is never the cut, so the transactions that end before it need not be remembered.
       run.spans = snapshots.length === 0 ? null : run.spans ?? [];
-      const taken = await this.#copyRound(snapshots.length < 2 ? 1 : SNAPSHOTS_PER_ROUND);
-      if (taken !== null && run.committers.size === 0) return [];
+      const taken = await this.#copyRound(snapshots.length);
+      if (taken !== null && run.committers.size === 0 && this.#openSpans.length === 0) {
+        return { undone: [], commitEnds: taken.at(-1)!.ends, isCommon: true, unclean: [] };
+      }
       // A transaction may have records in a partition that is newer than the snapshots.
       if (taken === null || await this.#findTopics()) {
         snapshots = [];
         continue;
       }
       snapshots.push(...taken);
-      const spans = [...run.spans ?? [], ...this.copies.flatMap(({ openSpans }) => openSpans)];
-      const cut = cutOf(snapshots, { committers: run.committers, spans });
-      if ("undone" in cut) {
-        if (cut.isCommon || round >= ROUNDS_FOR_COMMON_CUT) return cut.undone;
-      } else {
-        problem =
-          `producer ${cut.uncleanProducer} was never seen between two commits; allow DESCRIBE on its ` +
+      const cut = cutOf(snapshots, {
+        committers: run.committers,
+        spans: [...run.spans ?? [], ...this.#openSpans].filter(({ partition }) =>
+          taken.at(-1)!.ends.has(partition)
+        ),
+      });
+      const committer = cut.unclean.find((producer) => run.committers.has(producer));
+      if (committer === undefined) {
+        const hasWaited = cut.unclean.length === 0 || snapshots.length > SNAPSHOTS_PER_ROUND;
+        if (hasWaited && (cut.isCommon || round >= ROUNDS_FOR_COMMON_CUT)) return cut;
+      } else if (round === MAX_ROUNDS) {
+        const failure = `producer ${committer} was never seen between two commits; allow DESCRIBE on its ` +
           'transactional id, and look for a hanging transaction with "sluice transaction list"';
+        for (const copy of this.copies) if (copy.hasNewCommits) copy.failure = failure;
+        return { ...cut, undone: [], unclean: [] };
       }
     }
-    throw new CommandError(`cannot find a consistent state of the cluster: ${problem}`);
+    throw new CommandError(
+      "cannot find a consistent state of the cluster: its topics kept changing, or were compacted while they were read",
+    );
   }
 
-  /** Takes snapshots, and copies up to the last one. Returns null if the copy is not the state at these snapshots. */
-  async #copyRound(count: number): Promise<Snapshot[] | null> {
-    const { cluster } = this.#run;
-    const { copies } = this;
+  /**
+   * Takes snapshots after the `earlier` ones, and copies up to the last one. Returns null if the copy is not the state at
+   * these snapshots.
+   */
+  async #copyRound(earlier: number): Promise<Snapshot[] | null> {
     try {
-      const starts = await findOffsets(cluster, copies, { timestamp: EARLIEST });
+      const starts = await this.#offsets(this.copies, EARLIEST);
       const taken: Snapshot[] = [];
-      while (taken.length < count) taken.push(await this.#snapshot(copies));
+      if (earlier === 0) {
+        this.#firstStarts = new Map(
+          this.copies.map((one) => [one.key, Math.max(one.startOffset, starts.get(one.key)!)]),
+        );
+        const commits = await this.#commitEnds();
+        // An application may have created a topic for its results just before a commit.
+        await this.#findTopics();
+        const added = this.copies.filter(({ key }) => !starts.has(key));
+        if (added.some(({ topic }) => isCoordinatorTopic(topic))) return null;
+        for (const [key, offset] of await this.#offsets(added, EARLIEST)) starts.set(key, offset);
+        taken.push({ ends: await this.#endsAfter(commits), settled: new Set() });
+      } else {
+        while (taken.length < (earlier === 1 ? 2 : SNAPSHOTS_PER_ROUND)) taken.push(await this.#snapshot());
+      }
+      const { copies } = this;
       const { ends } = taken.at(-1)!;
-      const failures: unknown[] = [];
+      const failures: { readonly copy: PartitionCopy; readonly error: unknown }[] = [];
       // All copies end before a failure is handled, so that none stores an object afterwards.
-      const gaps = await mapConcurrently(copies.entries(), async ([index, copy]) => {
+      const gaps = await mapConcurrently(copies, async (copy) => {
         if (failures.length > 0) return false;
-        return await copy.copy({ from: starts[index]!, to: ends.get(copy.key)! }).catch((error) => {
-          failures.push(this.#explained(error, copy.topic));
+        return await copy.copy({ from: starts.get(copy.key)!, to: ends.get(copy.key)! }).catch((error) => {
+          failures.push({ copy, error: this.#explained(error, copy.topic) });
           return false;
         });
       }, COPIES);
-      if (failures.length > 0) throw failures[0];
-      return gaps.includes(true) ? null : taken;
+      for (const { error } of failures) if (!isOutage(error)) throw error;
+      for (const { copy, error } of failures) copy.failure = messageOf(error);
+      if (failures.length > 0) return null;
+      // A coordinator deletes the records that later ones have replaced, and those may lie beyond the cut.
+      const isTrimmed = ({ topic, key, startOffset }: PartitionCopy) =>
+        isCoordinatorTopic(topic) && startOffset > this.#firstStarts.get(key)!;
+      return gaps.includes(true) || copies.some(isTrimmed) ? null : taken;
     } catch (error) {
       const before = [...this.topics.values()];
       if (!(error instanceof BrokerError) || !await this.#findTopics()) throw error;
@@ -290,28 +363,55 @@ class Copier {
     return part !== undefined && isDenied ? unreadable(part, error.message) : error;
   }
 
-  async #snapshot(copies: readonly PartitionCopy[]): Promise<Snapshot> {
-    const { cluster, committers, spans } = this.#run;
-    const listed = spans === null || committers.size === 0 ? [] : await listTransactions(cluster, {
-      producerIds: [...committers].map(Number).filter(Number.isSafeInteger),
+  async #snapshot(): Promise<Snapshot> {
+    const { cluster, committers } = this.#run;
+    const producers = new Set([...committers, ...this.#openSpans.map(({ producer }) => producer)]);
+    const listed = await listTransactions(cluster, {
+      producerIds: [...producers].map(Number).filter(Number.isSafeInteger),
     }).catch((error) => {
       // Without the coordinators, a snapshot can still be clean for producers that have no open transaction.
-      if (isOutage(error)) return [];
+      if (isOutage(error) || error instanceof NotServedError) return [];
       throw error;
     });
     const settled = listed.filter(({ state }) => state !== "PrepareCommit").map((one) =>
       String(one.producerId)
     );
-    const ends = await findOffsets(cluster, copies, { timestamp: LATEST });
-    this.snapshotMs = cluster.options.clock.wallMs();
-    return { ends: new Map(copies.map(({ key }, index) => [key, ends[index]!])), settled: new Set(settled) };
+    return { ends: await this.#endsAfter(await this.#commitEnds()), settled: new Set(settled) };
   }
 
-  #isSelected(topic: string, { patterns, excluded }: Pick<CreateOptions, "patterns" | "excluded">): boolean {
-    const part = TOPICS_OF_PARTS.get(topic);
-    if (part !== undefined) return !excluded.includes(part);
-    return !isUseless(topic) &&
-      (patterns.length === 0 || patterns.some((one) => matchesWildcard(one, topic)));
+  #commitEnds(): Promise<Map<string, number>> {
+    return this.#offsets(this.copies.filter(({ topic }) => isCoordinatorTopic(topic)), LATEST);
+  }
+
+  /** Completes the end offsets of the coordinators' topics with those of all others. */
+  async #endsAfter(commits: ReadonlyMap<string, number>): Promise<Map<string, number>> {
+    const ends = await this.#offsets(this.copies.filter(({ key }) => !commits.has(key)), LATEST);
+    this.snapshotMs = this.#run.cluster.options.clock.wallMs();
+    return new Map([...commits, ...ends]);
+  }
+
+  /** Looks up an offset in each partition. A copy fails if its partition has no leader that responds in time. */
+  async #offsets(copies: readonly PartitionCopy[], timestamp: number): Promise<Map<string, number>> {
+    const { cluster } = this.#run;
+    try {
+      const offsets = await findOffsets(cluster, copies, { timestamp });
+      return new Map(copies.map(({ key }, index) => [key, offsets[index]!]));
+    } catch (error) {
+      if (!isOutage(error)) throw error;
+    }
+    // This throws if the whole cluster is unreachable.
+    await cluster.refresh([...new Set(copies.map(({ topic }) => topic))]);
+    const { offsets, refusals } = await offsetsOrRefusals(cluster, copies, { timestamp });
+    for (const copy of copies.filter(({ key }) => !offsets.has(key))) {
+      const refusal = refusals.get(copy.key) ?? { errorCode: ErrorCode.LEADER_NOT_AVAILABLE };
+      copy.failure = partitionRefusal("cannot list its offsets", refusal).message;
+    }
+    return new Map(offsets);
+  }
+
+  #isSelected(topic: string): boolean {
+    const { patterns, excluded, excludedTopics = [] } = this.#options;
+    return isSelected(topic, { patterns, omitted: excluded, excludedTopics });
   }
 
   /**
@@ -320,18 +420,18 @@ class Copier {
    */
   async checkSelection(acls: readonly Acl[]): Promise<void> {
     const { cluster } = this.#run;
-    const { patterns } = this.#options;
+    const { patterns, excludedTopics = [], warn } = this.#options;
     const probes = [
       ...TOPICS_OF_PARTS.keys(),
       ...patterns.map((pattern) => pattern.replaceAll("*", UNNAMED_RESOURCE)),
       ...representativeNames(acls.filter(({ resourceType }) => resourceType === AclResource.TOPIC)),
-    ].filter((name) => topicNameProblem(name) === null && this.#isSelected(name, this.#options));
+    ].filter((name) => topicNameProblem(name) === null && this.#isSelected(name));
     const { topics } = await cluster.refresh([...new Set(probes)]);
     const hidden = topics.find(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     if (hidden?.name?.includes(UNNAMED_RESOURCE)) {
       throw new CommandError(
         `this user may not see all topics that match "${hidden.name.replaceAll(UNNAMED_RESOURCE, "*")}"; ` +
-          "allow DESCRIBE on them, or select others with --topic",
+          "allow DESCRIBE on them, or leave them out with --topic or --exclude",
       );
     }
     if (hidden !== undefined) {
@@ -339,10 +439,14 @@ class Copier {
       throw this.#explained(new BrokerError(`cannot back up topic "${name}"`, errorCode), name!);
     }
     const unproven = patterns.filter((one) => !one.includes("*") || !this.#former?.patterns.includes(one));
-    const existing = unproven.length === 0 ? [] : await listTopics(cluster);
-    const unmatched = unproven.find((pattern) =>
-      !existing.some(({ name }) => matchesWildcard(pattern, name))
-    );
+    const newlyExcluded = excludedTopics.filter((one) => !this.#former?.excludedTopics?.includes(one));
+    const existing = unproven.length + newlyExcluded.length === 0 ? [] : await listTopics(cluster);
+    const isUnmatched = (pattern: string) => !existing.some(({ name }) => matchesWildcard(pattern, name));
+    // This is no error, because the topic may be hidden from this user, or may be created later.
+    for (const pattern of newlyExcluded.filter(isUnmatched)) {
+      warn?.(`--exclude ${pattern}: no topic matches this name, and it is none of ${PARTS.join(", ")}`);
+    }
+    const unmatched = unproven.find(isUnmatched);
     if (unmatched !== undefined) {
       throw new CommandError(`cannot back up topic "${unmatched}": no topic matches this name`);
     }
@@ -351,7 +455,7 @@ class Copier {
   /** Brings {@link topics} up to date with the cluster, and returns whether they have changed. */
   async #findTopics(): Promise<boolean> {
     const { cluster } = this.#run;
-    const found = (await listTopics(cluster)).filter(({ name }) => this.#isSelected(name, this.#options));
+    const found = (await listTopics(cluster)).filter(({ name }) => this.#isSelected(name));
     const ids = new Map(found.map(({ name, topicId }) => [name, topicId]));
     const gone = [...this.topics.values()].filter(({ name, topicId }) => ids.get(name) !== topicId);
     for (const { name } of gone) this.topics.delete(name);
@@ -386,14 +490,18 @@ class Copier {
     // A restored topic begins at the start offsets of its original, so no run has missed the offsets before them. If the
     // last point has that original, the offsets are missed from its end on.
     const original = settings.restore === "none" ? undefined : namesake;
-    const isContinued = point !== null && this.#isSelected(name, { ...point, excluded: point.omitted }) &&
+    const isContinued = point !== null && isSelected(name, point) &&
       (namesake !== undefined || settings.restore === "none");
     const copies = partitions.map(({ index }) => {
-      const { endOffset } = original?.partitions[index] ?? EMPTY;
+      const { endOffset } = latestOf(original?.partitions[index] ?? EMPTY);
       const saved = same?.partitions[index] ?? { ...EMPTY, startOffset: endOffset, endOffset };
-      const isBroken = same?.partitions[index] !== undefined && !hasChain(point!.pieces, same, index);
+      const isBroken = same?.partitions[index] !== undefined &&
+        (point!.chains?.gapIn(savedLog(same, index, latestOf(saved))) ?? null) !== null;
       if (isBroken) this.broken.add(`${name}-${index}`);
-      const former = isContinued ? { saved, startedMs: point.startedMs, isBroken } : null;
+      const { staleSinceMs } = latestOf(saved);
+      const former = isContinued && staleSinceMs !== 0
+        ? { saved, startedMs: staleSinceMs ?? point.startedMs, isBroken }
+        : null;
       return known?.copies[index] ??
         new PartitionCopy(this.#run, { topic: { name, id, deleteRetentionMs }, partition: index, former });
     });

@@ -1,9 +1,10 @@
 /**
  * Copies the new batches of one partition into a backup, byte for byte.
  *
- * A copy continues the chain of the last point. It begins a new chain if the log no longer continues from that point,
- * if an object of the chain is missing, if compaction may have removed a tombstone that no run has seen, or if the chain
- * of a compacted topic has grown to twice its first size.
+ * A copy continues the chain of the last point. It begins a new chain if the log no longer continues from that point, or
+ * if an object of the chain is missing or corrupt. In a compacted topic it also does so if compaction may have removed a
+ * tombstone that no run has seen, if the chain has grown to twice its first size, or if a periodic comparison finds that
+ * the chain has records which the cluster has erased.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -18,9 +19,10 @@ import { CommandError } from "../../common/core/command_error.ts";
 import type { OffsetRange } from "../../engine/log/offset_range.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { BatchView } from "../../common/records/batch.ts";
+import { partitionKeyOf } from "./chains.ts";
 import { isCommitMarker } from "./saved_batches.ts";
-import type { SavedPartition } from "./point.ts";
-import type { Repository } from "./repository.ts";
+import { isCoordinatorTopic, latestOf, type PruningNote, type SavedPartition } from "./point.ts";
+import type { Repository, RunMarker } from "./repository.ts";
 import type { Span } from "./transaction_cut.ts";
 
 /** Each response becomes one object. A frame above 4 MiB would be copied once more. */
@@ -30,11 +32,17 @@ const MIN_RECOPY_BYTES = 16 * 1024 * 1024;
 /** Each copy within a run adds one hexadecimal digit to the run's id, so that its objects have names of their own. */
 const MAX_RECOPIES = 15;
 
+/** Each comparison reads a compacted partition, and may add a copy of it. Erased records outlast `keepMs` by one interval. */
+const COMPARISONS_PER_KEEP = 4;
+
 /** What the copies of one run share. */
 export interface Run {
   readonly id: string;
+  readonly marker: RunMarker;
   readonly cluster: Cluster;
   readonly repository: Repository;
+  /** Null if the backup has never been pruned. The time is Infinity if this run has `--keep`. */
+  readonly pruning: PruningNote | null;
   /** The producers that have committed since the last point. */
   readonly committers: Set<string>;
   /** The transactions that have ended; null while they are not needed. */
@@ -51,12 +59,32 @@ export interface CopiedTopic {
   readonly deleteRetentionMs: number | null;
 }
 
+/** The partition of a topic that was created after the last point: whatever it lacks was never copied. */
+export const EMPTY: SavedPartition = {
+  startOffset: 0,
+  endOffset: 0,
+  leaderEpoch: -1,
+  run: null,
+  lastBatch: null,
+  firstBytes: 0,
+  totalBytes: 0,
+  openProducers: [],
+  undone: [],
+};
+
 /** A partition in the last point. */
 interface FormerPartition {
   readonly saved: SavedPartition;
+  /** When the last run that has read the partition began, in Unix milliseconds. */
   readonly startedMs: number;
-  /** Whether an object of its chain is missing. */
+  /** Whether an object of its chain is missing or corrupt. */
   readonly isBroken: boolean;
+}
+
+/** The part of a `Cut` that concerns one partition. */
+interface PartitionCut {
+  readonly undone: readonly Span[];
+  readonly commitsEndOffset: number | undefined;
 }
 
 /** The chain that a copy is building. */
@@ -72,8 +100,10 @@ interface Chain {
   readonly open: Map<string, number>;
   /** No record beyond `endOffset` had been compacted at this time, in Unix milliseconds. */
   readonly sinceMs: number;
-  /** The number of stored records, counted only in the run that begins the chain. */
-  recordCount: number;
+  /** The number of stored records; null if an earlier run has not counted them. */
+  recordCount: number | null;
+  /** When the log last had all stored records, in Unix milliseconds. */
+  readonly comparedMs: number;
 }
 
 export class PartitionCopy {
@@ -82,13 +112,16 @@ export class PartitionCopy {
   readonly key: string;
   /** The offsets that the cluster has deleted before any run could copy them. */
   readonly missed: OffsetRange[] = [];
+  /** Why the partition cannot be read. The point then takes it over from the last one. */
+  failure: string | null = null;
+  /** Whether the copy has commit markers that the last point lacks or undoes. */
+  hasNewCommits: boolean;
   readonly #run: Run;
   readonly #of: CopiedTopic;
   readonly #leaderEpoch: number;
   #startOffset = 0;
   #chain: Chain | null = null;
-  /** The partition in the last point, until the first copy has compared it with the log. */
-  #former: FormerPartition | null;
+  readonly #former: FormerPartition | null;
   #recopies = 0;
 
   constructor(
@@ -106,11 +139,17 @@ export class PartitionCopy {
     this.#of = topic;
     this.#former = former;
     this.#leaderEpoch = run.cluster.known(topic.name)!.partitions[partition]!.leaderEpoch;
-    for (const { producer } of former?.saved.undone ?? []) run.committers.add(producer);
+    const { undone } = latestOf(former?.saved ?? EMPTY);
+    for (const { producer } of undone) run.committers.add(producer);
+    this.hasNewCommits = undone.length > 0;
+  }
+
+  get startOffset(): number {
+    return this.#startOffset;
   }
 
   get openSpans(): Span[] {
-    return Array.from(this.#chain!.open, ([producer, firstOffset]) => ({
+    return Array.from(this.#chain?.open ?? [], ([producer, firstOffset]) => ({
       producer,
       partition: this.key,
       firstOffset,
@@ -119,9 +158,18 @@ export class PartitionCopy {
     }));
   }
 
-  /** Describes the partition for a point in which the commits of `undone` do not count. */
-  saved(undone: readonly Span[]): SavedPartition {
-    const { endOffset, run, lastBatch, firstBytes, totalBytes, open } = this.#chain!;
+  /** Describes the partition for a point. */
+  saved(cut: PartitionCut, { isPartial }: { readonly isPartial: boolean }): SavedPartition {
+    const { latest: formerLatest, ...former } = this.#former?.saved ?? EMPTY;
+    const latest = this.failure === null
+      ? this.#copied(cut)
+      : { ...formerLatest ?? former, staleSinceMs: this.#former?.startedMs ?? 0 };
+    const hasCommits = this.failure === null && (this.hasNewCommits || isCoordinatorTopic(this.topic));
+    return isPartial && (hasCommits || formerLatest !== undefined) ? { ...former, latest } : latest;
+  }
+
+  #copied({ undone, commitsEndOffset = Infinity }: PartitionCut): SavedPartition {
+    const { endOffset, run, lastBatch, firstBytes, totalBytes, open, recordCount, comparedMs } = this.#chain!;
     return {
       startOffset: Math.min(this.#startOffset, endOffset),
       endOffset,
@@ -130,8 +178,12 @@ export class PartitionCopy {
       lastBatch,
       firstBytes: firstBytes ?? totalBytes,
       totalBytes,
+      ...this.#of.deleteRetentionMs === null || recordCount === null
+        ? {}
+        : { compared: { recordCount, timeMs: comparedMs } },
       openProducers: [...open.keys()],
       undone: undone.map(({ markerOffset, producer }) => ({ offset: markerOffset, producer })),
+      ...isCoordinatorTopic(this.topic) && commitsEndOffset < endOffset ? { commitsEndOffset } : {},
     };
   }
 
@@ -164,6 +216,7 @@ export class PartitionCopy {
   }
 
   #newChain(): Chain {
+    const nowMs = this.#run.cluster.options.clock.wallMs();
     return {
       endOffset: this.#startOffset,
       run: null,
@@ -171,23 +224,43 @@ export class PartitionCopy {
       firstBytes: null,
       totalBytes: 0,
       open: new Map(),
-      sinceMs: this.#run.cluster.options.clock.wallMs(),
+      sinceMs: nowMs,
       recordCount: 0,
+      comparedMs: nowMs,
     };
   }
 
   /** Returns the chain of the last point; null if this run must not continue it. */
   async #formerChain(range: OffsetRange): Promise<Chain | null> {
     if (this.#former === null) return null;
-    const { saved, startedMs, isBroken } = this.#former;
-    this.#former = null;
+    const { startedMs, isBroken } = this.#former;
+    const saved = latestOf(this.#former.saved);
     if (isBroken && range.from <= saved.endOffset) return null;
     const hasDoubled = saved.totalBytes > Math.max(2 * saved.firstBytes, MIN_RECOPY_BYTES);
     if (this.#of.deleteRetentionMs !== null && hasDoubled && range.to > saved.endOffset) return null;
     if (range.from < saved.startOffset || range.to < saved.endOffset) return null;
     if (!await this.#stillHas(saved, range)) return null;
     const open = new Map(saved.openProducers.map((producer) => [producer, 0]));
-    return { ...saved, open, sinceMs: startedMs, recordCount: 0 };
+    const { recordCount = null, timeMs: comparedMs = 0 } = saved.compared ?? {};
+    const chain = { ...saved, open, sinceMs: startedMs, recordCount, comparedMs };
+    return range.from > saved.endOffset ? chain : await this.#unlessErased(chain);
+  }
+
+  /** Returns null if a comparison is due, and the chain has records that compaction has removed from the log. */
+  async #unlessErased(chain: Chain): Promise<Chain | null> {
+    const { cluster, pruning } = this.#run;
+    const nowMs = cluster.options.clock.wallMs();
+    // Another copy is of no use unless pruning goes on.
+    const hasElapsed = pruning !== null && pruning.timeMs >= chain.comparedMs &&
+      Math.abs(nowMs - chain.comparedMs) >= pruning.keepMs / COMPARISONS_PER_KEEP;
+    // The last comparison of a topic that is no longer compacted cannot wait, because the next point has no count.
+    const isDue = this.#of.deleteRetentionMs === null ? chain.recordCount !== null : hasElapsed;
+    if (!isDue) return chain;
+    const isWhole = await this.#hasAllRecords(chain).catch((error) => {
+      if (isOutOfRange(error)) return false;
+      throw error;
+    });
+    return isWhole ? { ...chain, comparedMs: nowMs } : null;
   }
 
   /**
@@ -276,7 +349,7 @@ export class PartitionCopy {
       previousRun: chain.run,
     };
     const parts = bytesOf(storedBatches);
-    await repository.addPiece({ topicId: this.#of.id, partition: this.partition }, link, parts);
+    await repository.addPiece(partitionKeyOf(this.#of.id, this.partition), link, parts);
     for (const batch of storedBatches) this.#note(chain, batch);
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
     const last = storedBatches.at(-1);
@@ -288,7 +361,7 @@ export class PartitionCopy {
   }
 
   #note(chain: Chain, batch: BatchView): void {
-    chain.recordCount += batch.recordsCount;
+    if (chain.recordCount !== null) chain.recordCount += batch.recordsCount;
     if (!batch.isTransactional) return;
     const producer = String(batch.producerId);
     const firstOffset = chain.open.get(producer) ?? batch.baseOffset;
@@ -299,6 +372,7 @@ export class PartitionCopy {
     chain.open.delete(producer);
     const isCommitted = isCommitMarker(batch);
     if (isCommitted) this.#run.committers.add(producer);
+    this.hasNewCommits ||= isCommitted;
     this.#run.spans?.push({
       producer,
       partition: this.key,
@@ -316,10 +390,16 @@ export class PartitionCopy {
     const { deleteRetentionMs } = this.#of;
     const ageMs = this.#run.cluster.options.clock.wallMs() - chain.sinceMs;
     if (deleteRetentionMs === null || ageMs < deleteRetentionMs) return true;
-    if (chain.firstBytes !== null) return false;
+    return chain.firstBytes === null && await this.#hasAllRecords(chain);
+  }
+
+  /** Whether the log is known to have every record of a chain. */
+  async #hasAllRecords(chain: Chain): Promise<boolean> {
+    if (chain.recordCount === null) return false;
     let count = 0;
     for await (const { storedBatches } of this.#read({ from: this.#startOffset, to: chain.endOffset })) {
       for (const { recordsCount } of storedBatches) count += recordsCount;
+      await this.#run.marker.renew();
     }
     return count === chain.recordCount;
   }

@@ -9,7 +9,7 @@
 import { logConfigOf } from "../../engine/broker/replica/log_configs.ts";
 import { BrokerConfig } from "../../common/config/broker_config.ts";
 import { bootstrapRecords } from "../../engine/controller/bootstrap.ts";
-import { epochAfterRestore } from "../../common/core/backups.ts";
+import { BackupConfig, epochAfterRestore, MIN_DUE_MS } from "../../common/core/backups.ts";
 import { fromBase64 } from "../../common/core/bytes/base64.ts";
 import { javaUuidFromRandom, uuidFromRandom } from "../../common/core/bytes/uuid.ts";
 import { type LeaderEpoch, NO_NODE, type NodeId, type Offset, type Uuid } from "../../common/core/ids.ts";
@@ -21,9 +21,9 @@ import { markRecords } from "../../common/metadata/replication_marks.ts";
 import { BatchCursor, batches, setPartitionLeaderEpoch } from "../../common/records/batch.ts";
 import { encodePositions } from "../tier_recovery/backup/group_positions.ts";
 import { type FirstNode, writeFirstMetadata } from "../tier_recovery/rebuild/data_directory.ts";
-import type { Point, SavedTopic } from "./point.ts";
+import { isCoordinatorTopic, type Point, type SavedTopic } from "./point.ts";
 import { restoredConfigs } from "./restore.ts";
-import { groupRecordsOf, isCoordinatorTopic } from "./restore_groups.ts";
+import { groupRecordsOf } from "./restore_groups.ts";
 import { restoredLog, type Source } from "./saved_batches.ts";
 
 /** The original may have had this many elections in a partition since the point. */
@@ -61,6 +61,11 @@ export async function restoreDirectory(
       ...configRecords(ConfigResourceType.TOPIC, topic.name, configs.get(topic)!),
     ]),
     ...settingRecords(point, () => uuidFromRandom(randomBytes)),
+    // The job that backed up the original is refused for the new cluster, which must not go unnoticed.
+    ...configRecords(ConfigResourceType.BROKER, "", [
+      [BackupConfig.lastMs, String(point.timeMs)],
+      [BackupConfig.dueMs, String(nowMs + MIN_DUE_MS)],
+    ]),
     { type: "ProducerIdsRecord", data: producerIds },
   ];
   const id = { offset: records.length as Offset, epoch: 1 as LeaderEpoch };
@@ -83,7 +88,7 @@ async function writeLogs(
     return logs.getOrCreate(topic.name, index, { topicId: topic.id as Uuid, config });
   };
   try {
-    for (const topic of point.topics.filter((one) => !isCoordinatorTopic(one))) {
+    for (const topic of point.topics.filter(({ name }) => !isCoordinatorTopic(name))) {
       for (const [index, { startOffset }] of topic.partitions.entries()) {
         const log = logOf(topic, index);
         if (startOffset > 0) await log.truncateFullyAndStartAt(startOffset);

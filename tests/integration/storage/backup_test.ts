@@ -3,12 +3,14 @@
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { cpSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { Transaction } from "../../../src/client/transactions/transaction.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { offsetForLeaderEpoch } from "../../../src/common/protocol/messages/23_offset_for_leader_epoch.ts";
+import { filesIn, numbers, offline, recordsOf, restoredBroker, type Target } from "../../harness/backups.ts";
 import { batch } from "../../harness/batches.ts";
-import { type BrokerOptions, startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
@@ -18,29 +20,6 @@ import { S3_SERVER } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
 import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
 import { WireClient } from "../../harness/wire.ts";
-
-const offline = commands(null, { group: "backup" });
-const numbers = (from: number, to: number) =>
-  Array.from({ length: to - from }, (_, at) => `k${from + at}:v\n`).join("");
-
-type Target = Parameters<typeof commands>[0];
-
-async function recordsOf(target: Target, topic: string): Promise<string[]> {
-  const words = ["consume", topic, "--from", "start", "--exit", "--format", "%p %o %T %k %v\\n"];
-  return (await commands(target).output(words)).split("\n").sort();
-}
-
-function filesIn(directory: string): string[] {
-  return [...Deno.readDirSync(directory)].flatMap(({ name, isDirectory }) =>
-    isDirectory ? filesIn(`${directory}/${name}`) : `${directory}/${name}`
-  );
-}
-
-async function restoredBroker(url: string, options: BrokerOptions = {}, flags = "") {
-  const dataDir = temporaryDirectory();
-  await offline.succeed(`restore ${url} --data-dir ${dataDir}${flags}`);
-  return await startBroker({ ...options, dataDir });
-}
 
 Deno.test("a restored cluster has the records, offsets, jobs and settings of the original, under a new id", async () => {
   const configs = {
@@ -439,6 +418,8 @@ requires(S3_SERVER).test(
       (await run(`backup create s3://archive/plain${flags}`)).stderr,
       /holds an unencrypted backup, but encryption is on/,
     );
+    await succeed(`backup create ${url}${flags}`);
+    assert.match(await offline.output(`prune ${url} --keep 0s${flags}`), /^Removed 1 restore point/);
     await findsCorruption(url, `${server.folder}/backup`, flags);
   },
 );
@@ -472,6 +453,26 @@ Deno.test("a backup fails for what its user may not read, until that is excluded
   await succeed("acl add alice read topic:t2");
   assert.match((await run(`${create} --topic t*`)).stderr, /cannot back up topic "t2"/);
   await succeed(`${create} --topic t`);
+  await succeed(`${create} --exclude pay* --exclude t2`);
+});
+
+Deno.test("--exclude leaves out topics, and pruning keeps their last point", async () => {
+  await using broker = await startBroker();
+  const { succeed, output } = commands(broker);
+  const url = temporaryDirectory();
+  for (const topic of ["orders", "tmp-1", "users"]) await succeed(`produce ${topic}`, "a\n");
+  const topicsWith = async (flags: string) =>
+    JSON.parse(await output(`backup create ${url} ${flags} -o json`)).topics;
+  assert.deepEqual(await topicsWith("--exclude users"), ["orders", "tmp-1", "users"]);
+  assert.deepEqual(await topicsWith("--exclude tmp-* --exclude topic:users --keep 1ms"), ["orders"]);
+  assert.match(
+    await offline.output(`restore ${url} --data-dir ${temporaryDirectory()}`),
+    /That point leaves out the topics tmp-\*, users\./,
+  );
+  await succeed(`backup restore ${url} --topic users --as copy`);
+  const mistyped = `backup create ${url} --exclude group`;
+  assert.match((await succeed(mistyped)).stderr, /--exclude group: no topic matches/);
+  assert.equal((await succeed(mistyped)).stderr, "");
 });
 
 Deno.test("the metrics have the time of the last backup, and say when the next one is overdue", async () => {
@@ -529,4 +530,31 @@ Deno.test("a start leaves the files of other programs in the directory of a log"
   await using broker = await startBroker({ dataDir });
   assert.equal(await commands(broker).output("consume orders --exit".split(" ")), "v\nv\nv\n");
   for (const name of others) assert.equal(Deno.readTextFileSync(`${dataDir}/${name}`), "mine");
+});
+
+Deno.test("a backup of the first release is restored, continued and pruned", async () => {
+  const unpacked = temporaryDirectory();
+  const archive = fileURLToPath(new URL("../../golden/sluice_first_backup.tar.gz", import.meta.url));
+  assert.ok((await new Deno.Command("tar", { args: ["-xzf", archive, "-C", unpacked] }).output()).success);
+  const url = `${unpacked}/backup`;
+  const restoredContents = async () => {
+    await offline.succeed(`verify ${url}`);
+    await using restored = await restoredBroker(url);
+    const { output } = commands(restored);
+    const values = await output("consume orders --from start --exit") +
+      await output("consume people --from start --exit");
+    return { values, committed: JSON.parse(await output("group export billing")).offset };
+  };
+  assert.deepEqual(await restoredContents(), { values: "b\nc\n1\n2\n", committed: 3 });
+
+  await using broker = await startBroker({ dataDir: `${unpacked}/data` });
+  await commands(broker).succeed("produce orders", "d\n");
+  const stored = filesIn(`${url}/records`).filter((path) => path.includes("/0-3-4-"));
+  assert.equal((await commands(broker).succeed(`backup create ${url} --keep 1ms`)).stderr, "");
+  assert.equal(filesIn(`${url}/points`).length, 1);
+  assert.ok(
+    stored.length === 1 && filesIn(url).includes(stored[0]!),
+    "the run has continued the stored objects",
+  );
+  assert.deepEqual(await restoredContents(), { values: "b\nc\nd\n1\n2\n", committed: 3 });
 });
