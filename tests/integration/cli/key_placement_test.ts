@@ -12,6 +12,7 @@ import { describeConfigs } from "../../../src/common/protocol/messages/32_descri
 import { bootstrapOf, sharedBroker } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands, runCommand } from "../../harness/command.ts";
+import { becomes } from "../../harness/eventually.ts";
 import { testPlatform } from "../../harness/platform.ts";
 import { Rest } from "../../harness/rest.ts";
 import { patient } from "../../harness/sluice_command.ts";
@@ -38,8 +39,10 @@ async function assertPlaced(
   partitionOf: (key: string) => number,
   count: number,
 ): Promise<void> {
-  const records = (await exported(topic)).trim().split("\n").map((line) => JSON.parse(line));
-  assert.equal(records.length, count);
+  const read = async () => (await exported(topic)).trim().split("\n").map((line) => JSON.parse(line));
+  // As in Kafka, the markers of a transaction are written after its commit is acknowledged.
+  await becomes(async () => (await read()).length, count);
+  const records = await read();
   assert.deepEqual(records.filter(({ key, partition }) => partition !== partitionOf(key)), []);
 }
 
