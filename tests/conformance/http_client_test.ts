@@ -20,6 +20,8 @@ const TIMEOUT_MS = 3_000;
 /** A slow transfer has this many steps of 100 ms, and so outlasts the timeout. */
 const STEPS = 45;
 const STEP_BYTES = 1024 * 1024;
+/** Linux can buffer 36 MiB of a connection. A client sees no progress in those, so the server reads them at once. */
+const BUFFERED_BYTES = 40 * 1024 * 1024;
 
 const respond: RequestListener = async (request, response) => {
   switch (request.url) {
@@ -44,7 +46,7 @@ const respond: RequestListener = async (request, response) => {
       let length = 0;
       for await (const chunk of request) {
         length += chunk.length;
-        if (length % STEP_BYTES < chunk.length) await sleep(100);
+        if (length <= STEPS * STEP_BYTES && length % STEP_BYTES < chunk.length) await sleep(100);
       }
       return response.end(`${length} of ${request.headers["content-length"]}`);
     }
@@ -177,7 +179,7 @@ for (const runtime of RUNTIMES) {
 
     await test.step("a timeout measures silence, and not the duration of a transfer", async () => {
       const silence = `failed: no response within ${TIMEOUT_MS} ms`;
-      const uploadBytes = STEPS * STEP_BYTES;
+      const uploadBytes = STEPS * STEP_BYTES + BUFFERED_BYTES;
       const calls: (readonly [Call, string])[] = [
         [{ url: `${plain.url}/upload`, uploadBytes }, `${uploadBytes} of ${uploadBytes}`],
         [{ url: `${company.url}/upload`, uploadBytes }, `${uploadBytes} of ${uploadBytes}`],
