@@ -326,6 +326,28 @@ export class Repository {
     return bytes;
   }
 
+  /**
+   * Like {@link read}, but reads the shorter object with which pruning may have replaced `piece` since it was listed,
+   * provided that it has the batches from `startOffset` on.
+   */
+  async readPiece(
+    piece: Piece,
+    { startOffset, into }: { readonly startOffset: number; readonly into?: Uint8Array },
+  ): Promise<Uint8Array> {
+    try {
+      return await this.read(piece, into);
+    } catch (error) {
+      if (!(error instanceof StoreError && error.isMissing)) throw error;
+      const listed = await this.#store.list(`${RECORDS}${piece.partition.split("/")[0]}/`);
+      const shorter = piecesAmong(listed).find(({ partition, from, to, run }) =>
+        partition === piece.partition && to === piece.to && run === piece.run && from > piece.from &&
+        from <= startOffset
+      );
+      if (shorter === undefined) throw error;
+      return await this.readPiece(shorter, { startOffset });
+    }
+  }
+
   /** Begins a run, and returns the point that it continues. */
   async begin(
     run: string,

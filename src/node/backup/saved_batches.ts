@@ -11,7 +11,7 @@ import { controlKey, readControlKey } from "../../common/records/control_record.
 import { RecordCursor } from "../../common/records/record.ts";
 import { CorruptObjectError } from "../../engine/tier/store/object_store.ts";
 import type { Chains, Piece } from "./chains.ts";
-import { savedLog, type SavedPartition, type SavedTopic } from "./point.ts";
+import { type SavedLog, savedLog, type SavedPartition, type SavedTopic } from "./point.ts";
 import type { Repository } from "./repository.ts";
 
 /** What a restore reads from. */
@@ -37,7 +37,8 @@ export function isCommitMarker(batch: BatchView): boolean {
 /** Reads an object, and checks each of its batches. Throws `StoreError`. */
 export async function verifyPiece(repository: Repository, piece: Piece): Promise<void> {
   let nextOffset = piece.from;
-  for (const batch of batches(await repository.read(piece))) {
+  // Pruning shortens an object only by what no remaining point needs.
+  for (const batch of batches(await repository.readPiece(piece, { startOffset: piece.to }))) {
     const fault = batch.isMessage ? null : verifyBatch(batch.bytes, batch.at);
     const isInOrder = batch.nextOffset > nextOffset && (batch.isMessage || batch.baseOffset < piece.to);
     if (fault !== null || !isInOrder) {
@@ -49,11 +50,7 @@ export async function verifyPiece(repository: Repository, piece: Piece): Promise
 
 /** Yields the log of a point's partition, as {@link logOf} does. */
 export function restoredLog(source: Source, topic: SavedTopic, index: number): AsyncGenerator<Uint8Array> {
-  return logOf(
-    readAhead(source, source.chains.chainOf(savedLog(topic, index))),
-    topic.partitions[index]!,
-    source.platform,
-  );
+  return logOf(readAhead(source, savedLog(topic, index)), topic.partitions[index]!, source.platform);
 }
 
 /**
@@ -89,17 +86,14 @@ export async function* logOf(
   if (open.size > 0) yield markerBatches([...open.values()], Math.max(nextOffset, endOffset), nowMs);
 }
 
-/** Yields the contents of objects, and reads the next one meanwhile. Each is valid until the next one is asked for. */
-async function* readAhead(
-  { repository, onRead }: Source,
-  pieces: readonly Piece[],
-): AsyncGenerator<Uint8Array> {
+/** Yields the contents of a log's objects, and reads the next one meanwhile. Each is valid until the next one is asked for. */
+async function* readAhead({ repository, chains, onRead }: Source, log: SavedLog): AsyncGenerator<Uint8Array> {
   let pending: Promise<Uint8Array> | null = null;
   const buffers = [new ResponseBuffer(), new ResponseBuffer()];
-  for (const [index, piece] of pieces.entries()) {
-    const next = repository.read(piece, buffers[index % 2]!.allocate(piece.sizeBytes)).finally(() =>
-      onRead(piece.sizeBytes)
-    );
+  for (const [index, piece] of chains.chainOf(log).entries()) {
+    const into = buffers[index % 2]!.allocate(piece.sizeBytes);
+    const next = repository.readPiece(piece, { startOffset: log.startOffset, into })
+      .finally(() => onRead(piece.sizeBytes));
     // The error is thrown when the promise is awaited.
     next.catch(() => {});
     if (pending !== null) yield await pending;

@@ -4,12 +4,17 @@ import assert from "node:assert/strict";
 import { Cluster } from "../../../src/client/cluster.ts";
 import { createPoint } from "../../../src/node/backup/create.ts";
 import { StoreError } from "../../../src/engine/tier/store/object_store.ts";
+import type { Point } from "../../../src/node/backup/point.ts";
 import { prune } from "../../../src/node/backup/pruning.ts";
+import { restoredLog } from "../../../src/node/backup/saved_batches.ts";
+import { verify } from "../../../src/node/backup/verify.ts";
+import { valuesIn } from "../../harness/batches.ts";
 import { filesIn, flipLastBit, numbers, offline, recordsOf, repositoryAt } from "../../harness/backups.ts";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
+import { testPlatform } from "../../harness/platform.ts";
 
 const ALL = { patterns: [], excluded: [] };
 
@@ -184,6 +189,41 @@ Deno.test("trimmed records leave the backup with the last point that has them, e
   assert.ok(!holdsSecret(url));
   await succeed(`backup restore ${url} --topic t --as copy`);
   assert.deepEqual(await recordsOf(broker, "copy"), await recordsOf(broker, "t"));
+});
+
+/** Makes two points that share an object, whose first batch only the first point has. */
+async function withTrimmedObject(): Promise<string> {
+  await using broker = await startBroker();
+  const { succeed } = commands(broker);
+  const url = temporaryDirectory();
+  for (const value of ["trimmed", "stays"]) await succeed("produce t", `${value}\n`);
+  await succeed(`backup create ${url}`);
+  await succeed("topic trim t --before 1");
+  await succeed(`backup create ${url}`);
+  return url;
+}
+
+Deno.test("verify finds nothing wrong if pruning shortens an object that it has listed", async () => {
+  const url = await withTrimmedObject();
+  let pruning: Promise<unknown> | undefined;
+  const repository = repositoryAt(url, (method, key) => {
+    if (method !== "get" || !key.startsWith("records/")) return;
+    return pruning ??= offline.succeed(`prune ${url} --keep 1ms`);
+  });
+  const { points, problems } = await verify(repository, () => {});
+  assert.deepEqual([points, [...problems]], [1, []]);
+});
+
+Deno.test("a restore reads an object that pruning has shortened, unless its point needs what is gone", async () => {
+  const url = await withTrimmedObject();
+  const repository = repositoryAt(url);
+  const points = await Promise.all((await repository.points()).map((name) => repository.readPoint(name)));
+  const source = { repository, chains: await repository.chains(), platform: testPlatform(), onRead() {} };
+  await offline.succeed(`prune ${url} --keep 1ms`);
+  const valuesOf = ({ topics }: Point) =>
+    Array.fromAsync(restoredLog(source, topics[0]!, 0), (bytes) => valuesIn(bytes));
+  assert.deepEqual((await valuesOf(points[1]!)).flat(), ["stays"]);
+  await assert.rejects(valuesOf(points[0]!), { isMissing: true });
 });
 
 Deno.test("a run without --keep deletes nothing, and pruning removes its marker with its point", async () => {
