@@ -131,6 +131,7 @@ export async function createPoint(
     const copier = new Copier(run, former && { ...former, chains }, options);
     await copier.checkSelection(settings.acls);
     const cut = await copier.copyAll();
+    copier.checkPartial();
     const { failures } = copier;
     const point: Point = {
       format: POINT_FORMAT,
@@ -243,6 +244,18 @@ class Copier {
     return [...this.topics.values()].flatMap(({ copies }) =>
       copies.flatMap(({ key, failure }) => failure === null ? [] : { partition: key, reason: failure })
     );
+  }
+
+  /** Throws if the point would be partial, and the last point has left out a topic that it may have to take over. */
+  checkPartial(): void {
+    const [failure] = this.failures;
+    const former = this.#former;
+    const lacking = former && this.topics.keys().find((name) => !isSelected(name, former));
+    if (failure === undefined || !lacking) return;
+    throw new CommandError([
+      `cannot back up ${failure.partition}: ${failure.reason}`,
+      `A partial point is not possible, because the last point leaves out topic "${lacking}"`,
+    ]);
   }
 
   saved(cut: Cut): SavedTopic[] {

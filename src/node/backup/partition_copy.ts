@@ -165,7 +165,12 @@ export class PartitionCopy {
       ? this.#copied(cut)
       : { ...formerLatest ?? former, staleSinceMs: this.#former?.startedMs ?? 0 };
     const hasCommits = this.failure === null && (this.hasNewCommits || isCoordinatorTopic(this.topic));
-    return isPartial && (hasCommits || formerLatest !== undefined) ? { ...former, latest } : latest;
+    if (!isPartial) return latest;
+    if (hasCommits || formerLatest !== undefined) return { ...former, latest };
+    if (latest.startOffset <= former.startOffset || former.startOffset === former.endOffset) return latest;
+    // The committed offsets are those of an earlier point, so the groups still need the records that were deleted since.
+    const isContinued = this.#chain!.firstBytes !== null;
+    return isContinued ? { ...latest, startOffset: former.startOffset } : { ...former, latest };
   }
 
   #copied({ undone, commitsEndOffset = Infinity }: PartitionCut): SavedPartition {

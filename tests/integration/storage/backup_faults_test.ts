@@ -126,6 +126,53 @@ Deno.test("a partition without a leader stops no other, and a partial point has 
   assert.equal(await committedIn(restored), 2);
 });
 
+/** Starts a cluster with a topic `scratch` of one replica, and returns how to stop its broker. */
+async function withScratch() {
+  const cluster = await startCluster({ configs: { "rebalance.mode": "off" } });
+  const { succeed, output } = commands(cluster);
+  await succeed("topic create scratch --replication-factor 1");
+  await succeed("produce scratch", "a\n");
+  const { leaderId } = JSON.parse(await output("topic describe scratch -o json"))[0].partitions[0];
+  return { started: cluster, stopScratch: () => cluster.stop(leaderId) };
+}
+
+Deno.test("a partial point keeps the trimmed records that its older committed offsets have yet to read", async () => {
+  const { started, stopScratch } = await withScratch();
+  await using cluster = started;
+  const { succeed, run } = commands(cluster);
+  const url = temporaryDirectory();
+  const topics = ["continued", "overtaken"];
+  for (const topic of topics) await succeed(`produce ${topic}`, "a\n");
+  await succeed(`backup create ${url}`);
+  for (const topic of topics) await succeed(`produce ${topic}`, "b\n");
+  await succeed("topic trim continued --before 1");
+  await succeed("topic trim overtaken --before 2");
+  await stopScratch();
+  for (let count = 0; count < 2; count++) await run(`backup create ${url} --timeout 4s --keep 1ms`);
+  assert.deepEqual(await statusesOf(url), ["partial"]);
+  await using restored = await restoredBroker(url);
+  assert.deepEqual(
+    await Promise.all(
+      topics.map((topic) => commands(restored).output(`consume ${topic} --from start --exit`)),
+    ),
+    ["a\nb\n", "a\n"],
+  );
+});
+
+Deno.test("a run stores no partial point after a point that has left out a topic", async () => {
+  const { started, stopScratch } = await withScratch();
+  await using cluster = started;
+  const { succeed, run } = commands(cluster);
+  const url = temporaryDirectory();
+  await succeed(`backup create ${url}`);
+  await succeed(`backup create ${url} --exclude scratch`);
+  await stopScratch();
+  const { code, stderr } = await run(`backup create ${url} --timeout 4s`);
+  assert.equal(code, 1);
+  assert.match(stderr, /scratch-0.*the last point leaves out topic "scratch"/s);
+  assert.deepEqual(await statusesOf(url), ["complete", "complete"]);
+});
+
 Deno.test("backups are due from the first point on, and in a restored cluster", async () => {
   const hoursLeftIn = async (target: Target) => {
     const dueMs = Number(await commands(target).output("config get backup.due.time.ms --all-brokers"));
