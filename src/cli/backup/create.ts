@@ -10,6 +10,7 @@ import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
 import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
+import { StoreError } from "../../engine/tier/store/object_store.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type CliContext, complain, ExitCode, print } from "../context.ts";
 import { exitCodeOf } from "../exit.ts";
@@ -105,7 +106,20 @@ async function addPoint(
     onStored,
     warn: (text: string) => void warnings.push(text),
   };
-  const created = await createPoint(cluster, repository, options)
+  const pruneBefore = (beforeMs: number) =>
+    prune(repository, { beforeMs, mayExist: (topic) => mayExist(cluster, topic) });
+  const createAfterPruning = async (error: unknown) => {
+    // A full disk or quota refuses every run until something is removed.
+    if (keepMs === undefined || !(error instanceof StoreError) || error.isTransient) throw error;
+    const { points } = await pruneBefore(context.platform.clock.wallMs() - keepMs).catch((cause) => {
+      warnings.push(`cannot prune after the failed run: ${messageOf(cause)}`);
+      throw error;
+    });
+    if (points === 0) throw error;
+    warnings.push(`${error.message}; removed ${counted(points, "old point")}, and began again`);
+    return await createPoint(cluster, repository, options);
+  };
+  const created = await createPoint(cluster, repository, options).catch(createAfterPruning)
     .finally(progress.stop).finally(() => warn(context, warnings));
   const { point, missed, failures, incomplete, broken, unreadable, undecided } = created;
   await warn(context, [
@@ -125,10 +139,7 @@ async function addPoint(
   await report(cluster, { created, everyMs }, context);
   const { points: removedPoints, problems } = keepMs === undefined || !created.isPruningDue
     ? { points: 0, problems: [] }
-    : await prune(repository, {
-      beforeMs: point.timeMs - keepMs,
-      mayExist: (topic) => mayExist(cluster, topic),
-    });
+    : await pruneBefore(point.timeMs - keepMs);
   const time = new Date(point.timeMs).toISOString();
   const topics = userTopicsOf(point);
   if (context.isJson) await printJson(context, { time, topics, addedBytes, removedPoints, missed, failures });

@@ -15,6 +15,8 @@ import { clientOf } from "../../harness/client.ts";
 import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { testPlatform } from "../../harness/platform.ts";
+import { requires } from "../../harness/requires.ts";
+import { TINY_DISKS, withTinyDisk } from "../../harness/tiny_disk.ts";
 
 const ALL = { patterns: [], excluded: [] };
 
@@ -51,6 +53,23 @@ Deno.test("prune frees a full disk without a cluster, and its dry run removes no
   assert.equal(filesIn(`${url}/records`).length, 1);
   await offline.succeed(`verify ${url}`);
   assert.match((await offline.run(`prune ${temporaryDirectory()} --keep 1d`)).stderr, /has no restore point/);
+});
+
+requires(TINY_DISKS).test("a run with --keep frees a full disk, if any point has expired", async () => {
+  await using broker = await startBroker();
+  const { succeed, run } = commands(broker);
+  await withTinyDisk(1024 * 1024, async (url) => {
+    const fill = (letter: string) => succeed("produce t --compression none", `${letter.repeat(600_000)}\n`);
+    await fill("a");
+    await succeed(`backup create ${url}`);
+    await succeed("topic trim t --before end");
+    await succeed(`backup create ${url}`);
+    await fill("b");
+    assert.match((await run(`backup create ${url} --keep 1h`)).stderr, /no space left/i);
+    assert.match((await succeed(`backup create ${url} --keep 1ms`)).stderr, /removed 1 old point/);
+    await succeed(`backup restore ${url} --topic t --as copy`);
+    assert.deepEqual(await recordsOf(broker, "copy"), await recordsOf(broker, "t"));
+  });
 });
 
 Deno.test("pruning keeps the last point of a topic that later runs leave out, until the topic is deleted", async () => {
