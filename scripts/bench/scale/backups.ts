@@ -50,13 +50,26 @@ async function p99During(client: WireClient, work: Promise<unknown>): Promise<nu
   return waits.sort((a, b) => a - b)[Math.floor(0.99 * waits.length)]!;
 }
 
-async function measureSize(program: string, gigabytes: number, directory: string): Promise<void> {
+/** Runs `task` beside a new node, which keeps its data below `directory`. */
+async function withBroker(
+  program: string,
+  directory: string,
+  task: (client: WireClient, address: string) => Promise<void>,
+): Promise<void> {
   const peer = await sluicePeer({ form: "executable", executable: program });
   await peer.prepare(`${directory}/broker`, { configs: {} });
   const broker = peer.spawn(`${directory}/broker`, { configs: {} });
   try {
     await untilBrokers(broker.port, 1, 120_000);
     using client = await WireClient.connect({ host: "127.0.0.1", port: broker.port });
+    await task(client, `127.0.0.1:${broker.port}`);
+  } finally {
+    await broker.kill();
+  }
+}
+
+async function measureSize(program: string, gigabytes: number, directory: string): Promise<void> {
+  await withBroker(program, directory, async (client, address) => {
     await createTopic(client, "large", { partitions: PARTITIONS });
     const value = new Uint8Array(RECORD_BYTES).fill(0x78);
     const records = batch(
@@ -65,7 +78,6 @@ async function measureSize(program: string, gigabytes: number, directory: string
     for (let count = 0; count < gigabytes * 1e9 / records.length; count++) {
       await produceTo(client, { topic: "large", partition: count % PARTITIONS }, records);
     }
-    const address = `127.0.0.1:${broker.port}`;
     const create = `${program} backup create backup -b ${address}`;
     const kcat = await timed(directory, `kcat -C -b ${address} -t large -e -q > copy`);
     await Deno.remove(`${directory}/copy`);
@@ -93,9 +105,7 @@ async function measureSize(program: string, gigabytes: number, directory: string
     console.log(
       `${gigabytes} GB: no new records in ${IDLE_PARTITIONS} partitions ${idle.seconds.toFixed(2)} s`,
     );
-  } finally {
-    await broker.kill();
-  }
+  });
 }
 
 /** Runs a command, and returns its CPU time in seconds and its output. */
@@ -133,12 +143,7 @@ function writeHistory(seed: string, backup: string): void {
 }
 
 async function measureHistory(program: string, directory: string): Promise<void> {
-  const peer = await sluicePeer({ form: "executable", executable: program });
-  await peer.prepare(`${directory}/broker`, { configs: {} });
-  const broker = peer.spawn(`${directory}/broker`, { configs: {} });
-  try {
-    await untilBrokers(broker.port, 1, 120_000);
-    using client = await WireClient.connect({ host: "127.0.0.1", port: broker.port });
+  await withBroker(program, directory, async (client, address) => {
     await createTopic(client, "orders", { partitions: HISTORY.partitions });
     const produce = async (count: number) => {
       const records = batch(Array.from({ length: count }, () => ({ value: "x", timestamp: Date.now() })));
@@ -146,7 +151,7 @@ async function measureHistory(program: string, directory: string): Promise<void>
         await produceTo(client, { topic: "orders", partition }, records);
       }
     };
-    const create = `${program} backup create -b 127.0.0.1:${broker.port}`;
+    const create = `${program} backup create -b ${address}`;
     await produce(HISTORY.points);
     await cpuTimed(directory, `${create} seed`);
     writeHistory(`${directory}/seed`, `${directory}/backup`);
@@ -169,9 +174,7 @@ async function measureHistory(program: string, directory: string): Promise<void>
       } s for one in ` +
         `${runs}, ${((upkeep + (runs - 1) * ordinary) / runs).toFixed(2)} s on average`,
     );
-  } finally {
-    await broker.kill();
-  }
+  });
 }
 
 /** `only` selects among "history" and the sizes, such as "10 GB". */
