@@ -299,6 +299,7 @@ __sluice_words() {
       esac ;;
     "topic delete")
       case $prev in
+        --id) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
         --timeout) : ;;
@@ -310,12 +311,13 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--if-exists --purge -y --yes --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--if-exists --purge --id -y --yes --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "topic undelete")
       case $prev in
+        --id) : ;;
         --as) : ;;
         --context) names=$(__sluice_names context) ;;
         -b | --bootstrap) : ;;
@@ -328,8 +330,8 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--as --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
-          *) : ;;
+          -*) words="--id --as --dry-run --force --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "topic trim")

@@ -53,8 +53,8 @@ const bugs: readonly Mutation[] = [
   {
     name: "remove a kept topic whose directories were not renamed yet",
     in: "ReplicaManager.#discard",
-    find: "this.#parts.keptAs(log.topicId)",
-    replace: "undefined",
+    find: "this.#parts.keptTopics().isKept(log, { topic, partition })",
+    replace: "false",
   },
   {
     name: "journal the appends to a segment whose name is not durable",

@@ -344,6 +344,13 @@ export async function checkOperations(
     ({ topics }) => topics.some((one: Body) => one.name === "ops"),
     keepsTopics,
   );
+  if (keepsTopics) {
+    assert.equal((await ask.done("POST", "/deleted-topics/ops/undelete", { force: true })).topic, "ops");
+    await ask.done("DELETE", "/topics/ops");
+    await ask.done("DELETE", "/deleted-topics/ops");
+  }
+  await ask.refused(404, "POST", "/deleted-topics/ops/undelete", {});
+  await ask.refused(404, "DELETE", "/deleted-topics/ops");
   assert.deepEqual(
     operations.filter(({ name, route }) => route && !ask.used.has(name)).map(({ name }) => name),
     [],

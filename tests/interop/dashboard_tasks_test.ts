@@ -368,14 +368,25 @@ test("names, binary headers, schema references and empty searches are not misrea
   await shows(page, "dialog [role=alert]", "ends with a space");
 });
 
-test("a deleted topic is listed for as long as it can be brought back", async (rest, open) => {
+test("a deleted topic is undeleted, and purged", async (rest, open) => {
   const { succeed } = commands(shared);
   await succeed("produce regretted", "a\n");
   await rest.done("DELETE", "/topics/regretted");
   const page = await open("#/topics?find=regretted");
   const deleted = page.getByRole("region", { name: "Deleted topics" });
-  await eventually(async () => assert.match(await deleted.innerText(), /1 of 1[^]*topic undelete regretted/));
-  await succeed("topic undelete regretted");
+  await eventually(async () => assert.match(await deleted.innerText(), /1 of 1/));
+  const dialog = page.getByRole("dialog");
+  await deleted.getByRole("button", { name: "Undelete" }).click();
+  await shows(page, "dialog", "This creates 1 topic");
+  await dialog.getByRole("button", { name: "Undelete" }).click();
+  await page.waitForURL(/#\/topics\/regretted/);
+  assert.equal((await succeed("consume regretted --from start --exit")).stdout, "a\n");
+
+  await rest.done("DELETE", "/topics/regretted");
+  await open("#/topics?find=regretted");
+  await deleted.getByRole("button", { name: "Purge" }).click();
+  await dialog.getByRole("textbox").fill("regretted");
+  await dialog.getByRole("button", { name: "Delete records" }).click();
   await deleted.waitFor({ state: "detached" });
 });
 

@@ -37,8 +37,13 @@ const EXEMPT: Readonly<Record<string, readonly string[]>> = {
     "createDelegationToken",
     "setLogLevel",
   ],
-  "it reads or writes a backup, or copies the records of each partition": ["backup", "topic undelete"],
+  "it reads or writes a backup": ["backup"],
   "it sends one request to each broker, however many topics there are": ["listDeletedTopics"],
+  "it needs a deleted topic, which the simulated test brokers do not keep": [
+    "topic undelete",
+    "undeleteTopic",
+    "purgeDeletedTopic",
+  ],
   "it uses HTTP, which the simulator lacks": ["schema"],
   "it runs other processes or loads the user's modules, which the simulator cannot do": [
     "stream deploy",

@@ -1,6 +1,8 @@
 /** `sluice topic delete`. */
 
 import { deleteTopics } from "../../tools/admin/topics/delete.ts";
+import { purgeDeletedTopic } from "../../tools/admin/topics/deleted.ts";
+import { UsageError } from "../../common/core/errors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
 import { confirmedPlan, runPlan, yesFlag } from "../shared/change.ts";
@@ -8,10 +10,11 @@ import { withCluster } from "../../tools/access/connect.ts";
 import { dryRunFlag, forceFlag, resultFlags } from "../shared/connection/flags.ts";
 import { sayLine } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
-import { isPattern, matchingTopics } from "../shared/values/partitions.ts";
+import { isPattern, liveNames, matchingTopics } from "../shared/values/partitions.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
 import { counted } from "../../common/core/text/amounts.ts";
+import { deletedNames, deletedTopicId, forOneTopic } from "./deleted.ts";
 
 export const deleteCommand = defineCommand({
   options: {
@@ -19,7 +22,10 @@ export const deleteCommand = defineCommand({
     ifExists: toggle("--if-exists", message`Skip topics that do not exist.`),
     purge: toggle(
       "--purge",
-      message`Free the space at once. A name that no topic has stands for its deleted topics. This cannot be undone.`,
+      message`Free the space at once. A name that no topic has stands for its deleted topics, which patterns match too. This cannot be undone.`,
+    ),
+    id: deletedTopicId(
+      message`With --purge: purge only the deleted topic with this id, even if its name exists.`,
     ),
     yes: yesFlag,
     dryRun: dryRunFlag,
@@ -36,8 +42,14 @@ export const deleteCommand = defineCommand({
   run: (options, context) =>
     withCluster(options, context, async (cluster) => {
       const { names, ifExists, dryRun, force, purge } = options;
+      const topicId = forOneTopic("--id", options.id, names);
+      if (topicId !== undefined && !purge) throw new UsageError("--id needs --purge");
+      const among = async () => [...await liveNames(cluster), ...purge ? await deletedNames(cluster) : []];
       const makePlan = async () => {
-        const matching = await matchingTopics(cluster, names, { allowNoMatch: ifExists });
+        if (topicId !== undefined) {
+          return await purgeDeletedTopic.plan(cluster, { topic: names[0]!, topicId });
+        }
+        const matching = await matchingTopics(cluster, names, { allowNoMatch: ifExists, among });
         const spared = matching.filter((name) => holdsOwnState(name) && !force && !names.includes(name));
         for (const name of spared) {
           await sayLine(context, `${name} is left out: it holds the cluster's own state`);

@@ -39,7 +39,7 @@ export const listCommand = defineCommand({
       matchers.length === 0 || matchers.some((one) => one(name));
     const sizes = options.sort === "size";
     if (options.deleted) {
-      const { listDeletedTopics } = await import("../../tools/admin/topics/delete.ts");
+      const { listDeletedTopics } = await import("../../tools/admin/topics/deleted.ts");
       const found = (await readCluster(listDeletedTopics, {}, { options, context })).topics.filter(isWanted);
       if (sizes) found.sort((a, b) => b.sizeBytes - a.sizeBytes);
       return await printResult(context, found, {
@@ -51,6 +51,7 @@ export const listCommand = defineCommand({
             ? one.partitions
             : `${one.keptPartitions} of ${one.partitions}`,
         SIZE: (one) => sizeCell(one.sizeBytes, context),
+        ID: "topicId",
       });
     }
     const { topics, warnings } = await readCluster(listTopics, { internal: options.internal, sizes }, {

@@ -1,18 +1,26 @@
 /** `sluice topic undelete`. */
 
+import { counted } from "../../common/core/text/amounts.ts";
+import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { undelete } from "../../node/backup/undelete.ts";
-import { counted, humanBytes } from "../../common/core/text/amounts.ts";
+import { mustBeAccepted } from "../../tools/admin/plan.ts";
+import { undeleteTopic } from "../../tools/admin/topics/undelete.ts";
 import { defineCommand } from "../command.ts";
-import { complain, ExitCode, print, warn } from "../context.ts";
+import { ExitCode, print } from "../context.ts";
+import { runPlan } from "../shared/change.ts";
 import { dryRunFlag, resultFlags } from "../shared/connection/flags.ts";
 import { printJson } from "../shared/terminal/output.ts";
-import { showProgress } from "../shared/terminal/progress.ts";
-import { argument, message, option, optional, string } from "../shared/values/options.ts";
+import { topicNames } from "../shared/topic_names.ts";
+import { message, option, optional, string } from "../shared/values/options.ts";
+import { matchingTopics } from "../shared/values/partitions.ts";
+import { deletedNames, deletedTopicId, forOneTopic } from "./deleted.ts";
 
 export const undeleteCommand = defineCommand({
   options: {
-    topic: argument(string({ metavar: "NAME" }), { description: message`The name that the topic had.` }),
+    names: topicNames,
+    id: deletedTopicId(
+      message`Choose among the deleted topics of one name. "sluice topic list --deleted" shows their ids.`,
+    ),
     as: optional(option("--as", string({ metavar: "NEW" }), {
       description: message`Another name for it, if a producer has created the topic again.`,
     })),
@@ -24,30 +32,39 @@ export const undeleteCommand = defineCommand({
   },
   sharedOptions: resultFlags,
   description:
-    message`Brings back a topic that was deleted in the last 24 hours: its records at their offsets, its configs, the committed offsets of its groups, and the state of its jobs. The records are copied, so the disks need room for them once more. If a name was deleted several times, the last deletion is undone first.`,
+    message`Brings back topics that were deleted in the last 24 hours: their ids, records and configs, the committed offsets of their groups, and the state of their jobs. Nothing is copied. A pattern has * and ?, or is a regular expression that begins with ^. If a name was deleted several times, the last deletion is undone.`,
   examples: [
     ["sluice topic undelete orders", "Bring back a topic"],
+    ["sluice topic undelete 'orders-*'", "All deleted topics that match"],
     ["sluice topic undelete orders --as orders-old", "The name exists again"],
   ],
   run: (options, context) =>
     withCluster(options, context, async (cluster) => {
-      const { topic, as: name = topic } = options;
-      const warnings: string[] = [];
-      let readBytes = 0;
-      const progress = showProgress(context, () => `${humanBytes(readBytes)} copied`);
-      const result = await undelete(topic, {
-        cluster,
-        name,
-        dryRun: options.dryRun,
-        force: options.force,
-        warn: (text) => void warnings.push(text),
-        onRead: (bytes) => void (readBytes += bytes),
-      }).finally(progress.stop).finally(() => warn(context, warnings));
-      const { partitions, groups, problems } = result;
-      const text = `${options.dryRun ? "would undelete" : "undeleted"} topic ${name} with ${
-        counted(partitions, "partition")
-      } and the offsets of ${counted(groups.length, "group")}\n`;
-      await (context.isJson ? printJson(context, { topic: name, ...result }) : print(context, text));
-      return problems.length === 0 ? ExitCode.DONE : await complain(context, ...problems);
+      const { names, dryRun, force } = options;
+      const topicId = forOneTopic("--id", options.id, names);
+      const as = forOneTopic("--as", options.as, names);
+      const topics = await matchingTopics(cluster, names, { among: deletedNames });
+      const plans = await mapConcurrently(
+        topics,
+        (topic) => undeleteTopic.plan(cluster, { topic, topicId, as, force }),
+      );
+      if (plans.length > 1) await mustBeAccepted(cluster, plans.flatMap(({ steps }) => steps));
+      let code: number = ExitCode.DONE;
+      for (const plan of plans) {
+        const ofTopic = await runPlan(plan, {
+          cluster,
+          context,
+          dryRun,
+          showsDryRun: true,
+          show(result) {
+            const text = `${dryRun ? "would undelete" : "undeleted"} topic ${result.topic} with ${
+              counted(result.partitions, "partition")
+            } and the offsets of ${counted(result.groups.length, "group")}\n`;
+            return context.isJson ? printJson(context, result) : print(context, text);
+          },
+        });
+        code = Math.max(code, ofTopic);
+      }
+      return code;
     }),
 });

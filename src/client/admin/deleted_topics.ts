@@ -1,7 +1,10 @@
-/** Lists and purges the deleted topics that Sluice's brokers keep. Apache Kafka keeps none. */
+/** The requests about the deleted topics that Sluice's brokers keep. Apache Kafka keeps none. */
 
+import { textOf } from "../../common/core/bytes/bytes.ts";
+import { sum } from "../../common/core/collections/lists.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { deletedTopics } from "../../common/protocol/own/backups.ts";
+import type { DeletedTopicNote } from "../../common/protocol/records/deleted_topic.ts";
 import type { Cluster } from "../cluster.ts";
 import { mustSucceed, NotServedError } from "../errors.ts";
 
@@ -15,55 +18,75 @@ export interface DeletedTopic {
   readonly keptPartitions: number;
   /** The size of all kept replicas. */
   readonly sizeBytes: number;
+  /** Whether an undelete has created the topic again, and has not finished. */
+  readonly isBack: boolean;
   /** The running brokers that know the topic. */
   readonly brokerIds: readonly number[];
   /** The brokers that had a replica and are down, so that they may keep it too. */
   readonly downBrokerIds: readonly number[];
 }
 
-async function askAllBrokers(cluster: Cluster) {
-  await cluster.refresh([]);
-  return await Promise.all([...cluster.brokers.keys()].map(async (brokerId) => {
-    const response = await cluster.send(brokerId, deletedTopics, { action: "list" }).catch((error) => {
-      if (error instanceof NotServedError) {
-        return { errorCode: ErrorCode.NONE, topics: [], roomBytes: Infinity };
-      }
-      throw error;
-    });
-    mustSucceed(`cannot list the deleted topics of broker ${brokerId}`, response);
-    return { ...response, brokerId };
-  }));
-}
+export type BrokerNote = DeletedTopicNote & { readonly brokerId: number };
 
-/** Returns how many bytes each running broker can store before it gives up deleted topics. */
-export async function roomOfBrokers(cluster: Cluster): Promise<Map<number, number>> {
-  return new Map((await askAllBrokers(cluster)).map(({ brokerId, roomBytes }) => [brokerId, roomBytes]));
+/** Of the reports about one topic, those about its last deletion. A broker that was down may know an earlier one. */
+function ofLastDeletion<T extends { readonly undeletions: number }>(reports: readonly T[]): T[] {
+  const last = Math.max(...reports.map(({ undeletions }) => undeletions));
+  return reports.filter(({ undeletions }) => undeletions === last);
 }
 
 /** Asks all running brokers, and returns the topics with the newest first. */
 export async function listDeletedTopics(cluster: Cluster): Promise<DeletedTopic[]> {
-  const lists = await askAllBrokers(cluster);
-  const all = lists.flatMap(({ brokerId, topics }) => topics.map((topic) => ({ ...topic, brokerId })));
-  return Array.from(Map.groupBy(all, ({ topicId }) => topicId), ([topicId, parts]) => ({
-    name: parts[0]!.name,
-    topicId,
-    deletedMs: Math.min(...parts.map(({ deletedMs }) => Number(deletedMs))),
-    expiresMs: Math.min(...parts.map(({ expiresMs }) => Number(expiresMs))),
-    partitions: parts[0]!.partitionCount,
-    keptPartitions: new Set(parts.flatMap(({ partitions }) => partitions)).size,
-    sizeBytes: parts.reduce((sum, { sizeBytes }) => sum + Number(sizeBytes), 0),
-    brokerIds: parts.map(({ brokerId }) => brokerId),
-    downBrokerIds: parts[0]!.replicaBrokers.filter((id) => !lists.some(({ brokerId }) => brokerId === id)),
-  })).sort((one, other) => other.deletedMs - one.deletedMs);
+  await cluster.refresh([]);
+  const running = [...cluster.brokers.keys()];
+  const lists = await Promise.all(running.map(async (brokerId) => {
+    const response = await cluster.send(brokerId, deletedTopics, { action: "list" }).catch((error) => {
+      if (error instanceof NotServedError) return { errorCode: ErrorCode.NONE, topics: [] };
+      throw error;
+    });
+    mustSucceed(`cannot list the deleted topics of broker ${brokerId}`, response);
+    return response.topics.map((topic) => ({ ...topic, brokerId }));
+  }));
+  return Array.from(Map.groupBy(lists.flat(), ({ topicId }) => topicId), ([topicId, all]) => {
+    const parts = ofLastDeletion(all);
+    return {
+      name: parts[0]!.name,
+      topicId,
+      deletedMs: Math.min(...parts.map(({ deletedMs }) => Number(deletedMs))),
+      expiresMs: Math.min(...parts.map(({ expiresMs }) => Number(expiresMs))),
+      partitions: parts[0]!.partitionCount,
+      keptPartitions: new Set(parts.flatMap(({ partitions }) => partitions)).size,
+      sizeBytes: sum(all.map(({ sizeBytes }) => Number(sizeBytes))),
+      isBack: all.some(({ isBack }) => isBack),
+      brokerIds: all.map(({ brokerId }) => brokerId),
+      downBrokerIds: parts[0]!.replicaBrokers.filter((id) => !running.includes(id)),
+    };
+  }).sort((one, other) => other.deletedMs - one.deletedMs);
 }
 
-export async function purgeDeletedTopic(
+/** Returns what each broker has noted at the last deletion of a topic. */
+export async function notesOf(
   cluster: Cluster,
   { name, topicId, brokerIds }: DeletedTopic,
+): Promise<BrokerNote[]> {
+  return ofLastDeletion(
+    await Promise.all(brokerIds.map(async (brokerId) => {
+      const response = await cluster.send(brokerId, deletedTopics, { action: "describe", topicId });
+      mustSucceed(`cannot undelete topic "${name}"`, response);
+      return { ...JSON.parse(textOf(response.content)!) as DeletedTopicNote, brokerId };
+    })),
+  );
+}
+
+/** Makes the running brokers forget a topic: "purge" frees its space, and "finish" ends its undelete. */
+export async function forgetDeletedTopic(
+  cluster: Cluster,
+  { name, topicId, brokerIds }: DeletedTopic,
+  action: "purge" | "finish",
 ): Promise<void> {
+  const what = action === "purge" ? "purge" : "finish the undelete of";
   await Promise.all(brokerIds.map(async (brokerId) => {
-    const response = await cluster.send(brokerId, deletedTopics, { action: "purge", topicId });
+    const response = await cluster.send(brokerId, deletedTopics, { action, topicId });
     if (response.errorCode === ErrorCode.UNKNOWN_TOPIC_ID) return;
-    mustSucceed(`cannot purge topic "${name}" on broker ${brokerId}`, response);
+    mustSucceed(`cannot ${what} topic "${name}" on broker ${brokerId}`, response);
   }));
 }

@@ -1,14 +1,19 @@
 /** The difference between two consecutive metadata images, so that listeners need to process only what changed. */
 
 import type { NodeId, Uuid } from "../core/ids.ts";
-import type { ConfigResource, TopicImage } from "./image.ts";
+import type { ConfigResource, PartitionImage, TopicImage } from "./image.ts";
 
-/** The change of one topic. For a new topic, `before` is null. For a deleted topic, `after` is null. */
+/**
+ * The change of one topic. For a new topic, `before` is null. For a deleted topic, `after` is null. A topic that was
+ * deleted and undeleted has both, perhaps with different names.
+ */
 export interface TopicChange {
   readonly id: Uuid;
   readonly name: string;
   readonly before: TopicImage | null;
   readonly after: TopicImage | null;
+  /** The partitions of a deleted topic at the moment of its deletion; absent if a snapshot has hidden that moment. */
+  readonly last?: readonly PartitionImage[];
   /**
    * The indexes of the new or changed partitions, in ascending order. For a new or deleted topic, all partitions are
    * listed.

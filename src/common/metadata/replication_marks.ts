@@ -38,6 +38,8 @@ const TOPIC_MARKS = {
   automaticMinIsr: "replication.automatic.min.isr",
   /** The number of replicas that the topic had before a recovery, until it has them again. */
   formerFactor: "replication.former.factor",
+  /** How often the topic was undeleted. It tells the notes of its deletions apart. */
+  undeletions: "undeletions",
 } as const;
 
 type TopicMarkName = keyof typeof TOPIC_MARKS;

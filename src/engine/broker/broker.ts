@@ -199,7 +199,7 @@ export class Broker {
       compactedElsewhere: (partition) => others.compactedTo(partition),
       // Reports a replica to the controller if its log keeps failing to open, or is in an offline directory.
       onAwaiting: (replica) => this.#assignments.tell(replica),
-      keptAs: (topicId) => this.#context.keptTopics.idOf(topicId),
+      keptTopics: () => this.#context.keptTopics,
       events: this.#parts,
     });
     // WriteTxnMarkers requests wait for replication, so they use their own connections and do not block other requests.
@@ -427,6 +427,7 @@ export class Broker {
         replicas,
         groups,
         shareStates: () => shares.coordinator.shards,
+        hasLease: () => context.hasLease(),
         diskGuard,
       }),
       telemetry: new Telemetry({ config, logger, metadata, clock, random: platform.random }),

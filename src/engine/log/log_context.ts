@@ -128,10 +128,10 @@ interface Expiry {
   producerIdMs: number;
   /**
    * Returns the first offset of a log that a share group has not finished, which may be the log's end. Returns null if
-   * no group holds the log.
+   * no group holds the log. `isKept` is set for the log of a deleted topic.
    */
   firstUnfinishedJob?: (
-    log: { readonly name: string; readonly topicId: Uuid | null },
+    log: { readonly name: string; readonly topicId: Uuid | null; readonly isKept?: boolean },
   ) => Promise<HeldJob | null>;
   readonly splits: Splits;
 }

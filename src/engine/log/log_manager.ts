@@ -9,16 +9,13 @@ import type { Uuid } from "../../common/core/ids.ts";
 import { DiskError } from "../../common/platform/disk.ts";
 import { CompactionRunner, type CompactionRunnerSettings } from "./compaction/compaction_runner.ts";
 import { Scrubber } from "./corruption/scrubber.ts";
-import {
-  parsePartitionDirectoryName,
-  partitionDirectoryName,
-  type TopicPartition,
-} from "./files/file_names.ts";
+import { parsePartitionDirectoryName, partitionDirectoryName } from "./files/file_names.ts";
 import type { LogConfig } from "./log_config.ts";
 import { createLogContext, type LogContext, type LogContextOptions } from "./log_context.ts";
 import { LogDirectory } from "./log_directory.ts";
 import { LogDisk } from "./files/log_disk.ts";
 import { endOf, hadRecords } from "./manager/found_logs.ts";
+import { KeptLogs } from "./manager/kept_logs.ts";
 import { NewTopicIds } from "./manager/new_topic_ids.ts";
 import { OpenLogs } from "./manager/open_logs.ts";
 import { LogScheduler } from "./manager/scheduler.ts";
@@ -85,6 +82,8 @@ export class LogManager {
   readonly futures: FutureLogs;
   /** Logs that exist on disk but are not open yet, because they still need recovery. */
   readonly unchecked: UncheckedLogs;
+  /** The logs of deleted topics that can still be undeleted. */
+  readonly kept: KeptLogs;
   readonly #options: LogManagerOptions;
   readonly #scheduler: LogScheduler;
   readonly #logs: OpenLogs;
@@ -119,6 +118,12 @@ export class LogManager {
     this.#startup = new LogStartup(context, { logs, futures: this.futures, scheduler }, options);
     this.unchecked = this.#startup.unchecked;
     this.unchecked.onDone = () => this.noteBrokerEpoch(this.#brokerEpoch);
+    this.kept = new KeptLogs(context, {
+      directories: this.directories,
+      logs,
+      scheduler,
+      onSettled: (partition) => this.unchecked.onSettled(partition),
+    });
     logs.closing.onFree = (path) => {
       const partition = parsePartitionDirectoryName(baseName(path));
       if (partition !== null) this.unchecked.onSettled(partition);
@@ -232,12 +237,13 @@ export class LogManager {
   }
 
   /**
-   * Whether the directory of a deleted log still has this partition's name, because open files delay its rename.
-   * `unchecked.onSettled` is called when the name is free.
+   * Whether the directory of a deleted log still has this partition's name, because open files delay its rename, or
+   * a kept log is about to get the name. `unchecked.onSettled` is called when that has ended.
    */
   isNameTaken(topic: string, partition: number): boolean {
     const name = partitionDirectoryName(topic, partition);
-    return this.directories.some(({ path }) => this.#logs.closing.has(join(path, name)));
+    return this.kept.isReturning(name) ||
+      this.directories.some(({ path }) => this.#logs.closing.has(join(path, name)));
   }
 
   /** The data directory that holds a log. */
@@ -374,20 +380,15 @@ export class LogManager {
   /**
    * Deletes a partition's log. The directory is renamed as soon as its files are closed, so that the partition can be
    * created again. The renamed directory is removed after `file.delete.delay.ms`. Does nothing if there is no such log.
-   * Throws DiskError.
+   * With `keptAs`, the id of its topic, the log stays among the {@link kept} ones. Throws DiskError.
    */
-  delete(topic: string, partition: number, { keptAs }: { readonly keptAs?: string | undefined } = {}): void {
+  delete(topic: string, partition: number, { keptAs }: { readonly keptAs?: Uuid | undefined } = {}): void {
     if (this.unchecked.delete(partitionDirectoryName(topic, partition))) return;
     const log = this.get(topic, partition);
     if (log === undefined) return;
     this.futures.forget(log.name);
     if (keptAs === undefined) this.#logs.remove(log);
-    else this.#logs.keep(log, keptAs);
-  }
-
-  /** Removes the files of a log that was deleted with `keptAs`. Throws DiskError. */
-  removeKept(directory: LogDirectory, partition: TopicPartition, keptAs: string): void {
-    this.#logs.removeKept(directory, partition, keptAs);
+    else this.kept.keep(log, keptAs);
   }
 
   /**
@@ -498,6 +499,7 @@ export class LogManager {
     const sinceMs = this.context.clock.monotonicMs();
     this.#scheduler.stop();
     await this.unchecked.stop();
+    await this.kept.stop();
     await this.compaction.stop();
     if (options.isTemporary === true) return this.abandon();
     await this.#logs.closing.close();
@@ -510,6 +512,7 @@ export class LogManager {
   abandon(): void {
     this.#scheduler.stop();
     void this.unchecked.stop();
+    void this.kept.stop();
     this.#logs.closing.abandon();
     for (const { journal } of this.directories) journal.stop();
     this.futures.close();

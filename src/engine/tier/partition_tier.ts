@@ -399,6 +399,15 @@ export class PartitionTier {
     await cleanup;
   }
 
+  /** Like {@link work}, without repairs and uploads. */
+  async removeExpired(): Promise<void> {
+    const { scheduler } = this.#context;
+    if (!await scheduler.run("upkeep", PartitionTier, () => this.#catchUp())) return;
+    await scheduler.run("upkeep", this, () => this.#expire());
+    await this.#removeUnneeded();
+    await this.#summarize();
+  }
+
   /** Lists the store if that is due, and compares it with the log. Returns whether this broker may change the store. */
   async #catchUp(): Promise<boolean> {
     if (this.#isClosed) return false;

@@ -57,7 +57,7 @@ export function restoredLog(source: Source, topic: SavedTopic, index: number): A
  * Turns consecutive chunks of whole batches into the ranges to append to a log, in the current format, from the start
  * offset to the end offset. Abort markers follow for the transactions that are open there.
  */
-export async function* logOf(
+async function* logOf(
   chunks: AsyncIterable<Uint8Array>,
   { startOffset, endOffset, undone }: Pick<SavedPartition, "startOffset" | "endOffset" | "undone">,
   platform: Pick<Platform, "clock" | "timers">,

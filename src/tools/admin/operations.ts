@@ -40,7 +40,9 @@ import * as resets from "./test_controls/reset_cluster.ts";
 import * as groupWaits from "./test_controls/wait_for_group.ts";
 import * as topicChanges from "./topics/change.ts";
 import * as topicDeletions from "./topics/delete.ts";
+import * as deletedTopics from "./topics/deleted.ts";
 import * as topics from "./topics/describe.ts";
+import * as undeletes from "./topics/undelete.ts";
 import * as transactions from "./transactions.ts";
 import type { AnyOperation } from "./operation.ts";
 
@@ -48,6 +50,8 @@ const files: readonly object[] = [
   topics,
   topicChanges,
   topicDeletions,
+  deletedTopics,
+  undeletes,
   groups,
   groupChanges,
   groupMembers,

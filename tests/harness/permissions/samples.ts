@@ -120,6 +120,14 @@ export const SAMPLES: Readonly<Record<string, Prepare>> = {
     needs: [[TopicPermission.CREATE, `${name}-new`]],
   }),
   "POST /topics/{topic}/trim": () => ({ body: { before: "latest" } }),
+  "POST /deleted-topics/{topic}/undelete": async (name, { admin }) => {
+    await admin.done("DELETE", `/topics/${name}`);
+    return { needs: [[GroupPermission.READ, name]], lines: "some" };
+  },
+  "DELETE /deleted-topics/{topic}": async (name, { admin }) => {
+    await admin.done("DELETE", `/topics/${name}`);
+    return {};
+  },
   "PATCH /topics/{topic}/configs": configs("retention.ms", -1),
   "POST /topics/{topic}/produce": () => ({ body: { value: 1 }, otherQueries: ["acks=0"], lines: 0 }),
   "POST /transactions": (name) => ({

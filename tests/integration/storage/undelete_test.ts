@@ -1,14 +1,13 @@
 /** `topic undelete`, the space of deleted topics, and `deletion.protection`. */
 
 import assert from "node:assert/strict";
-import { statfs } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { EARLIEST_LOCAL } from "../../../src/client/offsets.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { Transaction } from "../../../src/client/transactions/transaction.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
-import { deletedTopics } from "../../../src/common/protocol/own/backups.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import type { Change } from "../../../src/tools/admin/change.ts";
 import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
@@ -77,7 +76,7 @@ Deno.test("a topic that any client has deleted comes back after a kill, also bes
   await broker.start();
   await succeed("produce orders", "new\n");
   await broker.restart();
-  assert.match(await output("topic list --deleted"), /^orders\t.*\t3\t\d+\n$/);
+  assert.match(await output("topic list --deleted"), /^orders\t.*\t3\t\d+\t[\w-]{22}\n$/);
   assert.match(
     (await run("topic undelete orders")).stderr,
     /is never overwritten; choose another name with --as/,
@@ -116,7 +115,7 @@ Deno.test("a tiered topic comes back with the records that were only in the buck
   const tiered = await startTieredNode(KEPT);
   await using node = tiered.node;
   const { folder } = tiered;
-  const { succeed, output } = commands(node);
+  const { succeed, run, output } = commands(node);
   using client = await WireClient.connect(node.address);
   await createTiered(client, "t");
   await fill(client, { topic: "t" }, 4);
@@ -127,15 +126,34 @@ Deno.test("a tiered topic comes back with the records that were only in the buck
   );
   const read = () => output("consume t --from start --exit --format %o,%v\\n");
   const before = await read();
-  const { topicId } = JSON.parse(await output("topic describe t -o json"))[0];
   await succeed("topic delete t");
-  const { sizeBytes } = await client.send(deletedTopics, 0, { action: "measure", topicId, partition: 0 });
-  assert.ok(sizeBytes >= before.length, "the room that the copy needs includes the bucket's records");
+  const objects = storedFiles(folder, ".log");
+  assert.match((await run("topic undelete t --as u")).stderr, /its objects in tiered storage have that one/);
   await succeed("topic undelete t");
   assert.equal(await read(), before);
-  await until(() => storedFiles(folder, ".log").length >= 3, "uploaded segments");
+  assert.deepEqual(storedFiles(folder, ".log").slice(0, objects.length), objects);
   await succeed("topic delete t --purge");
   await becomes(() => storedFiles(folder, ".log").length, 0);
+});
+
+Deno.test("retention goes on in the bucket while a tiered topic is kept", async () => {
+  const tiered = await startTieredNode(KEPT);
+  await using node = tiered.node;
+  const { succeed, output } = commands(node);
+  using client = await WireClient.connect(node.address);
+  await createTiered(client, "t");
+  await fill(client, { topic: "t" }, 4);
+  await until(() => storedFiles(tiered.folder, ".log").length >= 3, "uploaded segments");
+  await succeed("config set --all-brokers log.retention.ms=-1");
+  await succeed("topic alter t -d retention.ms");
+  await succeed("topic delete t");
+  assert.notEqual(storedFiles(tiered.folder, ".log").length, 0);
+  await succeed("config set --all-brokers log.retention.ms=1");
+  await becomes(() => storedFiles(tiered.folder, ".log").length, 0);
+  await succeed("topic undelete t");
+  await succeed("topic alter t -c retention.ms=1d");
+  await succeed("produce t --value new");
+  assert.match(await output("consume t --from start --exit"), /^new\n$/);
 });
 
 Deno.test("the space of a deleted topic is freed by a purge and by time, and at once on a test broker", async () => {
@@ -238,45 +256,131 @@ Deno.test("an undelete and its preview need --force while a group of the topic h
   assert.equal(await output("topic list --deleted"), "");
 });
 
-Deno.test("only the source of an undelete outlives its time while a copy is incomplete", async () => {
+Deno.test("one can choose among deleted topics of the same name, and patterns match them", async () => {
   await using broker = await startBroker({ configs: KEPT });
-  const { succeed, output } = commands(broker);
-  for (const topic of ["t", "other"]) {
-    await succeed(`produce ${topic}`, "a\n");
+  const { succeed, run, output } = commands(broker);
+  for (
+    const [topic, value] of [["t", "1"], ["t", "2"], ["t", "3"], ["a-1", "4"], ["a-2", "5"], ["b-1", "6"]]
+  ) {
+    await succeed(`produce ${topic} --value ${value}`);
     await succeed(`topic delete ${topic}`);
   }
-  await succeed("topic undelete t --dry-run");
-  await succeed("topic create copy -c restore.running=true");
-  await succeed("config set --all-brokers delete.topic.keep.ms=1");
-  await until(() => broker.stderr.includes("removed the records of a deleted topic"), "an expired topic");
-  await becomes(async () => /^t\t.*\n$/.test(await output("topic list --deleted")), true);
-  await succeed("topic delete copy");
-  await becomes(() => output("topic list --deleted"), "");
+  const deleted = async () =>
+    (await output("topic list --deleted")).split("\n").filter(Boolean).map((line) => line.split("\t"));
+  const [third, second, first] = (await deleted()).filter(([name]) => name === "t").map((row) => row.at(-1));
+  await succeed(`topic undelete t --id=${first}`);
+  assert.equal(await output("consume t --from start --exit"), "1\n");
+  assert.equal(JSON.parse(await output("topic describe t -o json"))[0].topicId, first);
+  await succeed(`topic delete t --purge --id=${third}`);
+  assert.match(
+    (await run(`topic undelete t --id=${third} --as u`)).stderr,
+    /no broker keeps a deleted topic "t" with the id/,
+  );
+  assert.match((await run("topic undelete a-* --as u")).stderr, /--as needs the name of one topic/);
+  assert.match((await run("topic undelete *")).stderr, /topic "t" exists/);
+  assert.equal((await deleted()).length, 4);
+  await succeed("topic undelete a-*");
+  assert.equal(await output("consume a-2 --from start --exit"), "5\n");
+  await succeed("topic delete b-* --purge --yes");
+  assert.deepEqual((await deleted()).map((row) => row.at(-1)), [second]);
+  assert.equal(await output("consume t --from start --exit"), "1\n");
 });
 
-requires(TINY_DISKS).test("an undelete for which the disk has no room loses no deleted topic", async () => {
+Deno.test("an undelete that has failed to restore some offsets is finished by repeating it", async () => {
+  await using broker = await startBroker({ configs: KEPT });
+  const { succeed, run } = commands(broker);
+  await fillOrders(broker);
+  await succeed("consume orders -g audit -n 1 --from start");
+  const before = await stateOf(broker, "orders");
+  await succeed("topic delete orders");
+  await succeed("topic alter __consumer_offsets -c max.message.bytes=70 --force");
+  const failed = await run("topic undelete orders");
+  assert.equal(failed.code, 1);
+  assert.match(failed.stderr, /cannot restore the offsets of group "audit".*repeat the undelete/);
+  await succeed("topic alter __consumer_offsets -d max.message.bytes --force");
+  await broker.restart();
+  await succeed("group reset audit --topic orders --to 33");
+  await succeed("topic undelete orders");
+  assert.deepEqual(await stateOf(broker, "orders"), before);
+  assert.match((await run("group export audit")).stdout, /^(.*"offset":33\b.*\n){3}$/);
+  assert.match((await run("topic undelete orders")).stderr, /no broker keeps/);
+});
+
+Deno.test("retention in a kept topic spares the jobs of a queue", async () => {
+  const configs = { ...KEPT, ...SHARE_CONFIGS, "log.retention.check.interval.ms": 100 };
+  await using broker = await startBroker({ configs });
+  const { succeed, output } = commands(broker);
+  await succeed("topic create jobs plain");
+  await succeed("produce jobs --value first");
+  const work = async () => {
+    const file = `${temporaryDirectory()}/done`;
+    await succeed([
+      "work",
+      "jobs",
+      "-b",
+      bootstrapOf(broker.address),
+      "--exit",
+      "--",
+      "sh",
+      "-c",
+      `cat >${file}`,
+    ]);
+    return Deno.readTextFileSync(file);
+  };
+  assert.equal(await work(), "first");
+  for (const topic of ["jobs", "plain"]) await succeed(`produce ${topic} --value second`);
+  await succeed("topic delete jobs plain");
+  await succeed("config set --all-brokers log.retention.ms=1");
+  await becomes(async () => /^plain\t.*\t0\t[\w-]{22}$/m.test(await output("topic list --deleted")), true);
+  await delay(1_000);
+  await succeed("topic undelete jobs plain");
+  assert.equal(await output("consume plain --from start --exit"), "");
+  assert.equal(await work(), "second");
+});
+
+Deno.test("workers that ran through a deletion go on after a forced undelete", async () => {
+  await using broker = await startBroker({
+    configs: { ...KEPT, ...SHARE_CONFIGS, "auto.create.topics.enable": false },
+  });
+  const { succeed } = commands(broker);
+  await succeed("topic create q");
+  await succeed("produce q --value before");
+  await using kafka = await connect(bootstrapOf(broker.address));
+  const done: unknown[] = [];
+  kafka.work("q", {}, ({ value }) => void done.push(value));
+  await until(() => done.includes("before"), "the first job");
+  await kafka.admin.deleteTopic({ topic: "q" });
+  await kafka.admin.undeleteTopic({ topic: "q", force: true });
+  await succeed("produce q --value after");
+  await until(() => done.includes("after"), "the second job");
+});
+
+Deno.test("the topics that an earlier release has kept come back", async () => {
+  const dataDir = temporaryDirectory();
+  const archive = fileURLToPath(new URL("../../golden/sluice_first_kept_topics.tar.gz", import.meta.url));
+  assert.ok((await new Deno.Command("tar", { args: ["-xzf", archive, "-C", dataDir] }).output()).success);
+  await using broker = await startBroker({
+    dataDir,
+    configs: { "delete.topic.keep.ms": 100 * 365 * 86_400_000 },
+  });
+  const { succeed, output } = commands(broker);
+  await succeed("topic undelete orders");
+  await succeed("produce orders --value 7");
+  await broker.restart();
+  assert.equal(await output("consume orders --from start --exit"), "2\n3\n4\n5\n6\n7\n");
+  assert.equal(await output("consume orders -g billing --exit"), "5\n6\n7\n");
+  await becomes(() => keptIn(dataDir).length, 0);
+});
+
+requires(TINY_DISKS).test("an undelete needs no room for the topic", async () => {
   await using stack = new AsyncDisposableStack();
   const dataDir = stack.adopt((await mountTinyDisk(64 * 1024 * 1024))!, unmount);
   await using broker = await startBroker({ dataDir, configs: KEPT });
-  const { succeed, run, output } = commands(broker);
+  const { succeed, output } = commands(broker);
   await succeed("produce t --compression none", `${"x".repeat(100_000)}\n`.repeat(350));
   await succeed("topic delete t");
-  const kept = await output("topic list --deleted");
-  for (const flags of [["--dry-run"], []]) {
-    const { stderr } = await run(["topic", "undelete", "t", ...flags]);
-    assert.match(stderr, /its copy needs 33 MiB on broker 1, which has room for/);
-  }
-  assert.equal(await output("topic list"), "");
-
-  // Something else can still fill the disk during a copy.
-  await succeed("topic create copy -c restore.running=true");
-  const { bavail, bsize } = await statfs(dataDir);
-  Deno.writeFileSync(`${dataDir}/filler`, new Uint8Array(bavail * bsize - 2 * 1024 * 1024));
-  await until(() => broker.stderr.includes("the disk is nearly full"), "a full disk");
-  await delay(1_500);
-  assert.equal(await output("topic list --deleted"), kept);
-  await succeed("topic delete copy");
-  await until(() => broker.stderr.includes("removed the records of a deleted topic"), "free space");
+  await succeed("topic undelete t");
+  assert.equal((await output("consume t --from start --exit")).length, 350 * 100_001);
 });
 
 requires(TINY_DISKS).test("a low disk gives up a deleted topic, so that producers go on", async () => {
@@ -335,8 +439,10 @@ Deno.test("an undelete aborts a transaction that was open at the deletion only w
   await succeed("topic delete t");
   assert.match((await run("topic undelete t")).stderr, /a transaction was open in partition 0/);
   assert.match(await output("topic undelete t --force --dry-run"), /^would undelete topic t/);
+  await transaction.commit();
   await succeed("topic undelete t --force");
-  assert.equal(await output("consume t --from start --exit"), "before\n");
+  await succeed("produce t", "after\n");
+  assert.equal(await output("consume t --from start --exit"), "before\nafter\n");
 });
 
 Deno.test("an undelete does not put a topic's records into an internal topic", async () => {
@@ -357,6 +463,7 @@ Deno.test("the plan of a deletion says whether the topic's bytes are kept or fre
   await succeed("produce t --value a");
   const { amount } = (await effectsOf("--dry-run"))[0]!;
   assert.deepEqual(await effectsOf("--dry-run"), [{ kind: "bytes-kept", amount }]);
+  assert.match(await output("topic delete t --dry-run"), /kept with its configs, offsets and jobs for 1d/);
   assert.deepEqual(await effectsOf("--dry-run --purge"), [{ kind: "bytes-freed", amount }]);
   await succeed("config set delete.topic.keep.ms=0 --all-brokers");
   await becomes(async () => (await effectsOf("--dry-run"))[0]?.kind, "bytes-freed");

@@ -16,10 +16,14 @@ import { messageOf, UsageError } from "../../../common/core/errors.ts";
 export async function matchingTopics(
   cluster: Cluster,
   wanted: readonly string[],
-  { allowNoMatch = false } = {},
+  { allowNoMatch = false, among = liveNames }: {
+    readonly allowNoMatch?: boolean;
+    /** Returns the names that a pattern may match. */
+    readonly among?: (cluster: Cluster) => Promise<readonly string[]>;
+  } = {},
 ): Promise<string[]> {
   if (!wanted.some(isPattern)) return [...new Set(wanted)];
-  const names = (await listTopics.run(cluster, {})).topics.map((one) => one.name);
+  const names = await among(cluster);
   const matching = wanted.flatMap((text) => {
     if (!isPattern(text)) return [text];
     const found = names.filter(matcherOf(text));
@@ -27,6 +31,10 @@ export async function matchingTopics(
     return found;
   });
   return [...new Set(matching)];
+}
+
+export async function liveNames(cluster: Cluster): Promise<string[]> {
+  return (await listTopics.run(cluster, {})).topics.map((one) => one.name);
 }
 
 export const isPattern = (text: string) => /^\^|[*?]/.test(text);

@@ -267,9 +267,15 @@ class TopicsDelta {
     const { topicId: id, name } = record;
     const other = this.#base.byName.get(name);
     assert(!this.#created.has(name), `topic ${name} is created twice`);
-    assert(other === undefined || this.#drafts.get(other.id)?.removed, `topic ${name} is created but exists`);
+    const hasLeftName = (draft?: TopicDraft) => draft !== undefined && (draft.removed || draft.name !== name);
+    assert(
+      other === undefined || hasLeftName(this.#drafts.get(other.id)),
+      `topic ${name} is created but exists`,
+    );
     this.#created.set(name, id);
-    this.#drafts.set(id, { id, name, before: null, partitions: [], changed: new Set(), removed: false });
+    // An undeleted topic has its former id, which this delta may have removed.
+    const before = this.#drafts.get(id)?.before ?? null;
+    this.#drafts.set(id, { id, name, before, partitions: [], changed: new Set(), removed: false });
   }
 
   setPartition(record: PartitionRecord): void {
@@ -331,11 +337,13 @@ class TopicsDelta {
     const byName = this.#base.byName.edit();
     const byId = this.#base.byId.edit();
     // Applies removals first, because a new topic may have the name of a removed one.
-    for (const { id, name, before, removed } of this.#drafts.values()) {
-      if (!removed || before === null) continue;
+    for (const { id, name: lastName, before, partitions: last, removed } of this.#drafts.values()) {
+      if (before === null || !removed && lastName === before.name) continue;
+      const { name } = before;
       byName.delete(name);
+      if (!removed) continue;
       byId.delete(id);
-      changes.set(id, { id, name, before, after: null, partitions: [...before.partitions.keys()] });
+      changes.set(id, { id, name, before, after: null, last, partitions: [...before.partitions.keys()] });
     }
     for (const { id, name, before, partitions, changed, removed } of this.#drafts.values()) {
       if (removed || (before !== null && changed.size === 0)) continue;

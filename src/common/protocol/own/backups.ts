@@ -7,6 +7,7 @@ import {
   arrayOf,
   bool,
   bytes,
+  type Decoded,
   int16,
   int32,
   int64,
@@ -73,24 +74,23 @@ export const exportCredentials = api(
 );
 
 const deletedTopicsRequest = message("DeletedTopicsRequest", {
-  versions: "0",
+  versions: "0-1",
   flexible: "0+",
   fields: {
     /**
      * "list" returns the topics that the client may describe. The other actions are for `topicId`: "describe" returns
-     * its `note`, "measure" the size of a partition, "read" its next batches, and "purge" frees the topic's space.
+     * its note, "purge" frees its space, and "finish" removes the note of a topic that is back.
      */
     action: string("0+"),
     topicId: uuid("0+", { default: ZERO_UUID }),
-    partition: int32("0+", { default: 0 }),
-    /** Where "read" continues: the number of a segment, and a position in it. */
-    segment: int32("0+", { default: 0 }),
-    position: int64("0+", { default: 0 }),
+    partition: int32("0", { default: 0 }),
+    segment: int32("0", { default: 0 }),
+    position: int64("0", { default: 0 }),
   },
 });
 
 const deletedTopicsResponse = message("DeletedTopicsResponse", {
-  versions: "0",
+  versions: "0-1",
   flexible: "0+",
   fields: {
     errorCode: int16("0+"),
@@ -106,18 +106,53 @@ const deletedTopicsResponse = message("DeletedTopicsResponse", {
       sizeBytes: int64("0+"),
       /** The brokers that had a replica at the deletion. */
       replicaBrokers: arrayOf(int32, "0+"),
+      /** How often the topic had been undeleted before this deletion. */
+      undeletions: int32("1+", { default: 0 }),
+      /** Whether an undelete has created the topic again, and has not finished. */
+      isBack: bool("1+", { default: false }),
     }),
-    /** For "list": how many bytes this broker can store before it gives up deleted topics. */
-    roomBytes: int64("0+", { default: 0 }),
-    /** For "measure": the size of the partition's segments, also of those in tiered storage. */
-    sizeBytes: int64("0+", { default: 0 }),
-    /** A `DeletedTopicNote` as JSON, or the batches that were read. */
+    roomBytes: int64("0", { default: 0 }),
+    sizeBytes: int64("0", { default: 0 }),
+    /** For "describe": a `DeletedTopicNote` as JSON. */
     content: bytes("0+"),
-    /** Where the next "read" continues. The segment is -1 at the end. */
-    segment: int32("0+", { default: -1 }),
-    position: int64("0+", { default: 0 }),
+    segment: int32("0", { default: -1 }),
+    position: int64("0", { default: 0 }),
   },
 });
 
 /** DeletedTopics (1042) gives access to the deleted topics that one broker keeps. */
 export const deletedTopics = api(1042, "DeletedTopics", deletedTopicsRequest, deletedTopicsResponse);
+
+const undeleteTopicRequest = message("UndeleteTopicRequest", {
+  versions: "0",
+  flexible: "0+",
+  fields: {
+    name: string("0+"),
+    topicId: uuid("0+"),
+    /** How often the topic has been undeleted before. */
+    undeletions: int32("0+"),
+    replicationFactor: int16("0+"),
+    hasAutomaticFactor: bool("0+"),
+    configs: array("0+", { name: string("0+"), value: string("0+") }),
+    /** The state of each partition at the deletion. */
+    partitions: array("0+", {
+      replicas: arrayOf(int32, "0+"),
+      /** The replicas that were in sync and have kept their logs. The first one becomes the leader. */
+      complete: arrayOf(int32, "0+"),
+      leaderEpoch: int32("0+"),
+      partitionEpoch: int32("0+"),
+    }),
+    validateOnly: bool("0+", { default: false }),
+  },
+});
+
+const undeleteTopicResponse = message("UndeleteTopicResponse", {
+  versions: "0",
+  flexible: "0+",
+  fields: { errorCode: int16("0+"), errorMessage: string("0+", { nullable: "0+", default: null }) },
+});
+
+/** UndeleteTopic (1043) creates a deleted topic again with its id. A broker forwards it to the controller. */
+export const undeleteTopic = api(1043, "UndeleteTopic", undeleteTopicRequest, undeleteTopicResponse);
+
+export type UndeleteTopicRequest = Decoded<typeof undeleteTopicRequest>;

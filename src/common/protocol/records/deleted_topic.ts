@@ -3,13 +3,17 @@
  * data directories, and sends it to `topic undelete`.
  */
 
+import type { Uuid } from "../../core/ids.ts";
 import type { AlterShareGroupOffsetsRequest } from "../messages/91_alter_share_group_offsets.ts";
 
 export const DELETED_TOPIC_FORMAT = 1;
 
-/** A partition's state in the last metadata that had it. */
+/** A partition's state at the deletion. */
 export interface DeletedPartition {
+  /** -1 if the broker has only learned from a snapshot that the topic is gone, so that the state may be outdated. */
   readonly partitionEpoch: number;
+  /** Null in the first notes, until the broker has read its log. */
+  readonly leaderEpoch: number | null;
   readonly leader: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
@@ -22,6 +26,12 @@ export interface KeptReplica {
   readonly localStartOffset: number;
   readonly highWatermark: number;
   readonly endOffset: number;
+  readonly recoveryPoint: number;
+  readonly firstDirtyOffset: number;
+  /** The timestamp of the first batch; null if there is none. */
+  readonly oldestMs: number | null;
+  /** Whether retention must open the log whatever `oldestMs` says, for example to finish a trim. */
+  readonly needsUpkeep: boolean;
   readonly hasOpenTransaction: boolean;
   readonly segments: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
 }
@@ -56,8 +66,10 @@ export interface Coordinated<Entry> {
 export interface DeletedTopicNote {
   readonly format: typeof DELETED_TOPIC_FORMAT;
   readonly name: string;
-  readonly topicId: string;
+  readonly topicId: Uuid;
   readonly deletedMs: number;
+  /** How often the topic had been undeleted before. Only the notes with the highest count describe its last deletion. */
+  readonly undeletions: number;
   readonly replicationFactor: number;
   readonly hasAutomaticFactor: boolean;
   readonly configs: Readonly<Record<string, string>>;

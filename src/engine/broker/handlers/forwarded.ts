@@ -6,6 +6,7 @@
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { deleteTopics } from "../../../common/protocol/messages/20_delete_topics.ts";
 import { forwardedApis } from "../../../common/protocol/messages/forwarded.ts";
 import type { Api, Decoded, Encodable } from "../../../common/protocol/schema.ts";
 import { type Handler, handler, type RequestContext } from "../../server/handlers.ts";
@@ -58,6 +59,7 @@ export function forwardedHandlers(broker: BrokerContext): Handler[] {
       // Waits until this broker has applied the change, because the client's next request may ask this broker for the
       // new data.
       await broker.metadata.whenCaughtUp();
+      if (api.key === deleteTopics.key) await broker.keptTopics.whenNoted();
       return joined(responses as object[]) as Encodable<A["response"]>;
     }, { refusal: broker.apis.get(api).refusal });
   return forwardedApis.map(forward);

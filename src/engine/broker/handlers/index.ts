@@ -70,6 +70,7 @@ import { cleanLogsApi } from "./1033_clean_logs.ts";
 import { restoreRecordsApi } from "./1040_restore_records.ts";
 import { exportCredentialsApi } from "./1041_export_credentials.ts";
 import { deletedTopicsApi } from "./1042_deleted_topics.ts";
+import { undeleteTopicApi } from "./1043_undelete_topic.ts";
 import type { BrokerApi } from "./declaration.ts";
 
 export const BROKER_APIS: readonly BrokerApi[] = [
@@ -142,4 +143,5 @@ export const BROKER_APIS: readonly BrokerApi[] = [
   restoreRecordsApi,
   exportCredentialsApi,
   deletedTopicsApi,
+  undeleteTopicApi,
 ];

@@ -172,7 +172,7 @@ function refuseInternal({ partition: { topic } }: Offer): Verdict {
 function refuseRestoring({ partition: { topic } }: Offer): Verdict {
   return refuse(
     ErrorCode.POLICY_VIOLATION,
-    `"${topic}" is read-only until its restore or undelete has finished`,
+    `"${topic}" is read-only until its restore has finished`,
   );
 }
 

@@ -1,97 +1,87 @@
 /**
- * Keeps the replicas of deleted topics for `delete.topic.keep.ms`, so that `topic undelete` can copy them into a new
- * topic.
+ * Keeps the replicas of deleted topics for `delete.topic.keep.ms`, and applies their retention. The replicas stay in
+ * `-delete` directories, which Kafka simply removes when it takes over.
  *
- * The cluster's metadata forgets a deleted topic, as in Kafka. Each broker therefore writes its own note, with the
- * topic's configs, the committed offsets and jobs that it coordinates, and its replicas. The replicas stay in `-delete`
- * directories, which Kafka simply removes when it takes over.
+ * A topic is "back" once an undelete has put its id into the metadata again. The replica manager then renames its
+ * directories back. Its note (kept_notes.ts) stays until the undelete has restored the committed offsets from it.
  */
 
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
-import { isBackupState, RestoreConfig } from "../../../common/core/backups.ts";
-import { hexOfUuid, ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
-import { DecodeError, messageOf } from "../../../common/core/errors.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import type { Uuid } from "../../../common/core/ids.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import { isInternalTopic } from "../../../common/core/topic_names.ts";
-import { decodeChecked, encodeChecked, isChecked } from "../../log/files/checked_text.ts";
-import { markedName } from "../../log/files/directory_entries.ts";
-import {
-  DELETE_DIRECTORY_SUFFIX,
-  DELETED_TOPIC_PREFIX,
-  LOG_SUFFIX,
-  offsetPath,
-} from "../../log/files/file_names.ts";
-import { join } from "../../log/files/paths.ts";
-import type { LogDirectory } from "../../log/log_directory.ts";
 import type { TopicChange } from "../../../common/metadata/change.ts";
-import type { MetadataImage, TopicImage } from "../../../common/metadata/image.ts";
-import { hasMark, namedTopicConfigs } from "../../../common/metadata/replication_marks.ts";
+import { topicConfigs } from "../../../common/metadata/image.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import type { Platform, Timer } from "../../../common/platform/platform.ts";
-import {
-  type Coordinated,
-  DELETED_TOPIC_FORMAT,
-  type DeletedTopicNote,
-  type KeptOffset,
-  type KeptQueue,
-  type KeptReplica,
-} from "../../../common/protocol/records/deleted_topic.ts";
-import { batchBytes, batches } from "../../../common/records/batch.ts";
-import type { LedShards } from "../coordination/led_shards.ts";
+import { within } from "../../../common/platform/time/within.ts";
+import type { DeletedTopicNote, KeptReplica } from "../../../common/protocol/records/deleted_topic.ts";
+import { firstTimestampOf } from "../../log/append/roll_policy.ts";
+import type { LogConfig } from "../../log/log_config.ts";
+import type { LogDirectory } from "../../log/log_directory.ts";
+import type { KeptLog, KeptPlace } from "../../log/manager/kept_logs.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
+import { enforceRetention, limitsInForce } from "../../log/retention/retention.ts";
 import type { DiskGuard, DiskSpace } from "../disks/disk_guard.ts";
-import type { GroupCoordinator } from "../groups/group_coordinator.ts";
-import type { GroupRunner } from "../groups/group_runner.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
-import type { StateRunner } from "../shares/state_coordinator.ts";
-import type { Partition } from "./partition.ts";
-import type { ReplicaManager } from "./replica_manager.ts";
+import { noteOfDeletion, notePath, type NoteSources, readNotes, writeNote } from "./kept_notes.ts";
+import { logConfigOf } from "./log_configs.ts";
 
 const CHECK_MS = 500;
-const READ_BYTES = 4 * 1024 * 1024;
+const NOTE_WAIT_MS = 5_000;
 /** A disk is low when less than this share of it, or less than this many bytes, is free beyond its reserve. */
 const LOW_SHARE = 0.05;
 const LOW_BYTES = 5 * 1024 ** 3;
 
-/** A segment of a kept replica, on the disk or in tiered storage. Its batches from offset `to` on are outdated. */
-export interface KeptSegment {
-  readonly sizeBytes: number;
-  readonly to: number;
-  read(position: number, byteLength: number): Promise<Uint8Array>;
-}
-
 /** What tiered storage has of deleted topics. */
 export interface StoredTopics {
-  /** Returns the segments with the offsets of `replica` that are not on the disk. Throws if some are missing. */
-  segmentsOf(note: DeletedTopicNote, replica: KeptReplica): Promise<KeptSegment[]>;
-  /** Removes the objects of the partitions that this broker has led. */
-  release(note: DeletedTopicNote): void;
+  /** Removes the objects of a partition that a trim or retention has deleted. Reports its own failures. */
+  expire(place: KeptPlace, owner: { readonly log: PartitionLog; isLeader(): boolean }): Promise<void>;
+  /** Removes all objects of a partition. */
+  release(place: KeptPlace): void;
 }
 
-interface KeptTopicsParts {
+interface KeptTopicsParts extends NoteSources {
   readonly config: BrokerConfig;
   readonly logger: Logger;
   readonly platform: Platform;
   readonly metadata: MetadataCache;
-  readonly replicas: ReplicaManager;
-  readonly groups: GroupCoordinator;
-  readonly shareStates: () => LedShards<StateRunner>;
   readonly diskGuard: DiskGuard;
+  readonly hasLease: () => boolean;
 }
 
 interface Kept {
   readonly note: DeletedTopicNote;
-  /** The segments of the partitions that an undelete has measured or read, by their index. */
-  readonly segments: Map<number, KeptSegment[]>;
+  /** Whether this process has written the note. */
+  readonly isOfThisRun: boolean;
+  /** Resolves when the note is durable. */
+  readonly written: Promise<unknown>;
+  /** The replicas by their partition, as retention has left them. */
+  readonly replicas: Map<number, KeptReplica>;
   /** The data directories that a low disk has emptied of the topic. */
   readonly evicted: Set<LogDirectory>;
+  /** When retention looks at the replicas next, on the monotonic clock. */
+  upkeepMs: number;
+  /** Set when a replica is asked back, which is before the metadata with the topic is published. */
+  isAskedBack: boolean;
+  /** Whether the undelete has no more use for the note. */
+  isFinished: boolean;
 }
 
-const keptOf = (note: DeletedTopicNote): Kept => ({
-  note,
-  segments: new Map(),
-  evicted: new Set(),
-});
+function keptOf(note: DeletedTopicNote, written?: Promise<unknown>): Kept {
+  return {
+    note,
+    isOfThisRun: written !== undefined,
+    written: written ?? Promise.resolve(),
+    replicas: new Map(note.replicas.map((one) => [one.partition, one])),
+    evicted: new Set(),
+    upkeepMs: 0,
+    isAskedBack: false,
+    isFinished: false,
+  };
+}
 
 export const sizeOfReplicas = (replicas: readonly KeptReplica[]): number =>
   sum(replicas.flatMap(({ segments }) => segments.map(({ sizeBytes }) => sizeBytes)));
@@ -100,13 +90,15 @@ export class KeptTopics {
   stored: StoredTopics | null = null;
   readonly #parts: KeptTopicsParts;
   /** By topic id, oldest first. */
-  readonly #topics = new Map<string, Kept>();
+  readonly #topics = new Map<Uuid, Kept>();
+  #noted = Promise.resolve();
   #timer: Timer | null = null;
+  #isUpkeepRunning = false;
   #isStopped = false;
 
   constructor(parts: KeptTopicsParts) {
     this.#parts = parts;
-    const notes = this.#directories.flatMap((directory) => this.#readNotes(directory));
+    const notes = this.#directories.flatMap(({ path }) => readNotes(parts.platform.disk, path, parts.logger));
     for (const note of notes.sort((a, b) => a.deletedMs - b.deletedMs)) {
       this.#topics.set(note.topicId, keptOf(note));
     }
@@ -120,90 +112,112 @@ export class KeptTopics {
   }
 
   get notes(): DeletedTopicNote[] {
-    return Array.from(this.#topics.values(), ({ note }) => note);
+    return [...this.#topics.values()].filter(({ isFinished }) => !isFinished).map(({ note }) => note);
   }
 
-  /** How many bytes the disks can take before they are low. */
-  get roomBytes(): number {
-    const spare = this.#directories.map(({ path }) => spareBytesOf(this.#parts.diskGuard.currentSpace(path)));
-    return Math.min(Math.floor(sum(spare.map((bytes) => Math.max(0, bytes)))), Number.MAX_SAFE_INTEGER);
-  }
-
-  noteOf(topicId: string): DeletedTopicNote | undefined {
+  noteOf(topicId: Uuid): DeletedTopicNote | undefined {
     return this.#topics.get(topicId)?.note;
   }
 
-  /** The id in the names of a kept topic's directories; undefined if the topic is not kept. */
-  idOf(topicId: string): string | undefined {
-    return this.#topics.has(topicId) ? hexOfUuid(topicId) : undefined;
+  isBack({ topicId }: DeletedTopicNote): boolean {
+    return this.#topics.get(topicId)?.isAskedBack === true ||
+      this.#parts.metadata.topicById(topicId) !== undefined;
   }
 
   /** The replicas of a note that are still on a disk. */
   replicasOf(note: DeletedTopicNote): KeptReplica[] {
-    return note.replicas.filter(({ partition }) => this.#pathOf(note, partition) !== undefined);
+    return [...this.#topics.get(note.topicId)?.replicas.values() ?? []]
+      .filter(({ partition }) => this.#logs.directoryOf(placeOf(note, partition)) !== undefined);
   }
 
-  /**
-   * Call it before the logs and the committed offsets of a deleted topic are dropped. Returns the id for the names of
-   * its directories, or undefined if the topic is not kept.
-   */
-  keep({ before: topic }: TopicChange): string | undefined {
-    const { metadata: { image }, config, logger } = this.#parts;
-    if (topic === null || this.keepMs === 0 || isInternalTopic(topic.name)) return undefined;
-    const configs = namedTopicConfigs(image, topic.name);
-    if (config.topic(configs)["restore.running"]) return undefined;
-    const note = this.#describe(image, topic, configs);
+  /** Returns a note with the replicas on which an undelete can rely, even after a power cut. Throws DiskError. */
+  async describe(note: DeletedTopicNote): Promise<DeletedTopicNote> {
+    const kept = this.#topics.get(note.topicId)!;
+    await kept.written;
+    const partitions = [...note.partitions];
+    for (const replica of note.replicas) {
+      await this.#logs.renamed(placeOf(note, replica.partition));
+      const state = partitions[replica.partition]!;
+      if (state.leaderEpoch !== null || this.isBack(note)) continue;
+      // Each election after the log's last epoch has raised the partition epoch.
+      const latest = await this.#visit(kept, replica, (log) => Promise.resolve(log.epochs.latestEpoch));
+      const leaderEpoch = latest === null ? null : Math.max(0, latest) + state.partitionEpoch;
+      partitions[replica.partition] = { ...state, leaderEpoch };
+    }
+    return { ...note, partitions, replicas: this.isBack(note) ? note.replicas : this.replicasOf(note) };
+  }
+
+  /** Call it before the logs and the committed offsets of a deleted topic are dropped. Returns whether it is kept. */
+  keep(change: TopicChange): boolean {
+    const { metadata: { image }, config, logger, platform: { disk, clock } } = this.#parts;
+    const { before: topic } = change;
+    const earlier = this.#topics.get(change.id);
+    if (earlier !== undefined) this.#forget(earlier.note);
+    if (topic === null || this.keepMs === 0 || isInternalTopic(topic.name)) return false;
+    if (config.topic(topicConfigs(image, topic.name))["restore.running"]) return false;
+    const note = noteOfDeletion(this.#parts, change, { image, deletedMs: clock.wallMs() });
+    const warnOfSync = (error: unknown) =>
+      logger.warn("a deleted topic may not be kept through a power failure", {
+        topic: note.name,
+        reason: messageOf(error),
+      });
     try {
-      for (const directory of this.#directories) this.#writeNote(directory, note);
+      const syncs = this.#directories.map(({ path }) => writeNote(disk, path, note).catch(warnOfSync));
+      this.#topics.set(topic.id, keptOf(note, Promise.all(syncs)));
+      this.#noted = Promise.all([this.#noted, ...syncs]).then(() => {});
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       logger.warn("cannot keep a deleted topic", { topic: topic.name, reason: error.message });
-      this.#remove(note);
-      return undefined;
+      this.#forget(note);
+      return false;
     }
-    this.#topics.set(topic.id, keptOf(note));
     this.#checkLater();
-    return this.idOf(topic.id);
+    return true;
   }
 
-  /** Frees the space of a topic. */
+  /** Resolves when the notes of all deletions so far are durable, or after a while if a disk hangs. */
+  async whenNoted(): Promise<void> {
+    await within(this.#parts.platform.timers, NOTE_WAIT_MS, this.#noted);
+  }
+
+  /** Whether a note describes this log, whose directory a crash has left with its usual name. */
+  isKept(
+    log: PartitionLog,
+    { topic, partition }: { readonly topic: string; readonly partition: number },
+  ): boolean {
+    const note = log.topicId === null ? undefined : this.noteOf(log.topicId);
+    // A log with a later epoch has come back since, and was deleted again while this broker was down.
+    return note?.name === topic &&
+      log.epochs.latestEpoch <= (note.partitions[partition]?.leaderEpoch ?? Infinity);
+  }
+
+  /** Returns the replica that this broker has kept of a topic which is back. */
+  askBack(topicId: Uuid, partition: number): KeptLog | undefined {
+    const kept = this.#topics.get(topicId);
+    if (kept === undefined) return undefined;
+    kept.isAskedBack = true;
+    const replica = kept.replicas.get(partition);
+    return replica && logOf(kept, replica);
+  }
+
+  /** Frees the space of a deleted topic. */
   purge(note: DeletedTopicNote, reason: string): void {
-    this.#topics.delete(note.topicId);
-    this.#remove(note);
-    this.stored?.release(note);
-    this.#parts.logger.info("removed the records of a deleted topic", { topic: note.name, reason });
+    this.#drop(note, { reason, releases: (partition) => this.#hasLed(note, partition) });
   }
 
-  /** Lists a replica's segments, also those in tiered storage. Throws `DiskError`, `DecodeError` and `StoreError`. */
-  async segmentsOf(note: DeletedTopicNote, partition: number): Promise<readonly KeptSegment[]> {
-    const { segments } = this.#topics.get(note.topicId)!;
-    if (!segments.has(partition)) segments.set(partition, await this.#findSegments(note, partition));
-    return segments.get(partition)!;
-  }
-
-  /** Reads whole batches of a kept replica, and says where the next ones are. Throws like {@link segmentsOf}. */
-  async read(
-    note: DeletedTopicNote,
-    at: { readonly partition: number; readonly segment: number; readonly position: number },
-  ): Promise<{ readonly content: Uint8Array; readonly segment: number; readonly position: number }> {
-    const segment = (await this.segmentsOf(note, at.partition))[at.segment];
-    const { position } = at;
-    if (segment === undefined || position < 0) {
-      return { content: new Uint8Array(0), segment: -1, position: 0 };
-    }
-    const leftBytes = Math.max(0, segment.sizeBytes - position);
-    let bytes = await segment.read(position, Math.min(leftBytes, READ_BYTES));
-    if (leftBytes > READ_BYTES && batchBytes(bytes, 0) > bytes.length) {
-      bytes = await segment.read(position, Math.min(leftBytes, batchBytes(bytes, 0)));
-    }
-    const whole = [...batches(bytes, { partialEnd: bytes.length < leftBytes })];
-    const wanted = whole.filter(({ baseOffset }) => baseOffset < segment.to);
-    const length = sum(wanted.map(({ sizeBytes }) => sizeBytes));
-    const isAtEnd = wanted.length < whole.length || length === leftBytes;
-    const next = isAtEnd
-      ? { segment: at.segment + 1, position: 0 }
-      : { segment: at.segment, position: position + length };
-    return { content: bytes.subarray(0, length), ...next };
+  /** Removes the note of a topic that is back, as soon as none of its replicas needs it. */
+  async finish(note: DeletedTopicNote): Promise<void> {
+    const { metadata, replicas, config } = this.#parts;
+    const kept = this.#topics.get(note.topicId);
+    if (kept?.note !== note) return;
+    kept.isFinished = true;
+    for (const { partition } of note.replicas) await this.#logs.renamed(placeOf(note, partition));
+    const topic = metadata.topicById(note.topicId);
+    if (topic === undefined || this.#topics.get(note.topicId) !== kept || this.#isStopped) return;
+    const isAwaited = ({ partition }: KeptReplica) =>
+      topic.partitions[partition]?.replicas.some((id) => id === config.get("node.id")) === true &&
+      replicas.findById(topic.id, partition) === undefined;
+    if (!note.replicas.some(isAwaited)) this.#forget(note);
   }
 
   stop(): void {
@@ -211,149 +225,84 @@ export class KeptTopics {
     this.#timer?.cancel();
   }
 
+  get #logs() {
+    return this.#parts.replicas.logs.kept;
+  }
+
   get #directories(): LogDirectory[] {
     const { directories, failedDirectories } = this.#parts.replicas.logs;
     return directories.filter(({ path }) => !failedDirectories.includes(path));
   }
 
-  /** Whether a topic may be the source of an incomplete copy, and so must not be given up. */
-  #isInUse({ segments }: Kept): boolean {
-    const { configs } = this.#parts.metadata.image;
-    return segments.size > 0 &&
-      [...configs].some(([, values]) => values.get(RestoreConfig.isRunning) === "true");
+  /** Whether the metadata is recent enough to show that a topic is not back. */
+  get #isCurrent(): boolean {
+    return !this.#isStopped && this.#parts.hasLease() && !this.#parts.metadata.isBehind;
   }
 
-  #describe(image: MetadataImage, topic: TopicImage, configs: ReadonlyMap<string, string>): DeletedTopicNote {
-    const { replicas, groups, shareStates, platform } = this.#parts;
-    return {
-      format: DELETED_TOPIC_FORMAT,
-      name: topic.name,
-      topicId: topic.id,
-      deletedMs: platform.clock.wallMs(),
-      replicationFactor: topic.partitions[0]!.replicas.length - topic.partitions[0]!.addingReplicas.length,
-      hasAutomaticFactor: hasMark(image, ["automaticFactor", topic.id]),
-      configs: Object.fromEntries(
-        [...configs].filter(([name]) => !isBackupState(name) && !name.endsWith(".throttled.replicas")),
-      ),
-      partitions: topic.partitions.map(({ partitionEpoch, leader, replicas, isr }) => ({
-        partitionEpoch,
-        leader,
-        replicas,
-        isr,
-      })),
-      replicas: topic.partitions.flatMap((_, index) => replicas.find(topic.name, index) ?? [])
-        .filter(({ topicId, log }) => topicId === topic.id && log.offline === null).map(describeReplica),
-      offsets: coordinated(image, groups.shards, (runner) => offsetsIn(runner, topic)),
-      queues: coordinated(image, shareStates(), (runner) => queuesIn(runner, topic)),
-    };
+  #hasLed({ partitions }: DeletedTopicNote, partition: number): boolean {
+    return partitions[partition]!.leader === this.#parts.config.get("node.id");
   }
 
-  /** The note is written at once and synced later, like the records that it describes. Throws DiskError. */
-  #writeNote(directory: LogDirectory, note: DeletedTopicNote): void {
-    const { platform: { disk }, logger } = this.#parts;
-    const file = disk.open(notePath(directory, note), { create: true });
-    try {
-      file.write(encodeChecked(`${JSON.stringify(note)}\n`), 0);
-    } catch (error) {
-      file.close();
-      throw error;
-    }
-    void file.sync().then(() => disk.syncDirectory(directory.path)).finally(() => file.close()).catch((
-      error,
-    ) =>
-      logger.warn("a deleted topic may not be kept through a power failure", {
-        topic: note.name,
-        reason: messageOf(error),
-      })
-    );
+  /**
+   * Whether this broker may change a partition's objects in tiered storage unasked. While it was down, other replicas
+   * may have come back and been deleted again. The search for leftovers then removes the objects.
+   */
+  #ownsObjects({ note, isOfThisRun }: Kept, partition: number): boolean {
+    return this.#hasLed(note, partition) &&
+      (isOfThisRun || note.partitions[partition]!.replicas.length === 1);
   }
 
-  /** A note that a power failure has cut is removed, and the next start removes its directories. */
-  #readNotes({ path }: LogDirectory): DeletedTopicNote[] {
-    const { platform: { disk }, logger } = this.#parts;
-    return disk.list(path).filter(({ name }) => name.startsWith(DELETED_TOPIC_PREFIX)).flatMap(({ name }) => {
-      const file = join(path, name);
-      try {
-        const bytes = disk.readFile(file);
-        if (!isChecked(bytes)) throw new DecodeError("it is incomplete");
-        return JSON.parse(decodeChecked(bytes)) as DeletedTopicNote;
-      } catch (error) {
-        if (!(error instanceof DecodeError || error instanceof DiskError)) throw error;
-        logger.warn("cannot read the note of a deleted topic", { file, reason: error.message });
-        if (error instanceof DecodeError) disk.remove(file);
-        return [];
-      }
-    });
+  #configOf({ configs }: DeletedTopicNote): LogConfig {
+    return logConfigOf(this.#parts.config.topic(new Map(Object.entries(configs))));
   }
 
-  #pathOf(note: DeletedTopicNote, partition: number, directories = this.#directories): string | undefined {
-    const name = markedName(
-      { topic: note.name, partition },
-      hexOfUuid(note.topicId),
-      DELETE_DIRECTORY_SUFFIX,
-    );
-    return directories.map(({ path }) => join(path, name)).find((path) =>
-      this.#parts.platform.disk.exists(path)
-    );
+  #drop(
+    note: DeletedTopicNote,
+    { reason, releases }: { readonly reason: string; readonly releases: (partition: number) => boolean },
+  ): void {
+    this.#forget(note);
+    const stored = this.#configOf(note).tier === null ? [] : [...note.partitions.keys()].filter(releases);
+    for (const partition of stored) this.stored?.release(placeOf(note, partition));
+    this.#parts.logger.info("removed the records of a deleted topic", { topic: note.name, reason });
   }
 
-  async #findSegments(note: DeletedTopicNote, partition: number): Promise<KeptSegment[]> {
-    const { disk } = this.#parts.platform;
-    const replica = note.replicas.find((one) => one.partition === partition);
-    const directory = this.#pathOf(note, partition);
-    if (replica === undefined || directory === undefined) {
-      throw new DecodeError("this broker no longer has the partition");
-    }
-    const isTiered = replica.startOffset < replica.localStartOffset;
-    if (isTiered && this.stored === null) throw new DecodeError("this broker has no tiered storage");
-    const local = replica.segments.map(({ baseOffset, sizeBytes }): KeptSegment => ({
-      sizeBytes,
-      to: Infinity,
-      async read(position, byteLength) {
-        const file = disk.open(offsetPath(directory, baseOffset, LOG_SUFFIX), { readOnly: true });
-        const bytes = new Uint8Array(byteLength);
-        const count = await file.read(bytes, position).finally(() => file.close());
-        if (count < byteLength) throw new DecodeError(`${file.path} has lost its end`);
-        return bytes;
-      },
-    }));
-    return [...isTiered ? await this.stored!.segmentsOf(note, replica) : [], ...local];
-  }
-
-  /** Removes the replicas in one data directory. Throws DiskError. */
-  #removeReplicas({ name: topic, topicId, partitions }: DeletedTopicNote, directory: LogDirectory): void {
-    for (const partition of partitions.keys()) {
-      this.#parts.replicas.logs.removeKept(directory, { topic, partition }, hexOfUuid(topicId));
-    }
-  }
-
-  /** The note goes last, so that the next start finishes a removal that has failed. */
-  #remove(note: DeletedTopicNote): void {
+  /** Removes a note and its directories. The note goes last, so that the next start finishes a failed removal. */
+  #forget(note: DeletedTopicNote): void {
+    this.#topics.delete(note.topicId);
     for (const directory of this.#directories) {
       this.#orWarn(note, () => {
         this.#removeReplicas(note, directory);
-        this.#parts.platform.disk.remove(notePath(directory, note));
+        this.#parts.platform.disk.remove(notePath(directory.path, note));
       });
     }
   }
 
-  #orWarn({ name }: DeletedTopicNote, remove: () => void): void {
+  /** Removes the replicas in one data directory. Throws DiskError. */
+  #removeReplicas(note: DeletedTopicNote, directory: LogDirectory): void {
+    for (const partition of note.partitions.keys()) this.#logs.remove(placeOf(note, partition), directory);
+  }
+
+  #orWarn(note: DeletedTopicNote, remove: () => void): void {
     try {
       remove();
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      this.#parts.logger.warn("cannot remove the records of a deleted topic", {
-        topic: name,
-        reason: error.message,
-      });
+      this.#warnOfRemoval(note, error);
     }
+  }
+
+  #warnOfRemoval({ name }: DeletedTopicNote, error: unknown): void {
+    if (!(error instanceof DiskError)) throw error;
+    this.#parts.logger.warn("cannot remove the records of a deleted topic", {
+      topic: name,
+      reason: error.message,
+    });
   }
 
   #checkLater(): void {
     if (this.#timer !== null || this.#isStopped || this.#topics.size === 0) return;
     this.#timer = this.#parts.platform.timers.after(CHECK_MS, () => {
       this.#timer = null;
-      this.#check();
+      if (this.#isCurrent) this.#check();
       this.#checkLater();
     });
   }
@@ -361,27 +310,30 @@ export class KeptTopics {
   #check(): void {
     const limitMs = this.#parts.replicas.retentionClock.limitMs(this.keepMs);
     for (const kept of this.#topics.values()) {
-      if (kept.note.deletedMs > limitMs) break;
-      if (this.#isInUse(kept)) continue;
-      this.purge(kept.note, `it was deleted more than delete.topic.keep.ms=${this.keepMs} ago`);
+      const { note, isFinished } = kept;
+      if (note.deletedMs > limitMs && !isFinished) continue;
+      if (this.isBack(note)) void this.finish(note);
+      else {
+        const reason = `it was deleted more than delete.topic.keep.ms=${this.keepMs} ago`;
+        this.#drop(note, { reason, releases: (partition) => this.#ownsObjects(kept, partition) });
+      }
     }
     for (const directory of this.#directories) this.#makeRoom(directory);
+    if (!this.#isUpkeepRunning) void this.#runUpkeep();
   }
 
   /** Removes the oldest replicas from a low disk. Their notes stay, because other brokers may have replicas too. */
   #makeRoom(directory: LogDirectory): void {
     const { diskGuard, logger, replicas: { logs } } = this.#parts;
     if (spareBytesOf(diskGuard.lastSpace(directory.path)) >= 0) return;
-    // The files of a copy that has failed, and was deleted, are about to go.
+    // The files of logs that were deleted without being kept are about to go.
     let neededBytes = -spareBytesOf(diskGuard.currentSpace(directory.path)) - logs.deletedLogBytes;
-    for (const kept of this.#topics.values()) {
-      const { note, evicted } = kept;
+    for (const { note, evicted, replicas } of this.#topics.values()) {
       if (neededBytes <= 0) return;
-      if (evicted.has(directory) || this.#isInUse(kept)) continue;
+      if (evicted.has(directory) || this.isBack(note)) continue;
       evicted.add(directory);
-      const here = note.replicas.filter(({ partition }) =>
-        this.#pathOf(note, partition, [directory]) !== undefined
-      );
+      const here = [...replicas.values()]
+        .filter(({ partition }) => this.#logs.directoryOf(placeOf(note, partition)) === directory);
       if (here.length === 0) continue;
       this.#orWarn(note, () => this.#removeReplicas(note, directory));
       neededBytes -= sizeOfReplicas(here);
@@ -391,59 +343,84 @@ export class KeptTopics {
       });
     }
   }
+
+  /** Opens the replicas that have records to lose, one at a time. */
+  async #runUpkeep(): Promise<void> {
+    const { platform: { clock }, config } = this.#parts;
+    this.#isUpkeepRunning = true;
+    for (const kept of this.#topics.values()) {
+      if (kept.upkeepMs > clock.monotonicMs()) continue;
+      kept.upkeepMs = clock.monotonicMs() + config.get("log.retention.check.interval.ms");
+      for (const replica of this.#dueReplicas(kept)) {
+        if (!this.#isStillDeleted(kept)) break;
+        await this.#expire(kept, replica).catch((error) => this.#warnOfRemoval(kept.note, error));
+      }
+    }
+    this.#isUpkeepRunning = false;
+  }
+
+  #isStillDeleted(kept: Kept): boolean {
+    return this.#isCurrent && this.#topics.get(kept.note.topicId) === kept && !this.isBack(kept.note);
+  }
+
+  #dueReplicas(kept: Kept): KeptReplica[] {
+    const clock = this.#parts.replicas.retentionClock;
+    const config = this.#configOf(kept.note);
+    const { retentionMs } = limitsInForce(config, { restoredMs: config.restoredMs, clock });
+    const limitMs = config.cleanupDelete && retentionMs >= 0 ? clock.limitMs(retentionMs) : -Infinity;
+    return [...kept.replicas.values()].filter(({ needsUpkeep, oldestMs, partition }) =>
+      needsUpkeep ||
+      (config.tier === null ? (oldestMs ?? Infinity) < limitMs : this.#ownsObjects(kept, partition))
+    );
+  }
+
+  async #expire(kept: Kept, replica: KeptReplica): Promise<void> {
+    const { partition } = replica;
+    const left = await this.#visit(kept, replica, async (log) => {
+      // Opening a log scans its active segment, so that is left empty.
+      if (log.active.sizeBytes > 0) log.tryRoll();
+      await log.cleaning.settle();
+      await log.removeDeletedSegments();
+      if (log.config.tier !== null && this.#ownsObjects(kept, partition)) {
+        const isLeader = () => !log.closed && this.#isStillDeleted(kept);
+        await this.stored?.expire(placeOf(kept.note, partition), { log, isLeader });
+      }
+      await enforceRetention(log, this.#parts.replicas.retentionClock, { isLastChance: true });
+      await log.removeDeletedSegments();
+      if (log.isBusy) return null;
+      const oldest = log.segments.list.find(({ sizeBytes }) => sizeBytes > 0);
+      return {
+        oldestMs: oldest === undefined ? null : Number(firstTimestampOf(oldest)),
+        segments: log.segments.list.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
+      };
+    });
+    if (left !== null) kept.replicas.set(partition, { ...replica, ...left, needsUpkeep: false });
+  }
+
+  #visit<T>(kept: Kept, replica: KeptReplica, work: (log: PartitionLog) => Promise<T>): Promise<T | null> {
+    return this.#logs.visit(logOf(kept, replica), this.#configOf(kept.note), work);
+  }
+}
+
+function placeOf({ name: topic, topicId }: DeletedTopicNote, partition: number): KeptPlace {
+  return { topic, topicId, partition };
+}
+
+function logOf({ note, isOfThisRun }: Kept, replica: KeptReplica): KeptLog {
+  const { partition, startOffset, localStartOffset, highWatermark, recoveryPoint, firstDirtyOffset } =
+    replica;
+  const logStartOffset = Math.max(startOffset, localStartOffset);
+  return {
+    ...placeOf(note, partition),
+    logStartOffset,
+    highWatermark,
+    recoveryPoint,
+    firstDirtyOffset,
+    isOfThisRun,
+  };
 }
 
 /** The bytes that a disk can take before it is low; negative if it is low. */
 function spareBytesOf(space: DiskSpace | null): number {
   return space === null ? Infinity : space.roomBytes - Math.min(LOW_SHARE * space.totalBytes, LOW_BYTES);
-}
-
-/** Collects entries from the shards of a coordinator that this broker has loaded. */
-function coordinated<Runner extends GroupRunner | StateRunner, Entry>(
-  image: MetadataImage,
-  shards: LedShards<Runner>,
-  entriesOf: (runner: Runner) => Entry[],
-): Coordinated<Entry> {
-  const loaded = [...shards].filter(({ isLoaded }) => isLoaded);
-  return {
-    entries: loaded.flatMap(entriesOf),
-    shards: loaded.map(({ partition }) => partition.index),
-    shardCount: image.topics.byName.get(shards.topic)?.partitions.length ?? 0,
-  };
-}
-
-function offsetsIn({ shard }: GroupRunner, topic: TopicImage): KeptOffset[] {
-  return [...shard.committed()].flatMap(([group, topics]) =>
-    [...topics.get(topic.name) ?? []]
-      .filter(([, { topicId }]) => topicId === topic.id || topicId === ZERO_UUID)
-      .map(([partition, { offset, metadata }]) => ({ group, partition, offset: Number(offset), metadata }))
-  );
-}
-
-function queuesIn({ shard }: StateRunner, topic: TopicImage): KeptQueue[] {
-  return shard.statesOf(topic.id).map((
-    { key, startOffset, deliveryCompleteCount, stateBatches, checkpoint },
-  ) => ({
-    group: key.groupId,
-    partition: key.partition,
-    offset: startOffset,
-    progress: { deliveryCompleteCount, stateBatches, checkpoint },
-  }));
-}
-
-const notePath = ({ path }: LogDirectory, { topicId }: DeletedTopicNote) =>
-  join(path, DELETED_TOPIC_PREFIX + hexOfUuid(topicId));
-
-function describeReplica({ index, log, tier, state }: Partition): KeptReplica {
-  // A follower knows nothing of tiered storage, whose own start then applies.
-  const storedStart = log.config.tier === null ? log.logStartOffset : tier?.startOffset ?? 0;
-  return {
-    partition: index,
-    startOffset: Math.min(Math.max(storedStart, state.logStart?.offset ?? 0), log.logEndOffset),
-    localStartOffset: log.logStartOffset,
-    highWatermark: log.highWatermark,
-    endOffset: log.logEndOffset,
-    hasOpenTransaction: log.producers.ongoingTxns > 0,
-    segments: log.segments.list.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
-  };
 }

@@ -16,7 +16,9 @@ import {
   type TopicPartition,
 } from "../../log/files/file_names.ts";
 import { namesTopic } from "../../log/files/partition_metadata.ts";
+import type { LogConfig } from "../../log/log_config.ts";
 import type { LogManager } from "../../log/log_manager.ts";
+import type { KeptLog } from "../../log/manager/kept_logs.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { RetentionClock } from "../../log/retention/retention_clock.ts";
 import type { MetadataChange, TopicChange } from "../../../common/metadata/change.ts";
@@ -38,6 +40,7 @@ import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import { hasMark } from "../../../common/metadata/replication_marks.ts";
 import { neighboursOf } from "../../../common/metadata/machines.ts";
 import { flushingOf } from "../../../common/metadata/durability.ts";
 import { logConfigOf } from "./log_configs.ts";
@@ -62,9 +65,14 @@ export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> 
   readonly compactedElsewhere: (partition: Partition) => Promise<number>;
   /** Called when a log keeps failing to open, or its late check shows that it has moved to an offline directory. */
   readonly onAwaiting: (replica: Pick<Partition, "topicId" | "index">) => void;
-  /** Returns the id under which the logs of a deleted topic stay on the disk, if they do. */
-  readonly keptAs: (topicId: Uuid) => string | undefined;
+  readonly keptTopics: () => KeptReplicas;
   readonly events: ReplicaEvents;
+}
+
+/** The replicas of deleted topics that stay on the disk; see kept_topics.ts. */
+interface KeptReplicas {
+  isKept(log: PartitionLog, place: TopicPartition): boolean;
+  askBack(topicId: Uuid, partition: number): KeptLog | undefined;
 }
 
 /** The callbacks through which the replica manager reports partition events to the rest of the broker. */
@@ -152,6 +160,8 @@ export class ReplicaManager {
   readonly #heardMs = new Map<NodeId, number>();
   /** The brokers on this machine, according to the image that is being applied. */
   #neighbours: ReadonlySet<NodeId> = new Set();
+  /** The image that is being applied, or was applied last. */
+  #image: MetadataImage;
   #reopenTimer: Timer | null = null;
   /**
    * True once the initial metadata is applied. Only then can the broker recognize stray logs, which are logs that the
@@ -164,6 +174,7 @@ export class ReplicaManager {
     this.#parts = parts;
     this.logs = parts.logs;
     this.events = parts.events;
+    this.#image = parts.metadata.image;
     const {
       nodeId,
       clock,
@@ -328,17 +339,20 @@ export class ReplicaManager {
   /**
    * Updates logs and roles to match `image`, one partition per step. `change` is the difference from the previous
    * image. The caller may do other work between the steps. {@link close} cancels the remaining steps.
-   * `keep` is called before a topic is dropped, and returns the id under which its logs stay on the disk, if they do.
+   * `keep` is called before a topic is dropped, and returns whether its logs stay on the disk.
    */
   *apply(
     image: MetadataImage,
     change: MetadataChange,
-    keep: (topic: TopicChange) => string | undefined = () => undefined,
+    keep: (topic: TopicChange) => boolean = () => false,
   ): Generator<void> {
+    this.#image = image;
     if (change.brokers.size > 0) this.#findNeighbours(image);
     // One change may delete a topic and create it again under the same name, so old logs are removed first.
     for (const topic of change.topics.values()) {
-      if (topic.after === null) yield* this.#drop(topic, keep(topic));
+      if (topic.after === null) yield* this.#drop(topic.id, keep(topic) ? topic.id : undefined);
+      // This broker has missed the deletion, and the topic was undeleted under another name.
+      else if (topic.name !== (topic.before ?? topic).name) yield* this.#drop(topic.id, undefined);
     }
     // A replica must know that its mirrored topic has become writable before a later change makes it the leader.
     if (change.configs.some(isMirrorResource)) this.#refreshMirrors(image);
@@ -411,7 +425,7 @@ export class ReplicaManager {
   #discard(topic: string, partition: number, { isReplaced = false } = {}): void {
     const log = this.logs.get(topic, partition)!;
     // A crash may have come between the note of a kept topic and the renames of its directories.
-    const keptAs = log.topicId === null ? undefined : this.#parts.keptAs(log.topicId);
+    const keptAs = this.#parts.keptTopics().isKept(log, { topic, partition }) ? log.topicId! : undefined;
     const isDeleted = keptAs !== undefined || log.topicId !== null && this.deletedTopics.has(log.topicId);
     if (isDeleted && this.logs.displacedBy(log) === undefined) {
       return this.logs.delete(topic, partition, { keptAs });
@@ -557,8 +571,10 @@ export class ReplicaManager {
         existing!.config = config;
         return;
       }
-      if (logs.get(name, index) === undefined && logs.isNameTaken(name, index)) return;
-      const log = logs.getOrCreate(name, index, { topicId: id, config });
+      const log = logs.get(name, index) === undefined
+        ? this.#firstLog(hosted, index, { state, config })
+        : logs.getOrCreate(name, index, { topicId: id, config });
+      if (log === null) return;
       log.config = config;
       const start = { state, settings: this.#settingsOf(hosted, index) };
       const partition = new Partition({ topic: name, topicId: id, index }, log, this.#context, start);
@@ -572,6 +588,29 @@ export class ReplicaManager {
       if (!(error instanceof DiskError)) throw error;
       this.#onOpenFailed(hosted, index, { ...before, state, isNew }, error);
     }
+  }
+
+  /**
+   * Creates the log of a partition that has none. Returns null if {@link #onSettled} will follow instead, because the
+   * name is still taken or a kept log comes back. Throws DiskError.
+   */
+  #firstLog(
+    { id, name: topic }: HostedTopic,
+    index: number,
+    { state, config }: { readonly state: PartitionImage; readonly config: LogConfig },
+  ): PartitionLog | null {
+    const { logs, nodeId } = this.#parts;
+    if (logs.isNameTaken(topic, index)) return null;
+    const kept = this.#parts.keptTopics().askBack(id, index);
+    if (kept !== undefined) logs.kept.bringBack(kept, { topic, config });
+    if (logs.isNameTaken(topic, index)) return null;
+    const log = logs.getOrCreate(topic, index, { topicId: id, config });
+    // An undeleted partition goes on in a later epoch, with those replicas in sync that had their logs a moment ago.
+    if (state.leaderEpoch > 0 && state.isr.includes(nodeId) && hasMark(this.#image, ["undeletions", id])) {
+      log.repair.onEndLost();
+      log.repair.expectEnd(kept?.highWatermark ?? 0);
+    }
+    return log;
   }
 
   /**
@@ -665,11 +704,11 @@ export class ReplicaManager {
     return hosted;
   }
 
-  *#drop(change: TopicChange, keptAs: string | undefined): Generator<void> {
-    const hosted = this.#byId.get(change.id);
+  *#drop(id: Uuid, keptAs: Uuid | undefined): Generator<void> {
+    const hosted = this.#byId.get(id);
     if (hosted === undefined) return;
-    this.#byId.delete(change.id);
-    if (this.#byName.get(change.name) === hosted) this.#byName.delete(change.name);
+    this.#byId.delete(id);
+    if (this.#byName.get(hosted.name) === hosted) this.#byName.delete(hosted.name);
     for (const index of [...hosted.leaving.keys()]) this.#endLeaving(hosted, index);
     for (const index of [...hosted.partitions.keys(), ...hosted.unopened.keys()]) {
       if (this.isClosed) return;
@@ -678,7 +717,7 @@ export class ReplicaManager {
     }
   }
 
-  #dropPartition(hosted: HostedTopic, index: number, keptAs?: string): void {
+  #dropPartition(hosted: HostedTopic, index: number, keptAs?: Uuid): void {
     const partition = hosted.partitions[index];
     const isOutdated = hosted.unopened.has(index) &&
       this.logs.awaitedDirectory(hosted.name, index) !== undefined;
@@ -692,7 +731,7 @@ export class ReplicaManager {
     if (partition !== undefined || isUnchecked || isOutdated) this.#deleteLog(hosted.name, index, keptAs);
   }
 
-  #deleteLog(topic: string, partition: number, keptAs?: string): void {
+  #deleteLog(topic: string, partition: number, keptAs?: Uuid): void {
     try {
       this.logs.delete(topic, partition, { keptAs });
     } catch (error) {

@@ -43,13 +43,20 @@ export class UnfinishedJobs {
 
   /** Returns the log's first unfinished job, which may be its end; null if no group holds the log. */
   async first(
-    { name, topicId }: { readonly name: string; readonly topicId: Uuid | null },
+    { name, topicId, isKept = false }: {
+      readonly name: string;
+      readonly topicId: Uuid | null;
+      readonly isKept?: boolean;
+    },
   ): Promise<HeldJob | null> {
     const place = parsePartitionDirectoryName(name);
     if (topicId === null || place === null) return null;
-    const jobs = await Promise.all(
-      this.#groups().map((group) => this.#firstOf(group, { ...place, topicId })),
-    );
+    // The state of a deleted topic is gone from its coordinator, so any record may be a job of a subscribed group.
+    const firstOf = (group: HoldingGroup) =>
+      isKept
+        ? this.#startIfSubscribed(group.groupId, place.topic)
+        : this.#firstOf(group, { ...place, topicId });
+    const jobs = await Promise.all(this.#groups().map(firstOf));
     return jobs.reduce(
       (first, job) => job !== null && job.offset < (first?.offset ?? Infinity) ? job : first,
       null,
@@ -78,8 +85,13 @@ export class UnfinishedJobs {
     if (state.startOffset >= 0) return { groupId, offset: state.startOffset };
     if (!readsBacklog) return null;
     // A topic or a partition that was created while the workers were stopped has no state yet.
-    const isSubscribed = state.stateEpoch > 0 || await shares.leaders.isSubscribed(groupId, topic);
-    return isSubscribed === null ? unknown : isSubscribed ? { groupId, offset: 0 } : null;
+    return state.stateEpoch > 0 ? { groupId, offset: 0 } : await this.#startIfSubscribed(groupId, topic);
+  }
+
+  async #startIfSubscribed(groupId: string, topic: string): Promise<HeldJob | null> {
+    const isSubscribed = await this.#parts.shares.leaders.isSubscribed(groupId, topic);
+    if (isSubscribed === null) return { groupId, offset: 0, isUnknown: true };
+    return isSubscribed ? { groupId, offset: 0 } : null;
   }
 
   #groups(): readonly HoldingGroup[] {

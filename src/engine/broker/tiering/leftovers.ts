@@ -15,10 +15,8 @@ import { every } from "../../../common/platform/time/repeater.ts";
 import { clustersIn } from "../../tier/store/marked_store.ts";
 import {
   isPartitionObject,
-  LOG,
   partitionPrefix,
-  segmentKey,
-  topicFolder,
+  type TieredPartition,
   topicIdOfFolder,
 } from "../../tier/catalogue/object_keys.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
@@ -27,11 +25,6 @@ import type { StoreScheduler } from "../../tier/store_scheduler.ts";
 import { TIER_TIMES } from "../../tier/tier_times.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { TieringParts } from "./tiering.ts";
-import { storeUseOf } from "../../../common/metadata/store_use.ts";
-import { gapsIn } from "../../tier/catalogue/segments_in_force.ts";
-import { History } from "../../tier/history/history.ts";
-import { readStoredTopic } from "../../tier/stored_partition.ts";
-import type { StoredTopics } from "../replica/kept_topics.ts";
 
 /**
  * The delay before the first search for objects of deleted topics. A short delay is safe, because an object is removed
@@ -54,7 +47,7 @@ export class Leftovers {
    * The folders in remote storage whose topic did not exist in the metadata during the previous search for leftover
    * objects, each with the time at which it was first found, on the monotonic clock.
    */
-  #unknownFolders: ReadonlyMap<string, number> = new Map();
+  #unknownFolders = new Map<string, number>();
   /** The key prefixes that wait for the permission to remove objects or for a retry, each with the reason to log. */
   readonly #waiting = new Map<string, string>();
   readonly #scheduler: StoreScheduler;
@@ -67,10 +60,6 @@ export class Leftovers {
   constructor(parts: TieringParts, scheduler: StoreScheduler) {
     this.#scheduler = scheduler;
     this.#parts = parts;
-    parts.keptTopics.stored = storedTopics(parts, (prefix) => {
-      this.#waiting.set(prefix, "its topic was deleted");
-      this.#removeWaitingAfter(0);
-    });
     this.#searchWarning = storeWarning(parts, "failed to check remote storage for data of deleted topics");
     this.#removalWarning = storeWarning(
       parts,
@@ -85,7 +74,19 @@ export class Leftovers {
     if (wasLeader && (partition.log.config.tier ?? null) !== null) this.#gone.push(partition);
   }
 
+  /** Removes the objects of a deleted partition that is no longer kept. */
+  release(partition: TieredPartition): void {
+    this.#waiting.set(partitionPrefix(partition), "its topic was deleted");
+    this.#removeWaitingAfter(0);
+  }
+
   onMetadata({ topics }: MetadataChange): void {
+    for (const folders of topics.size === 0 ? [] : [this.#unknownFolders, this.#waiting]) {
+      // An undelete has brought the topic back, so its time begins anew if it is deleted again.
+      for (const key of folders.keys()) {
+        if (topics.get(topicIdOfFolder(key.split("/", 1)[0]!)!)?.after) folders.delete(key);
+      }
+    }
     const gone = this.#gone;
     this.#gone = [];
     for (const partition of gone) {
@@ -186,36 +187,4 @@ export class Leftovers {
       return error;
     }
   }
-}
-
-/** Reads and releases the objects of the deleted topics that a broker keeps. */
-function storedTopics(
-  { store, metadata, nodeId }: TieringParts,
-  remove: (prefix: string) => void,
-): StoredTopics {
-  return {
-    async segmentsOf({ name, topicId }, { partition, startOffset, localStartOffset }) {
-      const folder = topicFolder({ topic: name, topicId: topicId as Uuid });
-      const history = new History(storeUseOf(metadata.image).terms);
-      const stored = (await readStoredTopic(store, folder, history)).find(({ index }) => index === partition);
-      const from = Math.max(startOffset, stored?.deletedTo ?? 0);
-      const inForce = (stored?.inForce ?? []).filter((one) => one.to > from && one.from < localStartOffset);
-      const [gap] = gapsIn(inForce, { from, to: localStartOffset });
-      if (gap !== undefined) {
-        throw new StoreError(`tiered storage lacks the offsets ${gap.from} to ${gap.to - 1}`);
-      }
-      return inForce.map(({ segment: { baseOffset, id, sizeBytes }, to }) => ({
-        sizeBytes,
-        to: Math.min(to, localStartOffset),
-        read: (position, byteLength) =>
-          store.get(segmentKey(stored!, baseOffset, id) + LOG, { position, byteLength }),
-      }));
-    },
-    release({ name: topic, topicId, configs, partitions }) {
-      if (configs["remote.storage.enable"]?.trim().toLowerCase() !== "true") return;
-      for (const [index, { leader }] of partitions.entries()) {
-        if (leader === nodeId) remove(partitionPrefix({ topic, topicId: topicId as Uuid, index }));
-      }
-    },
-  };
 }

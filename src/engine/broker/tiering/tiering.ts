@@ -19,7 +19,8 @@ import { every } from "../../../common/platform/time/repeater.ts";
 import type { StorePermissions } from "../../tier/history/store_permissions.ts";
 import { isLocalError, type ObjectStore, StoreError } from "../../tier/store/object_store.ts";
 import { type StoreWarning, storeWarning } from "../../tier/store/store_warnings.ts";
-import { PartitionTier, type TierContext } from "../../tier/partition_tier.ts";
+import type { TieredPartition } from "../../tier/catalogue/object_keys.ts";
+import { PartitionTier, type TierContext, type TierOwner } from "../../tier/partition_tier.ts";
 import { ReadMemory } from "../../tier/read/read_memory.ts";
 import { TIER_TIMES, type TierTimes } from "../../tier/tier_times.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
@@ -94,6 +95,7 @@ export class Tiering {
    */
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
   readonly #leftovers: Leftovers;
+  readonly #keptWarning: StoreWarning;
   readonly #changes: ChangesWriter;
   /** The wait for the lease, which all partitions share. */
   #leaseWait: Promise<void> | null = null;
@@ -128,6 +130,14 @@ export class Tiering {
       isEncoding: config.get("rsm.config.compression.enabled") || config.get("rsm.config.encryption.enabled"),
     };
     this.#leftovers = new Leftovers(parts, scheduler);
+    this.#keptWarning = storeWarning(
+      parts,
+      "failed to apply the retention of a deleted topic in remote storage",
+    );
+    parts.keptTopics.stored = {
+      expire: (place, owner) => this.#expireKept({ ...place, index: place.partition }, owner),
+      release: (place) => this.#leftovers.release({ ...place, index: place.partition }),
+    };
     this.#changes = new ChangesWriter(parts);
     this.#timer = this.#startUpdates();
   }
@@ -180,6 +190,27 @@ export class Tiering {
       onReadFinished: () => partition.fetches.onStored(),
       onStale: () => this.#runSoon(partition),
     });
+  }
+
+  /** Applies retention to the objects of a deleted topic that is kept. The next check repeats what has failed. */
+  async #expireKept(partition: TieredPartition, owner: Pick<TierOwner, "log" | "isLeader">): Promise<void> {
+    if (this.#isStopped || this.#context.isFollowing) return;
+    const unused = { doubt: () => null, onReadFinished() {}, onStale() {} };
+    const tier = new PartitionTier(this.#context, partition, {
+      ...owner,
+      ...unused,
+      isNew: false,
+      mayBeLost: false,
+    });
+    try {
+      await tier.removeExpired();
+      this.#keptWarning.onSuccess();
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      this.#keptWarning.onFailure(error, { partition: `${partition.topic}-${partition.index}` });
+    } finally {
+      tier.close();
+    }
   }
 
   async #awaitLease(): Promise<void> {

@@ -16,6 +16,7 @@ import { type Call, dispatch } from "../../server/dispatcher.ts";
 import { ForwardedConnection } from "../../server/access/forwarded_client.ts";
 import { type Handler, handler, HandlerTable, NO_RESPONSE } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
+import { undeleteTopic } from "../../../common/protocol/own/backups.ts";
 import { alterMirror } from "../../../common/protocol/own/mirrors.ts";
 
 const NOT_ACTIVE = { errorCode: ErrorCode.NOT_CONTROLLER };
@@ -23,7 +24,7 @@ const NOT_ACTIVE = { errorCode: ErrorCode.NOT_CONTROLLER };
 /** Creates the Envelope handler, which dispatches each forwarded request to one of the controller's `handlers`. */
 export function envelopeHandler(controller: ControllerContext, handlers: readonly Handler[]): Handler {
   const apis = new HandlerTable(
-    handlers.filter(({ api }) => forwardedApis.includes(api) || api === alterMirror),
+    handlers.filter(({ api }) => forwardedApis.includes(api) || api === alterMirror || api === undeleteTopic),
   );
   return handler(envelope, function* (request, context) {
     const { receivedMs } = context;

@@ -41,6 +41,7 @@ import { updateRaftVoterApi } from "./82_update_raft_voter.ts";
 import { unregisterControllerApi } from "./94_unregister_controller.ts";
 import { alterMirrorApi } from "./1011_alter_mirror.ts";
 import { updateMirrorApi } from "./1012_update_mirror.ts";
+import { undeleteTopicApi } from "./1043_undelete_topic.ts";
 import type { ControllerApi } from "./declaration.ts";
 
 export const CONTROLLER_APIS: readonly ControllerApi[] = [
@@ -83,4 +84,5 @@ export const CONTROLLER_APIS: readonly ControllerApi[] = [
   unregisterControllerApi,
   alterMirrorApi,
   updateMirrorApi,
+  undeleteTopicApi,
 ];

@@ -1,6 +1,6 @@
 /**
- * Plans the creation of the topics of one CreateTopics or UpdateMirror request: runs all checks, places the replicas
- * and builds the records. The caller writes them.
+ * Plans the creation of the topics of one CreateTopics, UndeleteTopic or UpdateMirror request: runs all checks, places
+ * the replicas and builds the records. The caller writes them.
  */
 
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
@@ -12,12 +12,13 @@ import {
   withStateDefaults,
 } from "../../../common/config/changes/state_topics.ts";
 import { assert } from "../../../common/core/assert.ts";
-import { uuidFromRandom } from "../../../common/core/bytes/uuid.ts";
+import { METADATA_TOPIC_ID, uuidFromRandom, ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import type { LeaderEpoch, NodeId, Uuid } from "../../../common/core/ids.ts";
 import {
   collisionKey,
   hasCollisionChars,
   INTERNAL_TOPICS,
+  isInternalTopic,
   topicNameProblem,
 } from "../../../common/core/topic_names.ts";
 import { directoryFor, isCordoned } from "../../../common/metadata/directories.ts";
@@ -36,10 +37,12 @@ import type {
   CreateTopicsRequest,
   CreateTopicsResponse,
 } from "../../../common/protocol/messages/19_create_topics.ts";
+import type { UndeleteTopicRequest } from "../../../common/protocol/own/backups.ts";
 import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 import { topicSettingRecords } from "../config_changes.ts";
 import { isRefusal, type Refusal, refuse } from "../outcome.ts";
 import type { ClusterView } from "./cluster_view.ts";
+import { returningPartition } from "./kept_partitions.ts";
 import { settledReplicas, withAutomaticMinIsr } from "./replication_defaults.ts";
 import type { TopicPolicies } from "./topic_policies.ts";
 
@@ -69,6 +72,17 @@ interface TopicCreation {
   readonly result: TopicResult;
 }
 
+type PartitionRecords = ReturnType<typeof partitionRecord>[];
+
+interface PlacedTopic {
+  readonly name: string;
+  readonly topicId: Uuid;
+  /** The topic's own configs. */
+  readonly own: ReadonlyMap<string, string>;
+  readonly partitions: PartitionRecords;
+  readonly isFactorNamed: boolean;
+}
+
 /** Collects the topics of one request, and checks that they also do not collide with each other. */
 export class TopicCreations {
   readonly #context: CreationContext;
@@ -94,38 +108,96 @@ export class TopicCreations {
    * rejected.
    */
   *plan(topic: TopicRequest): Generator<void, TopicCreation | Refusal> {
-    const problem = this.#nameProblem(topic.name);
-    if (problem !== null) return problem;
-    const { view, policies, randomBytes } = this.#context;
-    const settings = withStateDefaults(topic.name, topic.configs.map(({ name, value }) => [name, value]));
-    const configError = validateTopicSettings(settings) ?? view.tieringProblem(settings, null) ??
-      stateTopicProblem(topic.name, settings);
-    if (configError !== null) return refuse(ErrorCode.INVALID_CONFIG, configError);
+    const own = this.#settingsOf(topic);
+    if (isRefusal(own)) return own;
+    const { view, randomBytes } = this.#context;
     const replicas = this.#replicas(topic);
     if (isRefusal(replicas)) return replicas;
     const topicId = uuidFromRandom(randomBytes);
     const partitions = yield* newPartitions(view, topicId, { first: 0, replicas });
     if (isRefusal(partitions)) return partitions;
-    const own = settings as ReadonlyMap<string, string>;
-    const created = { id: topicId, name: topic.name, partitions: partitions.map(({ data }) => data) };
+    const isFactorNamed = topic.replicationFactor !== -1 || topic.assignments.length > 0;
+    return this.#admit({ name: topic.name, topicId, own, partitions, isFactorNamed });
+  }
+
+  /** Like {@link plan}, for a deleted topic that comes back with its id. Returns the records. */
+  *planUndelete(request: UndeleteTopicRequest): Generator<void, readonly MetadataRecordDraft[] | Refusal> {
+    const { view } = this.#context;
+    const { name, replicationFactor } = request;
+    const topicId = request.topicId as Uuid;
+    const own = this.#settingsOf(request);
+    if (isRefusal(own)) return own;
+    const existing = view.image.topics.byId.get(topicId);
+    if (existing !== undefined) {
+      return refuse(ErrorCode.TOPIC_ALREADY_EXISTS, `The topic already exists as '${existing.name}'.`);
+    }
+    if (
+      isInternalTopic(name) || [ZERO_UUID, METADATA_TOPIC_ID].includes(topicId) ||
+      request.partitions.length === 0
+    ) {
+      return refuse(
+        ErrorCode.INVALID_REQUEST,
+        `No broker keeps a topic like '${name}' with the id ${topicId}.`,
+      );
+    }
+    const partitions: PartitionRecords = [];
+    for (const index of request.partitions.keys()) {
+      const partition = returningPartition(view, request, index);
+      if (isRefusal(partition)) return partition;
+      partitions.push(partitionRecord({ id: topicId }, index, partition));
+      yield;
+    }
+    const creation = this.#partitionLimitProblem(partitions.length) ??
+      this.#admit({ name, topicId, own, partitions, isFactorNamed: !request.hasAutomaticFactor });
+    if (isRefusal(creation)) return creation;
+    // A broker with a replica may have been removed from the cluster.
+    const lacksReplicas = partitions.some(({ data }) => data.replicas.length < replicationFactor);
+    return [
+      ...creation.records,
+      ...markRecords(view.image, ["undeletions", topicId], String(request.undeletions + 1)),
+      ...markRecords(view.image, ["formerFactor", topicId], lacksReplicas && String(replicationFactor)),
+    ];
+  }
+
+  /** Checks the name and the configs of a new topic, and returns the configs. */
+  #settingsOf(
+    { name, configs }: Pick<TopicRequest, "name" | "configs">,
+  ): ReadonlyMap<string, string> | Refusal {
+    const problem = this.#nameProblem(name);
+    if (problem !== null) return problem;
+    const settings = withStateDefaults(name, configs.map(({ name, value }) => [name, value]));
+    const configError = validateTopicSettings(settings) ??
+      this.#context.view.tieringProblem(settings, null) ??
+      stateTopicProblem(name, settings);
+    return configError === null
+      ? settings as ReadonlyMap<string, string>
+      : refuse(ErrorCode.INVALID_CONFIG, configError);
+  }
+
+  /** Applies the policies to a topic whose partitions are placed, and builds its plan. */
+  #admit({ name, topicId, own, partitions, isFactorNamed }: PlacedTopic): TopicCreation | Refusal {
+    const { view, policies } = this.#context;
+    const created = { id: topicId, name, partitions: partitions.map(({ data }) => data) };
     const factor = settledReplicas(created.partitions);
-    const change = { addedPartitions: partitions.length, replicas: factor, configs: own };
-    const violation = policies.admit(topic.name, change);
+    const violation = policies.admit(name, {
+      addedPartitions: partitions.length,
+      replicas: factor,
+      configs: own,
+    });
     if (violation !== null) return violation;
     this.#partitionCount += partitions.length;
-    this.#take(topic.name);
+    this.#take(name);
     const defaults = view.replicationDefaults();
-    const isNamed = topic.replicationFactor !== -1 || topic.assignments.length > 0;
     return {
       records: [
-        { type: "TopicRecord", data: { name: topic.name, topicId } },
+        { type: "TopicRecord", data: { name, topicId } },
         ...topicSettingRecords(view, created, { configs: own, defaults }),
-        ...markRecords(view.image, ["automaticFactor", topicId], defaults.choosesFactor && !isNamed),
+        ...markRecords(view.image, ["automaticFactor", topicId], defaults.choosesFactor && !isFactorNamed),
         ...partitions,
       ],
       partitionCount: partitions.length,
       result: {
-        name: topic.name,
+        name,
         topicId,
         errorCode: ErrorCode.NONE,
         errorMessage: null,
@@ -306,8 +378,8 @@ export function* newPartitions(
   view: ClusterView,
   topicId: Uuid,
   partitions: { readonly first: number; readonly replicas: Iterable<readonly NodeId[]> },
-): Generator<void, ReturnType<typeof partitionRecord>[] | Refusal> {
-  const records: ReturnType<typeof partitionRecord>[] = [];
+): Generator<void, PartitionRecords | Refusal> {
+  const records: PartitionRecords = [];
   const directories = new Map<NodeId, Uuid>();
   for (const [id, broker] of view.image.brokers) directories.set(id, directoryFor(broker));
   for (const replicas of partitions.replicas) {

@@ -21,7 +21,7 @@ import {
 } from "../files/file_names.ts";
 import { mustHaveOwnDirectory } from "../files/letter_case.ts";
 import type { LogDisk } from "../files/log_disk.ts";
-import { join } from "../files/paths.ts";
+import { baseName, join } from "../files/paths.ts";
 import type { LogContext } from "../log_context.ts";
 import type { LogDirectory, SavedOffsets } from "../log_directory.ts";
 import type { PartitionLog } from "../partition_log.ts";
@@ -188,28 +188,19 @@ export class OpenLogs {
   remove(log: PartitionLog): void {
     const directory = this.directoryOf(log);
     const sizeBytes = log.segments.sizeBytes + log.segments.removedBytes;
-    const target = this.#retire(log, DELETE_DIRECTORY_SUFFIX, (target) => {
+    const { target } = this.#retire(log, DELETE_DIRECTORY_SUFFIX, (target) => {
       this.#scheduler.after(log.config.fileDeleteDelayMs, () => this.#queueRemoval({ directory, target }));
     });
     this.deletedSizes.set(target, sizeBytes);
   }
 
-  /** Like {@link remove}, but the directory has `id` in its name, and stays until {@link removeKept}. */
-  keep(log: PartitionLog, id: string): void {
-    const directory = this.directoryOf(log);
-    const onRenamed = (target: string) =>
-      this.#scheduler.inBackground(this.#syncStrayFiles(directory, target));
-    this.#retire(log, DELETE_DIRECTORY_SUFFIX, onRenamed, id);
-  }
-
-  /** Removes a kept directory. It gets another name first, so that no part of it counts as kept. Throws DiskError. */
-  removeKept(directory: LogDirectory, partition: TopicPartition, id: string): void {
-    const { disk, random } = this.#context;
-    const pathWith = (id: string) => join(directory.path, markedName(partition, id, DELETE_DIRECTORY_SUFFIX));
-    if (!disk.exists(pathWith(id))) return;
-    const target = pathWith(uniqueId(random));
-    disk.rename(pathWith(id), target);
-    this.#queueRemoval({ directory, target });
+  /**
+   * Like {@link remove}, but the directory has `id` in its new name, and stays. `done` resolves when it has that name
+   * and the journal has none of its records. Throws DiskError.
+   */
+  retireAs(log: PartitionLog, id: string): { readonly name: string; readonly done: Promise<unknown> } {
+    const { target, done } = this.#retire(log, DELETE_DIRECTORY_SUFFIX, () => {}, id);
+    return { name: baseName(target), done };
   }
 
   /**
@@ -218,27 +209,28 @@ export class OpenLogs {
   setAside(log: PartitionLog): string {
     const directory = this.directoryOf(log);
     return this.#retire(log, STRAY_DIRECTORY_SUFFIX, (target) => {
-      this.#scheduler.inBackground(this.#syncStrayFiles(directory, target));
-    });
+      this.#scheduler.inBackground(this.syncRetired(directory, baseName(target)));
+    }).target;
   }
 
   /**
    * Makes the directory name `name` available for a new log. If a failed deletion has left a directory with this name
-   * and with segments in it, renames that directory with the suffix `-stray`. Throws DiskError.
+   * and with segments in it, renames that directory with the suffix `-stray`. With `isForRename`, no directory at all
+   * may stay. Throws DiskError.
    */
-  freeName({ path }: LogDirectory, name: string): void {
+  freeName({ path }: LogDirectory, name: string, { isForRename = false } = {}): void {
     const { disk, random } = this.#context;
     const left = join(path, name);
     this.closing.renameNow(left);
     if (!disk.exists(left)) return;
     mustHaveOwnDirectory(disk, path, name);
-    if (!disk.list(left).some((file) => offsetOfName(file.name, LOG_SUFFIX) !== null)) return;
+    if (!isForRename && !disk.list(left).some((file) => offsetOfName(file.name, LOG_SUFFIX) !== null)) return;
     const partition = parsePartitionDirectoryName(name)!;
     disk.rename(left, join(path, markedName(partition, uniqueId(random), STRAY_DIRECTORY_SUFFIX)));
   }
 
   /** Deletes one of the directories of a partition whose log is not open. Throws DiskError. */
-  removeUnopened(partition: TopicPartition, { directory, name }: FoundLog): void {
+  removeUnopened(partition: TopicPartition, { directory, name }: Pick<FoundLog, "directory" | "name">): void {
     const { disk, random } = this.#context;
     if (this.closing.has(join(directory.path, name))) return;
     const target = join(directory.path, markedName(partition, uniqueId(random), DELETE_DIRECTORY_SUFFIX));
@@ -248,21 +240,22 @@ export class OpenLogs {
 
   /**
    * Closes a log and renames its directory with the suffix `mark`, which frees its name. `onRenamed` follows,
-   * perhaps later. Returns the new path. Throws DiskError.
+   * perhaps later. Returns the new path, and the end of the work. Throws DiskError.
    */
   #retire(
     log: PartitionLog,
     mark: DirectoryMark,
     onRenamed: (target: string) => void,
     id = uniqueId(this.#context.random),
-  ): string {
+  ): { readonly target: string; readonly done: Promise<unknown> } {
     const directory = this.directoryOf(log);
     const disk = this.diskOf(log);
     const partition = parsePartitionDirectoryName(log.name)!;
     const target = join(directory.path, markedName(partition, id, mark));
     log.abandon();
     // All logs of a deleted topic are retired in one go, and share this checkpoint.
-    this.#scheduler.inBackground(this.#context.timers.yield().then(() => directory.journal.erase(log.name)));
+    const erasing = this.#context.timers.yield().then(() => directory.journal.erase(log.name));
+    this.#scheduler.inBackground(erasing);
     this.#forget(log);
     if (this.#byName.get(log.name) === log) this.#byName.delete(log.name);
     if (directory.logs.get(log.name) === log) directory.logs.delete(log.name);
@@ -274,20 +267,22 @@ export class OpenLogs {
     else {this.#scheduler.inBackground(renaming.then(() =>
         this.#scheduler.stopped ? undefined : onRenamed(target)
       ));}
-    return target;
+    return { target, done: Promise.allSettled([erasing, renaming]) };
   }
 
   /**
    * Syncs the segments of a log that stays under another name, because no later flush covers that log. If an earlier
    * process was killed, the data may still be only in the page cache.
    */
-  async #syncStrayFiles({ path }: LogDirectory, target: string): Promise<void> {
+  async syncRetired({ path }: LogDirectory, folder: string): Promise<void> {
     const { disk } = this.#context;
+    const target = join(path, folder);
     for (const { name } of disk.list(target)) {
       if (!name.endsWith(LOG_SUFFIX)) continue;
       const file = disk.open(join(target, name));
       await file.sync().finally(() => file.close());
     }
+    await disk.syncDirectory(target);
     await disk.syncDirectory(path);
   }
 

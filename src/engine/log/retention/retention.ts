@@ -66,11 +66,15 @@ const RESTORED_SIZE_MS = 3_600_000;
 /**
  * Removes the segments that exceed the limits of the log's configuration. The log start offset is raised first, and the
  * segments are removed in the background. So the result, the decrease in the log's size so far, may not include them.
+ * `isLastChance` is for a log that is closed afterwards, so that a split cannot wait.
  */
 export async function enforceRetention(
   log: PartitionLog,
   clock: Clock,
-  { maxBytes = Infinity }: Pick<RetentionLimits, "maxBytes"> = {},
+  { maxBytes = Infinity, isLastChance = false }: {
+    readonly maxBytes?: number;
+    readonly isLastChance?: boolean;
+  } = {},
 ): Promise<number> {
   // Skips a log that is being truncated, because the truncation needs the remaining segments.
   if (log.isBusy) return 0;
@@ -85,7 +89,8 @@ export async function enforceRetention(
     if (isUrgent) expire(log, await planRetention(log, clock, { limits: { maxBytes } }), deleteDelayMs);
     if (!log.isBusy) {
       const goesWhole = (segment: Segment, start: Boundary) => goesWholeSoon(log, clock, { segment, start });
-      await splitAtStart(log, { isUrgent, deleteDelayMs, goesWhole });
+      if (isLastChance) requestSplit(log);
+      await splitAtStart(log, { isUrgent: isUrgent || isLastChance, deleteDelayMs, goesWhole });
     }
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;

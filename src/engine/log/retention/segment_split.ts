@@ -52,7 +52,7 @@ export function requestSplit(log: PartitionLog): void {
 }
 
 interface SplitOptions {
-  /** Whether the log exceeds its share of the disk. */
+  /** Whether the split is due however little it frees. */
   readonly isUrgent: boolean;
   readonly deleteDelayMs: number;
   /** Whether retention soon deletes all of a segment in which the log starts at `start`. */

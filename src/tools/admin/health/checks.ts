@@ -287,8 +287,7 @@ async function restoreFindings(cluster: Cluster): Promise<Finding[]> {
   return [...running].filter(([, value]) => value === "true").map(([topic]) => ({
     status: "wrong",
     check: "restores",
-    detail:
-      `topic "${topic}" is incomplete; if its restore or undelete has ended, delete the topic and try again`,
+    detail: `topic "${topic}" is incomplete; if its restore has ended, delete the topic and try again`,
   }));
 }
 

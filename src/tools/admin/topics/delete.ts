@@ -5,7 +5,6 @@
 
 import { describeLogDirs, type LogDirDescription } from "../../../client/admin/cluster.ts";
 import { topicConfigValue, topicConfigValues } from "../../../client/admin/configs.ts";
-import { listDeletedTopics as keptTopics, purgeDeletedTopic } from "../../../client/admin/deleted_topics.ts";
 import { acceptLosses, corruptReplicas } from "../../../client/admin/losses.ts";
 import * as client from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -15,6 +14,7 @@ import { BrokerError } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
+import { inWords } from "../../../common/core/text/durations.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { type Change, offsetsText } from "../change.ts";
@@ -30,19 +30,18 @@ import {
   topicName,
   topicNames,
 } from "../fields.ts";
-import { changeOperation, operation } from "../operation.ts";
+import { changeOperation } from "../operation.ts";
 import {
   batch,
   errorsByName,
   mustBeDone,
-  needing,
   type Plan,
   planOf,
   type Result,
-  step,
   withPreviewDetails,
 } from "../plan.ts";
 import { boolean, integer, list, optional, string, struct } from "../schema.ts";
+import { keptPurgeStep, purgeStep, stillDeleted } from "./deleted.ts";
 import { deletionExtents, extentDetails, freedBy, spaceOfDeleted } from "./deletion_preview.ts";
 import { force, guardOwnState } from "./own_state.ts";
 import { partitionsOf } from "./partitions.ts";
@@ -109,8 +108,12 @@ export async function planDeletion(
     const uses = options.uses === undefined ? await usesOf(cluster) : () => [];
     const spaceOf = await spaceOfDeleted(cluster, names, { isPurged: options.purge ?? false });
     return await Promise.all(names.map(async (name) => {
-      const details = [...await uses(name), ...unreadDetails(unread.get(name) ?? [])];
-      const effects = spaceOf(name);
+      const { effects, keepMs } = spaceOf(name);
+      const details = [
+        ...await uses(name),
+        ...unreadDetails(unread.get(name) ?? []),
+        ...keepMs > 0 ? [`kept with its configs, offsets and jobs for ${inWords(keepMs)}`] : [],
+      ];
       return { details, ...effects.length > 0 && { effects } };
     }));
   };
@@ -127,37 +130,13 @@ async function planPurge(
   options: { readonly force: boolean },
 ): Promise<Plan> {
   await cluster.refresh(names);
-  const kept = Map.groupBy(await keptTopics(cluster), ({ name }) => name);
+  const kept = Map.groupBy(await stillDeleted(cluster), ({ name }) => name);
   // The deletion reports a name that is unknown.
   const live = names.filter((name) => cluster.known(name) !== undefined || !kept.has(name));
-  const purges = names.filter((name) => cluster.known(name) !== undefined || kept.has(name)).map((name) => {
+  const purges = names.flatMap((name) => {
     const liveId = cluster.known(name)?.topicId;
-    const keptBytes = liveId === undefined ? sum(kept.get(name)!.map(({ sizeBytes }) => sizeBytes)) : 0;
-    const change: Change = {
-      action: "delete",
-      kind: "records",
-      name,
-      details: ["so that it cannot be undeleted"],
-      risk: "data",
-      ...keptBytes > 0 && { effects: effect("bytes-freed", keptBytes) },
-    };
-    return needing(
-      [TopicPermission.DELETE, name],
-      step(change, async () => {
-        const topics = (await keptTopics(cluster))
-          .filter((topic) => liveId === undefined ? topic.name === name : topic.topicId === liveId);
-        for (const topic of topics) await purgeDeletedTopic(cluster, topic);
-        const down = [...new Set(topics.flatMap(({ downBrokerIds }) => downBrokerIds))];
-        if (down.length === 0) return;
-        throw new OperationError(
-          "unmet",
-          `the running brokers have purged topic "${name}", but its records are still on broker ${
-            down.join(" and ")
-          }, which is down`,
-          'purge it again if "sluice topic list --deleted" shows it after the broker has returned',
-        );
-      }),
-    );
+    if (liveId !== undefined) return purgeStep(cluster, { name, topicIds: [liveId], keptBytes: 0 });
+    return kept.has(name) ? keptPurgeStep(cluster, kept.get(name)!) : [];
   });
   const deletions = live.length === 0
     ? []
@@ -165,36 +144,6 @@ async function planPurge(
   // Nothing is purged after a refused deletion.
   return planOf(...deletions.map((one) => ({ ...one, isIndependent: false })), ...purges);
 }
-
-export const listDeletedTopics = operation({
-  name: "listDeletedTopics",
-  route: "GET /deleted-topics",
-  tag: "Topics",
-  summary: "Lists the deleted topics that the brokers keep, and that the user may describe",
-  needs: [],
-  input: {},
-  output: struct({
-    topics: list(
-      struct({
-        name: string(),
-        topicId: string(),
-        deletedMs: integer({ description: "In Unix milliseconds." }),
-        expiresMs: integer({ description: "When the brokers remove its records, in Unix milliseconds." }),
-        partitions: integer(),
-        keptPartitions: integer({
-          description: "The partitions of which a running broker still has a replica.",
-        }),
-        sizeBytes: integer({ description: "The size of the kept replicas." }),
-      }),
-      { description: "The last deletion comes first." },
-    ),
-  }),
-  async run(cluster) {
-    return {
-      topics: (await keptTopics(cluster)).map(({ brokerIds: _, downBrokerIds: __, ...topic }) => topic),
-    };
-  },
-});
 
 export const deleteTopic = changeOperation({
   name: "deleteTopic",

@@ -120,31 +120,35 @@ export function freedBy(replicas: readonly Extent[] = []): Effect[] {
 
 /**
  * Returns a function that tells how many bytes the deletion of a topic frees, and how many the brokers keep for an
- * undelete. It leaves out the brokers that do not tell this user. The caller has fetched the metadata of `topics`.
+ * undelete and for how long. It leaves out the brokers that do not tell this user. The caller has fetched the metadata of `topics`.
  */
 export async function spaceOfDeleted(
   cluster: Cluster,
   topics: readonly string[],
   { isPurged }: { readonly isPurged: boolean },
-): Promise<(topic: string) => Effect[]> {
+): Promise<(topic: string) => { readonly effects: Effect[]; readonly keepMs: number }> {
   const places = topics.flatMap((topic) =>
     cluster.known(topic)?.partitions.map(({ index }) => ({ topic, partition: index })) ?? []
   );
   const directories = await logDirsOf(cluster, places, { isOptional: true }).catch(nullIfUntold);
   const replicas = directories?.flatMap((one) => one.replicas) ?? [];
-  const fates = new Map(
+  const keepTimes = new Map(
     await mapConcurrently(
       new Set(replicas.map(({ brokerId }) => brokerId)),
-      async (id) => [id, isPurged ? "bytes-freed" : await fateOfDeleted(cluster, id)] as const,
+      async (id) => [id, isPurged ? 0 : await keepMsOf(cluster, id)] as const,
     ),
   );
   const byTopic = Map.groupBy(replicas, ({ topic }) => topic);
   return (topic) => {
-    const fateOn = (brokerId: number) => isInternalTopic(topic) ? "bytes-freed" : fates.get(brokerId);
-    const byFate = Map.groupBy(byTopic.get(topic) ?? [], ({ brokerId }) => fateOn(brokerId));
-    return [...byFate].flatMap(([fate, same]) =>
-      fate ? effect(fate, sum(same.map((one) => one.sizeBytes))) : []
-    );
+    const told = (byTopic.get(topic) ?? []).flatMap(({ brokerId, sizeBytes }) => {
+      const keepMs = isInternalTopic(topic) ? 0 : keepTimes.get(brokerId) ?? null;
+      return keepMs === null ? [] : { keepMs, sizeBytes };
+    });
+    const byFate = Map.groupBy(told, ({ keepMs }) => keepMs > 0 ? "bytes-kept" as const : "bytes-freed");
+    return {
+      effects: [...byFate].flatMap(([fate, same]) => effect(fate, sum(same.map((one) => one.sizeBytes)))),
+      keepMs: told.reduce((least, { keepMs }) => Math.min(least, keepMs), told[0]?.keepMs ?? 0),
+    };
   };
 }
 
@@ -154,14 +158,13 @@ function nullIfUntold(error: unknown): null {
   throw error;
 }
 
-/** What a broker does with the replicas of a deleted topic; null if it does not tell. */
-async function fateOfDeleted(cluster: Cluster, brokerId: number): Promise<Effect["kind"] | null> {
+/** How long a broker keeps the replicas of a deleted topic; null if it does not tell. */
+async function keepMsOf(cluster: Cluster, brokerId: number): Promise<number | null> {
   const resource = { type: ResourceType.BROKER, name: String(brokerId) };
   const configs = await describeConfigs(cluster, resource, { isOptional: true }).catch(nullIfUntold);
   if (configs === null) return null;
   const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)?.value;
-  const keeps = Number(valueOf("delete.topic.keep.ms")) > 0 && valueOf("test.controls.enable") !== "true";
-  return keeps ? "bytes-kept" : "bytes-freed";
+  return valueOf("test.controls.enable") === "true" ? 0 : Number(valueOf("delete.topic.keep.ms") ?? 0);
 }
 
 /** Warns of the jobs that keep records beyond a planned limit. The texts have no offsets, so that a plan stays the same. */

@@ -88,7 +88,7 @@ async function topicToOpen(
     clock: time.clock,
     timers: time,
     hasFailed: () => false,
-    keptAs: () => undefined,
+    keptTopics: () => ({ isKept: () => false, askBack: () => undefined }),
     untilUnneeded: () => Promise.resolve(),
     events: { ...noEvents, ...events },
   });
@@ -178,7 +178,7 @@ async function uncheckedTopic() {
     clock: time.clock,
     timers: time,
     hasFailed: () => false,
-    keptAs: () => undefined,
+    keptTopics: () => ({ isKept: () => false, askBack: () => undefined }),
     untilUnneeded: () => unneeded.promise,
     events: { ...noEvents, onOpenedLate: ({ topicId }) => late.push(topicId) },
   });

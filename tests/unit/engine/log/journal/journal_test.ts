@@ -219,7 +219,7 @@ Deno.test("the records of a deleted log leave the journal, and a kept log has th
     const kept = `/data/a-0.${hexOfUuid(TOPIC_ID)}-delete`;
     await disk.writeFileAtomic(`/data/.sluice_deleted-${hexOfUuid(TOPIC_ID)}`, new Uint8Array(1));
     if (isCutAtOnce) disk.rename("/data/a-0", kept);
-    else manager.delete("a", 0, { keptAs: hexOfUuid(TOPIC_ID) });
+    else manager.delete("a", 0, { keptAs: TOPIC_ID });
     await settle();
     await disk.syncDirectory("/data");
     assert.equal(journalHas(disk, "secret"), isCutAtOnce);

@@ -3,7 +3,7 @@
 
 import { useSignal } from "@preact/signals";
 import type { OutputOf } from "../../../../../admin/operation.ts";
-import type { listDeletedTopics } from "../../../../../admin/topics/delete.ts";
+import type { listDeletedTopics } from "../../../../../admin/topics/deleted.ts";
 import type { listTopics } from "../../../../../admin/topics/describe.ts";
 import { applicationOf, applicationsAmong } from "../../../../../../common/core/topic_names.ts";
 import { useResponse } from "../../state/response.ts";
@@ -129,8 +129,40 @@ function ApplicationTopics({ id, rows, isOpen }: { id: string; rows: readonly Ro
   );
 }
 
+function DeletedActions(
+  { name, topicId, onPurged }: { name: string; topicId: string; onPurged: () => void },
+) {
+  const given = { topic: name, topicId };
+  return (
+    <div class="row">
+      <OperationButton
+        label="Undelete"
+        title={`Undelete ${name}`}
+        action="Undelete"
+        operation="undeleteTopic"
+        given={given}
+        main={["as"]}
+        onDone={({ as }) => goTo(["topics", as as string || name])}
+      />
+      <OperationButton
+        label="Purge"
+        title={`Purge the deleted ${name}`}
+        action="Delete records"
+        operation="purgeDeletedTopic"
+        given={given}
+        confirms={name}
+        onDone={onPurged}
+        danger
+      />
+    </div>
+  );
+}
+
 function DeletedTopics({ filter }: { filter: string }) {
-  const { response } = useResponse<OutputOf<typeof listDeletedTopics>>("/deleted-topics");
+  const purges = useSignal(0);
+  const { response } = useResponse<OutputOf<typeof listDeletedTopics>>("/deleted-topics", {
+    after: purges.value,
+  });
   const rows = response?.topics.filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase())) ?? [];
   return rows.length === 0 ? null : (
     <Panel title="Deleted topics" flush>
@@ -145,7 +177,7 @@ function DeletedTopics({ filter }: { filter: string }) {
           { head: "Kept until", number: ({ expiresMs }) => expiresMs, format: timestamp },
           { head: "Partitions kept", cell: (one) => `${one.keptPartitions} of ${one.partitions}` },
           { head: "Size", number: ({ sizeBytes }) => sizeBytes, format: bytes },
-          { head: "To bring it back", cell: ({ name }) => <code>sluice topic undelete {name}</code> },
+          { head: "Actions", cell: (one) => <DeletedActions {...one} onPurged={() => purges.value++} /> },
         ]}
       />
     </Panel>

@@ -1,0 +1,383 @@
+/**
+ * The operation that brings back a deleted topic in place. It joins the notes that the brokers have written at the
+ * deletion, has the controller create the topic with its id, and restores the offsets of its groups. The notes stay until
+ * all of that is done, so a repeated undelete goes on where one has failed.
+ */
+
+import { groupPermissions } from "../../../client/admin/access/permissions.ts";
+import { callController } from "../../../client/admin/call.ts";
+import {
+  type BrokerNote,
+  type DeletedTopic,
+  forgetDeletedTopic,
+  listDeletedTopics,
+  notesOf,
+} from "../../../client/admin/deleted_topics.ts";
+import { abortHanging, findHanging } from "../../../client/admin/transactions.ts";
+import type { Cluster } from "../../../client/cluster.ts";
+import { startingPoints } from "../../../client/consumer/positions.ts";
+import { mustSucceed } from "../../../client/errors.ts";
+import { CONSUMER_PROTOCOL } from "../../../client/group/consumer_protocol.ts";
+import { GroupAdmin } from "../../../client/group/group_admin.ts";
+import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
+import { asksForTiering } from "../../../common/config/changes/tiered_topic.ts";
+import { messageOf } from "../../../common/core/errors.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { undeleteTopic as undeleteApi } from "../../../common/protocol/own/backups.ts";
+import type {
+  DeletedPartition,
+  KeptOffset,
+  KeptQueue,
+  KeptReplica,
+} from "../../../common/protocol/records/deleted_topic.ts";
+import { AclOperation } from "../../../common/security/acl/names.ts";
+import {
+  ClusterPermission,
+  GroupPermission,
+  TopicPermission,
+} from "../../../common/security/acl/permissions.ts";
+import type { Change } from "../change.ts";
+import { OperationError } from "../errors.ts";
+import { topicName } from "../fields.ts";
+import { offsetSteps, readGroup } from "../groups/offset_step.ts";
+import { queueOf } from "../groups/redrive_position.ts";
+import { changeOperation } from "../operation.ts";
+import { carryOut, concurrent, needing, type Step, step } from "../plan.ts";
+import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
+import { chosenAmong, topicIdField } from "./deleted.ts";
+import { holdsOwnState } from "./own_state.ts";
+
+/** The offsets of one group in the topic. */
+interface KeptGroup {
+  readonly group: string;
+  readonly protocolType: string;
+  readonly offsets: readonly (KeptOffset | KeptQueue)[];
+  readonly hasMembers: boolean;
+  /** Whether it is no group, but the position of a queue's redrives. */
+  readonly isPosition: boolean;
+}
+
+interface KeptPartition extends DeletedPartition {
+  readonly leaderEpoch: number;
+  readonly complete: readonly (KeptReplica & { readonly brokerId: number })[];
+}
+
+/** What the steps of an undelete know. `name` is the name that the topic gets. */
+interface Undelete {
+  readonly cluster: Cluster;
+  readonly name: string;
+  readonly deleted: DeletedTopic;
+  readonly notes: readonly BrokerNote[];
+  readonly partitions: readonly KeptPartition[];
+}
+
+export const undeleteTopic = changeOperation({
+  name: "undeleteTopic",
+  route: "POST /deleted-topics/{topic}/undelete",
+  tag: "Topics",
+  summary: "Brings back a deleted topic with its id, records, configs, committed offsets and jobs",
+  description: "It copies nothing. The user also needs READ on the topic's groups.",
+  needs: [ClusterPermission.ALTER, TopicPermission.CREATE, TopicPermission.READ],
+  isBodyOptional: true,
+  input: {
+    topic: topicName,
+    topicId: topicIdField("the last deletion is undone"),
+    as: optional({
+      ...topicName,
+      json: {
+        ...topicName.json,
+        description: "Another name for it, if a producer has created the topic again.",
+      },
+    }),
+    force: withDefault(
+      boolean({
+        description:
+          "Go on without the offsets of groups that have members or that only a stopped broker keeps, " +
+          "and without the records of transactions that were open at the deletion.",
+      }),
+      false,
+    ),
+  },
+  output: struct({
+    topic: string(),
+    deletedMs: integer({ description: "In Unix milliseconds." }),
+    partitions: integer(),
+    groups: list(string(), { description: "The groups that have their offsets back." }),
+    problems: list(string(), { description: "Why the offsets of the other groups were refused." }),
+  }),
+  async plan(cluster, input) {
+    const { topic, as: name = topic, force } = input;
+    const deleted = await chosenTopic(cluster, input, name);
+    await mustUndeleteInPlace(cluster);
+    const notes = await notesOf(cluster, deleted);
+    const undelete = { cluster, name, deleted, notes, partitions: partitionsOf(notes) };
+    mustFitName(undelete);
+    if (!deleted.isBack) mustHaveRecords(undelete);
+    const noted = await groupsOf(undelete);
+    const all = deleted.isBack ? await withoutPresent(undelete, noted) : noted;
+    const losses = [
+      ...deleted.isBack ? [] : lossesOf(undelete),
+      ...all.filter(({ hasMembers }) => hasMembers).map((one) => lostOffsetsText(one, "it has members")),
+    ];
+    if (losses.length > 0 && !force) {
+      const reasons = [...losses, "to do without that, pass --force"].join("; ");
+      throw new OperationError("conflict", `cannot bring back all of topic "${topic}": ${reasons}`);
+    }
+    const groups = all.filter(({ hasMembers }) => !hasMembers);
+    const failures: string[] = [];
+    const commits = concurrent(groups.map((one) => commitStep(undelete, one, failures)));
+    const finish = async () => {
+      if (failures.length === 0) await forgetDeletedTopic(cluster, deleted, "finish");
+      return [];
+    };
+    return {
+      steps: [topicStep(undelete, losses), ...commits, { changes: [], run: finish }],
+      output(results) {
+        const isDone = (index: number) => results[1 + index]!.error === null;
+        return {
+          topic: name,
+          deletedMs: deleted.deletedMs,
+          partitions: undelete.partitions.length,
+          groups: groups.filter((one, index) => !one.isPosition && isDone(index)).map(({ group }) => group),
+          problems: failures,
+        };
+      },
+    };
+  },
+});
+
+/** Chooses the topic whose undelete as `name` has not finished, or else the last deletion. */
+async function chosenTopic(
+  cluster: Cluster,
+  input: { readonly topic: string; readonly topicId?: string | undefined },
+  name: string,
+): Promise<DeletedTopic> {
+  const kept = await listDeletedTopics(cluster);
+  await cluster.refresh([name]);
+  const liveId = cluster.known(name)?.topicId;
+  const chosen = chosenAmong(kept.filter(({ isBack, topicId }) => !isBack || topicId === liveId), input);
+  return chosen.find(({ isBack }) => isBack) ?? chosen[0]!;
+}
+
+/** Another broker would start the topic with empty logs. */
+async function mustUndeleteInPlace(cluster: Cluster): Promise<void> {
+  for (const brokerId of cluster.brokers.keys()) {
+    if ((await cluster.connectionTo(brokerId)).versionsOf(undeleteApi)) continue;
+    throw new OperationError(
+      "conflict",
+      `broker ${brokerId} cannot undelete a topic in place, because it is Apache Kafka or an older Sluice`,
+      "upgrade it first",
+    );
+  }
+}
+
+function mustFitName({ name, notes: [note] }: Undelete): void {
+  const { name: topic, configs } = note!;
+  if (name === topic) return;
+  if (holdsOwnState(name)) {
+    throw new OperationError(
+      "invalid",
+      `topic "${name}" is internal, and cannot get the records of topic "${topic}"`,
+    );
+  }
+  if (!asksForTiering(new Map(Object.entries(configs)))) return;
+  throw new OperationError(
+    "conflict",
+    `topic "${topic}" cannot get another name, because its objects in tiered storage have that one`,
+    "if a new topic has the name, delete it, undelete the old one with --id, and then the new one with --as",
+  );
+}
+
+/** The last state of each partition, with the kept replicas that have all its committed records, the leader's first. */
+function partitionsOf(notes: readonly BrokerNote[]): KeptPartition[] {
+  const replicas = Map.groupBy(
+    notes.flatMap(({ brokerId, replicas, partitions }) =>
+      replicas.filter(({ partition }) => partitions[partition]!.leaderEpoch !== null)
+        .map((one) => ({ ...one, brokerId }))
+    ),
+    ({ partition }) => partition,
+  );
+  const count = Math.max(...notes.map(({ partitions }) => partitions.length));
+  return Array.from({ length: count }, (_, index) => {
+    const states = notes.flatMap(({ partitions }) => partitions[index] ?? []);
+    const last = states.reduce((newest, one) => one.partitionEpoch > newest.partitionEpoch ? one : newest);
+    return {
+      ...last,
+      leaderEpoch: Math.max(...states.map(({ leaderEpoch }) => leaderEpoch ?? 0)),
+      complete: (replicas.get(index) ?? []).filter(({ brokerId }) => last.isr.includes(brokerId))
+        .sort((a, b) => Number(b.brokerId === last.leader) - Number(a.brokerId === last.leader)),
+    };
+  });
+}
+
+function mustHaveRecords({ deleted, partitions }: Undelete): void {
+  const index = partitions.findIndex(({ complete }) => complete.length === 0);
+  if (index < 0) return;
+  const { isr } = partitions[index]!;
+  throw new OperationError(
+    "conflict",
+    `cannot undelete topic "${deleted.name}": no running broker keeps an in-sync replica of partition ${index}; ` +
+      (isr.length === 0
+        ? "its brokers were down at the deletion"
+        : `broker ${isr.join(" or ")} is down, was down at the deletion, or has needed the space`),
+  );
+}
+
+/** Describes what the running brokers cannot bring back. */
+function lossesOf({ notes, partitions }: Undelete): string[] {
+  const lacksShards = (part: "offsets" | "queues") =>
+    new Set(notes.flatMap((note) => note[part].shards)).size <
+      Math.max(...notes.map((note) => note[part].shardCount));
+  const open = [...partitions.keys()].filter((index) => partitions[index]!.complete[0]!.hasOpenTransaction);
+  return [
+    ...lacksShards("offsets") || lacksShards("queues")
+      ? ["the committed offsets of some groups are on a broker that is down, or was at the deletion"]
+      : [],
+    ...open.length > 0
+      ? [
+        `a transaction was open in partition ${
+          open.join(", ")
+        } at the deletion, and if it has ended since, its ` +
+        "records there come back as aborted, even if it has committed in other topics",
+      ]
+      : [],
+  ];
+}
+
+// The topic and its records.
+
+function topicStep(undelete: Undelete, losses: readonly string[]): Step {
+  const { name, deleted, partitions } = undelete;
+  const change: Change = {
+    action: "create",
+    kind: "topic",
+    name,
+    details: deleted.isBack ? ["it is back already"] : [
+      `as "${deleted.name}" was at its deletion at ${new Date(deleted.deletedMs).toISOString()}`,
+      counted(partitions.length, "partition"),
+    ],
+    ...losses.length > 0 && { warning: losses.join("; "), risk: "data" },
+  };
+  const open = () => openPartitions(undelete);
+  return {
+    ...deleted.isBack
+      ? step(change, open)
+      : step(change, [() => create(undelete, false), open], () => create(undelete, true)),
+    idInput: deleted.topicId,
+  };
+}
+
+async function create({ cluster, name, notes, partitions }: Undelete, validateOnly: boolean): Promise<void> {
+  // A broker that has only learned of the deletion from a snapshot may have missed changes of the configs.
+  const note = notes.find((one) => one.partitions[0]!.partitionEpoch >= 0)!;
+  const response = await callController(cluster, undeleteApi, {
+    ...note,
+    name,
+    configs: Object.entries(note.configs).map(([name, value]) => ({ name, value })),
+    partitions: partitions.map((one) => ({ ...one, complete: one.complete.map(({ brokerId }) => brokerId) })),
+    validateOnly,
+  });
+  if (response.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && cluster.known(name) !== undefined) {
+    throw new OperationError(
+      "conflict",
+      `topic "${name}" exists, and is never overwritten; choose another name with --as`,
+    );
+  }
+  mustSucceed(`cannot undelete topic "${note.name}"`, response);
+}
+
+/** Waits until the leaders serve the records, and aborts the transactions whose markers had no topic to go to. */
+async function openPartitions({ cluster, name: topic, deleted, partitions }: Undelete): Promise<void> {
+  const places = partitions.map((_, partition) => ({ topic, partition }));
+  const kept = (partition: number) => partitions[partition]?.complete ?? [];
+  await cluster.topic(topic);
+  for (const { partition, endOffset } of await startingPoints(cluster, places, { at: "end" })) {
+    const committed = kept(partition).map(({ highWatermark }) => highWatermark);
+    if (committed.length === 0 || endOffset >= Math.min(...committed)) continue;
+    throw new OperationError(
+      "unmet",
+      `topic "${deleted.name}" is back, but partition ${partition} ends at offset ${endOffset} instead of ` +
+        `${Math.min(...committed)}, because its broker has given up the records meanwhile`,
+      "delete the topic, and restore it from a backup",
+    );
+  }
+  if (!places.some(({ partition }) => kept(partition).some((one) => one.hasOpenTransaction))) return;
+  for (const one of await findHanging(cluster, [topic], Infinity)) {
+    if (kept(one.partition).some(({ endOffset }) => one.startOffset < endOffset)) {
+      await abortHanging(cluster, one);
+    }
+  }
+}
+
+// The offsets of the groups.
+
+/** Throws if the user may not set the offsets of a group. */
+function groupsOf({ cluster, notes, deleted }: Undelete): Promise<KeptGroup[]> {
+  const byGroup = (protocolType: string, entries: readonly (KeptOffset | KeptQueue)[]) =>
+    Array.from(
+      Map.groupBy(entries, ({ group }) => group),
+      ([group, offsets]) => ({ group, protocolType, offsets }),
+    );
+  const groups = [
+    ...byGroup(CONSUMER_PROTOCOL, notes.flatMap(({ offsets }) => offsets.entries)),
+    ...byGroup(SHARE_PROTOCOL, notes.flatMap(({ queues }) => queues.entries)),
+  ].sort((a, b) => a.group < b.group ? -1 : 1);
+  return mapConcurrently(groups, async (one) => {
+    if ((await groupPermissions(cluster, one.group))(AclOperation.READ) === false) {
+      throw new OperationError(
+        "forbidden",
+        `cannot undelete topic "${deleted.name}": restoring the offsets of group "${one.group}" needs READ on it`,
+      );
+    }
+    const description = await new GroupAdmin(cluster, one.group).describe();
+    const isPosition = await queueOf(cluster, description) !== null;
+    return { ...one, hasMembers: description.members.length > 0, isPosition };
+  });
+}
+
+/** Leaves out the offsets that a group has in the topic since it is back. */
+async function withoutPresent(
+  { cluster, name }: Undelete,
+  groups: readonly KeptGroup[],
+): Promise<KeptGroup[]> {
+  const missing = await mapConcurrently(groups, async (one) => {
+    const { committed } = await readGroup(cluster, one.group);
+    const present = new Set(
+      committed.filter(({ topic }) => topic === name).map(({ partition }) => partition),
+    );
+    return { ...one, offsets: one.offsets.filter(({ partition }) => !present.has(partition)) };
+  });
+  return missing.filter(({ offsets }) => offsets.length > 0);
+}
+
+function lostOffsetsText({ group, offsets }: KeptGroup, reason: string): string {
+  const wanted = offsets.map(({ partition, offset }) => `${offset} in partition ${partition}`);
+  return `cannot restore the offsets of group "${group}": ${reason}; they were ${wanted.join(", ")}`;
+}
+
+/** The offset step can be planned only once the topic exists. A failure is also added to `failures`. */
+function commitStep({ cluster, name: topic }: Undelete, kept: KeptGroup, failures: string[]): Step {
+  const { group, protocolType: type, isPosition } = kept;
+  const change: Change = {
+    action: "create",
+    kind: isPosition ? "redrive position" : "offset",
+    name: `${group} ${topic}`,
+    details: [`in ${counted(kept.offsets.length, "partition")}`],
+  };
+  const commit = async () => {
+    const offsets = kept.offsets.map((one) => ({ ...one, topic }));
+    try {
+      const state = await readGroup(cluster, group);
+      const steps = await offsetSteps(cluster, state, { action: "commit", type, offsets, isRestore: true });
+      const error = (await carryOut(cluster, { steps })).find(({ error }) => error !== null)?.error;
+      if (error) throw error;
+    } catch (error) {
+      const text = `${lostOffsetsText(kept, messageOf(error))}; repeat the undelete to try again`;
+      failures.push(text);
+      throw Object.assign(error as Error, { message: text });
+    }
+  };
+  return { ...needing([GroupPermission.READ, group], step(change, commit)), isIndependent: true };
+}
