@@ -231,6 +231,23 @@ Deno.test("a replica that is down during an undelete, or has lost its copy, rejo
   assert.deepEqual(leftovers(staged), []);
 });
 
+Deno.test("an undelete does not scan the records", async () => {
+  const staged = await started(1);
+  const reads = [];
+  for (const [name, batches] of [["small", 20], ["large", 80]] as const) {
+    const model = await create(staged, name, { "segment.index.bytes": "1048576" });
+    for (let count = 0; count < batches; count++) await staged.write(name, [{ value: "x".repeat(500_000) }]);
+    await remove(staged, model);
+    let count = 0;
+    staged.node(1).machine.faults.onOperation = (action) => void (count += Number(action === "read"));
+    await undelete(staged, model);
+    reads.push(count);
+    assert.equal((await staged.leaderOf(name)).highWatermark, batches);
+  }
+  // A scan would read each of the 60 further batches.
+  assert.ok(reads[1]! - reads[0]! < 10, `${reads}`);
+});
+
 Deno.test("trims and retention go on in a kept topic, also after a restart, and the rest comes back", async () => {
   const staged = await started(3);
   const warnings = staged.collectWarnings();

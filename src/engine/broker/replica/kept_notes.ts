@@ -25,6 +25,7 @@ import { UNREAD } from "../../log/append/roll_policy.ts";
 import { decodeChecked, encodeChecked, isChecked } from "../../log/files/checked_text.ts";
 import { DELETED_TOPIC_PREFIX } from "../../log/files/file_names.ts";
 import { join } from "../../log/files/paths.ts";
+import { QUICK_SCAN_BYTES } from "../../log/manager/kept_logs.ts";
 import type { LedShards } from "../coordination/led_shards.ts";
 import type { GroupCoordinator } from "../groups/group_coordinator.ts";
 import type { GroupRunner } from "../groups/group_runner.ts";
@@ -32,9 +33,6 @@ import type { StateRunner } from "../shares/state_coordinator.ts";
 import type { Partition } from "./partition.ts";
 import { deletedBelow } from "./recorded_start.ts";
 import type { ReplicaManager } from "./replica_manager.ts";
-
-/** A longer active segment is closed in the background, so that an undelete need not scan it. */
-const QUICK_SCAN_BYTES = 1024 * 1024;
 
 export interface NoteSources {
   readonly replicas: ReplicaManager;

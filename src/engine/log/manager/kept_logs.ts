@@ -30,6 +30,8 @@ import type { LogScheduler } from "./scheduler.ts";
 /** Opening a log waits for several syncs, which the disk can combine with those of other logs. */
 const RETURNING_AT_ONCE = 16;
 const RETRY_MS = 2_000;
+/** Opening a kept log scans its active segment. So a longer one is closed, with its indexes, when the log is deleted. */
+export const QUICK_SCAN_BYTES = 8 * 1024 * 1024;
 
 /** The partition under the name that its topic had at the deletion. */
 export interface KeptPlace extends TopicPartition {
@@ -82,7 +84,9 @@ export class KeptLogs {
   keep(log: PartitionLog, topicId: Uuid): void {
     const { logs, scheduler } = this.#parts;
     const directory = logs.directoryOf(log);
-    const { name, done } = logs.retireAs(log, hexOfUuid(topicId));
+    const isSealed = log.active.sizeBytes > QUICK_SCAN_BYTES && !log.isBusy && log.tryRoll();
+    const lastWork = isSealed ? log.cleaning.settle() : null;
+    const { name, done } = logs.retireAs(log, { id: hexOfUuid(topicId), lastWork });
     const kept = this.#inTurn(name, async () => {
       await done;
       if (!scheduler.stopped) await logs.syncRetired(directory, name);
@@ -244,6 +248,7 @@ export class KeptLogs {
       lastEnd: kept.isOfThisRun ? "killed" : "unknown",
       lastWriter: directory.isAdopted ? "sluice" : "unknown",
       isRepairable: true,
+      scansOnlyUnlisted: true,
     });
     use.log = await runSteps(loading, {
       loop: context,

@@ -37,6 +37,15 @@ interface DeletedLog {
   readonly target: string;
 }
 
+interface Retirement {
+  /** The id in the directory's new name. */
+  readonly id: string;
+  readonly lastWork: Promise<void> | null;
+}
+
+/** A new topic with the same name waits no longer than this for the last work of a log. */
+const LAST_WORK_MS = 5_000;
+
 export class OpenLogs {
   /** The sizes of the deleted logs whose files are still to be removed, by path. */
   readonly deletedSizes = new Map<string, number>();
@@ -196,10 +205,14 @@ export class OpenLogs {
 
   /**
    * Like {@link remove}, but the directory has `id` in its new name, and stays. `done` resolves when it has that name
-   * and the journal has none of its records. Throws DiskError.
+   * and the journal has none of its records. The log stays open for `lastWork`, and its name is taken meanwhile.
+   * Throws DiskError.
    */
-  retireAs(log: PartitionLog, id: string): { readonly name: string; readonly done: Promise<unknown> } {
-    const { target, done } = this.#retire(log, DELETE_DIRECTORY_SUFFIX, () => {}, id);
+  retireAs(
+    log: PartitionLog,
+    options: Retirement,
+  ): { readonly name: string; readonly done: Promise<unknown> } {
+    const { target, done } = this.#retire(log, DELETE_DIRECTORY_SUFFIX, () => {}, options);
     return { name: baseName(target), done };
   }
 
@@ -246,21 +259,22 @@ export class OpenLogs {
     log: PartitionLog,
     mark: DirectoryMark,
     onRenamed: (target: string) => void,
-    id = uniqueId(this.#context.random),
+    { id, lastWork }: Retirement = { id: uniqueId(this.#context.random), lastWork: null },
   ): { readonly target: string; readonly done: Promise<unknown> } {
     const directory = this.directoryOf(log);
     const disk = this.diskOf(log);
     const partition = parsePartitionDirectoryName(log.name)!;
     const target = join(directory.path, markedName(partition, id, mark));
-    log.abandon();
+    const { timers } = this.#context;
+    const closed = lastWork && within(timers, LAST_WORK_MS, lastWork);
     // All logs of a deleted topic are retired in one go, and share this checkpoint.
-    const erasing = this.#context.timers.yield().then(() => directory.journal.erase(log.name));
+    const erasing = (closed ?? timers.yield()).then(() => directory.journal.erase(log.name));
     this.#scheduler.inBackground(erasing);
     this.#forget(log);
     if (this.#byName.get(log.name) === log) this.#byName.delete(log.name);
     if (directory.logs.get(log.name) === log) directory.logs.delete(log.name);
     directory.noteRetired(log.name);
-    const renaming = this.closing.rename(disk, log.directory, target);
+    const renaming = this.closing.rename({ log, disk }, target, closed);
     // Rewrites the cleaner checkpoint, so that a new log with this name does not count as already compacted.
     if (log.firstDirtyOffset > 0) this.#scheduler.inBackground(directory.writeCheckpoint("cleanerOffsets"));
     if (renaming === null) onRenamed(target);
@@ -357,6 +371,8 @@ const CLOSE_WAIT_MS = 1_000;
 interface Closing {
   /** Throws DiskError. */
   rename(): void;
+  /** Closes the log's files. */
+  end(): void;
   readonly done: Promise<void>;
 }
 
@@ -381,24 +397,37 @@ class ClosingFolders {
   }
 
   /**
-   * Renames the directory that a closed log knows as `known`. Returns null if that is done, and else a promise that
-   * settles when it is. Throws DiskError.
+   * Closes a log, at once or when `after` has resolved, and renames its directory. Returns null if that is done, and
+   * else a promise that settles when it is. Throws DiskError.
    */
-  rename(disk: LogDisk, known: string, target: string): Promise<void> | null {
-    disk.end();
+  rename(
+    { log, disk }: { readonly log: PartitionLog; readonly disk: LogDisk },
+    target: string,
+    after: Promise<unknown> | null,
+  ): Promise<void> | null {
+    const known = log.directory;
     const path = disk.realPath(known);
-    if (disk.isQuiet) return disk.renameTo(known, target), null;
+    const end = () => {
+      log.abandon();
+      disk.end();
+    };
+    if (after === null) {
+      end();
+      if (disk.isQuiet) return disk.renameTo(known, target), null;
+    }
     const isWaiting = () => this.#byPath.get(path) === closing;
     const rename = () => {
       if (!isWaiting()) return;
+      end();
       disk.renameTo(known, target);
       this.#byPath.delete(path);
     };
-    const done = this.#renameWhenQuiet(disk, rename).finally(() => {
+    const renameWhenQuiet = () => this.#renameWhenQuiet(disk, rename);
+    const done = (after?.then(end).then(renameWhenQuiet) ?? renameWhenQuiet()).finally(() => {
       if (isWaiting()) this.#byPath.delete(path);
       this.onFree(path);
     });
-    const closing = { rename, done };
+    const closing = { rename, end, done };
     this.#byPath.set(path, closing);
     return done;
   }
@@ -429,6 +458,7 @@ class ClosingFolders {
   /** Cancels all renames. The next start finds the directories as it would after a crash. */
   abandon(): void {
     this.onFree = () => {};
+    for (const { end } of this.#byPath.values()) end();
     this.#byPath.clear();
   }
 }

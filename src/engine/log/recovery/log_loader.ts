@@ -67,7 +67,8 @@ function* recoverLog(files: LogFiles, options: OpenLogOptions): Steps<PartitionL
   // Decide.
   const plan = planRecovery({ names, differences, isInventoryCorrupt: saved.isInventoryCorrupt });
   const recoveryPoint = Math.max(saved.recoveryPoint, settledOffset);
-  const state = { ...saved, logStartOffset: start.offset, recoveryPoint };
+  const unscannedTo = options.scansOnlyUnlisted ? listedTo : -1;
+  const state = { ...saved, logStartOffset: start.offset, recoveryPoint, unscannedTo };
 
   // Apply.
   const { topicId, inventory, isRepairable } = saved;

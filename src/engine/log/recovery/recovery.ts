@@ -56,6 +56,8 @@ const STOPS: Partial<Record<ScanFault, ScanFacts["stop"]>> = {
 };
 
 interface RecoveryOptions extends SavedState {
+  /** The segments that end at or before this offset are known to be durable with their indexes. */
+  readonly unscannedTo?: number;
   readonly context: LogContext;
   readonly epochs: LeaderEpochCache;
 }
@@ -100,7 +102,7 @@ function* recoverSegments(
     const endOffset = segments[index + 1]?.baseOffset ?? Infinity;
     list.push(segment);
     // A segment that ends exactly at the recovery point is still scanned, because its indexes may not have been saved.
-    if (endOffset < recoveryPoint) continue;
+    if (endOffset < recoveryPoint || endOffset <= (options.unscannedTo ?? -1)) continue;
     const { abortedTxns } = segment;
     let found = yield* recoverSegment(segment, { ...options, endOffset, corruptionBelow });
     scannedBytes += segment.sizeBytes;

@@ -39,6 +39,8 @@ export interface OpenLogOptions {
   readonly topicId?: Uuid | null;
   /** Called when records are lost that may have been acknowledged, but not for the torn write of a killed process. */
   readonly onLoss?: () => void;
+  /** Whether the last closed segment is left unread too if the inventory lists it. False by default. */
+  readonly scansOnlyUnlisted?: boolean;
   /** See `PartitionLog.isRepairable`; false by default. */
   readonly isRepairable?: boolean;
 }
