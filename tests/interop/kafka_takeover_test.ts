@@ -10,7 +10,7 @@ import { describeConfigs } from "../../src/common/protocol/messages/32_describe_
 import { batch } from "../harness/batches.ts";
 import { BrokerProcess, temporaryDirectory } from "../harness/broker.ts";
 import { startCluster } from "../harness/cluster.ts";
-import { runCommand } from "../harness/command.ts";
+import { commands, runCommand } from "../harness/command.ts";
 import { becomes, eventually, until } from "../harness/eventually.ts";
 import { kafkaTools } from "../harness/kafka_tools.ts";
 import { commitTransaction, type OpenTransaction, openTransaction } from "../harness/open_transaction.ts";
@@ -170,7 +170,10 @@ for (const end of ["stop", "kill"] as const) {
     async fn() {
       const name = `takeover-${end}`;
       const dataDir = `${tools!.workDir}/${name}`;
-      await using broker = new BrokerProcess({ dataDir, configs });
+      await using broker = new BrokerProcess({
+        dataDir,
+        configs: { ...configs, "delete.topic.keep.ms": 3_600_000 },
+      });
       await broker.start();
       let open: OpenTransaction | undefined;
       let queue: Queue | undefined;
@@ -183,6 +186,10 @@ for (const end of ["stop", "kill"] as const) {
         await workOn(client, queue, 1);
         return await seenBy(client);
       });
+      // The metadata log then has topic ids that were removed and created again.
+      const topics = [...new Set(filledPartitions.map(({ topic }) => topic))].join(" ");
+      await commands(broker).succeed(`topic delete ${topics}`);
+      await commands(broker).succeed(`topic undelete ${topics}`);
       await untilTrimmedForGood(dataDir);
       await broker[end]();
       const offsets = written.offsets.map(({ groupId, topics }) => [

@@ -126,7 +126,7 @@ export const SAMPLES: Readonly<Record<string, Prepare>> = {
   },
   "DELETE /deleted-topics/{topic}": async (name, { admin }) => {
     await admin.done("DELETE", `/topics/${name}`);
-    return {};
+    return { lines: "some" };
   },
   "PATCH /topics/{topic}/configs": configs("retention.ms", -1),
   "POST /topics/{topic}/produce": () => ({ body: { value: 1 }, otherQueries: ["acks=0"], lines: 0 }),

@@ -93,12 +93,15 @@ async function checkEndpoint(
 
 async function checkEndpoints(t: Deno.TestContext, endpoints = nodeEndpoints): Promise<void> {
   await using nodes = await startSecuredNodes();
+  // A test broker keeps no deleted topic.
+  await using keeping = await startSecuredNodes({ "test.controls.enable": false });
   // The reset comes last, because it deletes the secret resources.
   const isReset = ({ path }: { readonly path: string }) => Number(path === "/cluster/reset");
   for (
     const [index, { method, path }] of endpoints.toSorted((a, b) => isReset(a) - isReset(b)).entries()
   ) {
-    await t.step(`${method} ${path}`, () => checkEndpoint(nodes, method, path, `sample-${index}`));
+    const target = path.startsWith("/deleted-topics") ? keeping : nodes;
+    await t.step(`${method} ${path}`, () => checkEndpoint(target, method, path, `sample-${index}`));
   }
 }
 
@@ -114,10 +117,12 @@ Deno.test("each endpoint enforces the same permissions when the other broker is 
     return api === impersonate && this.address.host !== MEMORY_HOST ? undefined : versionsOf.call(this, api);
   };
   try {
-    // Such a release has no test controls either.
+    // Such a release has no test controls either, and keeps no deleted topic.
     await checkEndpoints(
       t,
-      nodeEndpoints.filter(({ path }) => !/^\/faults|\/clean$|^\/cluster\/reset/.test(path)),
+      nodeEndpoints.filter(({ path }) =>
+        !/^\/faults|^\/deleted-topics\/|\/clean$|^\/cluster\/reset/.test(path)
+      ),
     );
   } finally {
     prototype.versionsOf = versionsOf;

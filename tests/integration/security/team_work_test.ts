@@ -79,13 +79,18 @@ async function call(
   assert(status === undefined ? response.status < 300 : response.status === status, JSON.stringify(response));
 }
 
-Deno.test("each REST route that needs no permission outside a team's prefix works and logs no denial", async (t) => {
-  await using cluster = await startTeam();
+/** A test broker keeps no deleted topic, so the routes for those need another one. */
+async function checkRoutes(
+  t: Deno.TestContext,
+  { isTestBroker }: { readonly isTestBroker: boolean },
+): Promise<void> {
+  await using cluster = await startTeam({ isTestBroker });
   await using source = await startNode();
   await addOtherTeam(cluster);
   const nodes = { ...cluster.operator, source: bootstrapOf(source.address) };
   const refused: Call[] = [];
   for (const [index, { method, path, needs, orAnyTopic }] of nodeEndpoints.entries()) {
+    if (path.startsWith("/deleted-topics") === isTestBroker) continue;
     const name = `shop.${index}`;
     await nodes.admin.done("POST", `/topics/${name}`, {});
     await nodes.admin.done("POST", `/topics/${name}/produce`, { value: "job" });
@@ -108,6 +113,10 @@ Deno.test("each REST route that needs no permission outside a team's prefix work
     else await t.step(`${method} ${path}`, () => cluster.withoutDenials(() => call(cluster, request)));
   }
   for (const one of refused) await t.step(`${one.method} ${one.path} is refused`, () => call(cluster, one));
+}
+
+Deno.test("each REST route that needs no permission outside a team's prefix works and logs no denial", async (t) => {
+  for (const isTestBroker of [true, false]) await checkRoutes(t, { isTestBroker });
 });
 
 Deno.test("each route of the schema registry works for a team's subjects and logs no denial, except for shared settings", async (t) => {

@@ -182,6 +182,18 @@ Deno.test("the space of a deleted topic is freed by a purge and by time, and at 
   assert.equal(await commands(broker).output("topic list --deleted"), "");
 });
 
+Deno.test("a large topic is listed and purged while its last segment is still being closed", async () => {
+  const dataDir = temporaryDirectory();
+  await using broker = await startBroker({ dataDir, configs: { ...KEPT, "log.flush.before.ack": false } });
+  const { succeed } = commands(broker);
+  await using kafka = await connect(bootstrapOf(broker.address));
+  await succeed("produce t --compression none", `${"x".repeat(100_000)}\n`.repeat(300));
+  await kafka.admin.deleteTopic({ topic: "t" });
+  assert.equal((await kafka.admin.listDeletedTopics()).topics[0]!.keptPartitions, 1);
+  await kafka.admin.purgeDeletedTopic({ topic: "t" });
+  await becomes(() => [...Deno.readDirSync(dataDir)].filter(({ name }) => name.startsWith("t-")).length, 0);
+});
+
 Deno.test("a purge names a broker that is down and still has the records", async () => {
   await using cluster = await startCluster({ configs: KEPT });
   const { succeed, run, output } = commands(cluster.node(1));
@@ -391,7 +403,7 @@ requires(TINY_DISKS).test("a low disk gives up a deleted topic, so that producer
   const records = `${"x".repeat(100_000)}\n`.repeat(350);
   await succeed("produce first --compression none", records);
   await succeed("topic delete first");
-  assert.equal(keptIn(dataDir).length, 2);
+  await becomes(() => keptIn(dataDir).length, 2);
   await succeed("produce second --compression none", records);
   assert.match((await run("topic undelete first")).stderr, /has needed the space/);
 });

@@ -9,6 +9,7 @@ import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { deletedTopics } from "../../../common/protocol/own/backups.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
+import { succeeded } from "../../server/access/audit_log.ts";
 import { sizeOfReplicas } from "../replica/kept_topics.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -16,6 +17,11 @@ const DONE = { errorCode: ErrorCode.NONE, topics: [], content: new Uint8Array(0)
 
 export const deletedTopicsApi = brokerApi(deletedTopics, {
   isOwn: true,
+  audit: {
+    deletesData: true,
+    isChange: ({ action }) => action === "purge",
+    resources: ({ topicId }, response) => succeeded([response], () => `purge ${topicId}`),
+  },
   serve: ({ access, keptTopics, metadata }) => async ({ action, topicId }, context) => {
     await metadata.whenCaughtUp();
     if (action === "list") {

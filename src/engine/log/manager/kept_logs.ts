@@ -70,6 +70,8 @@ export class KeptLogs {
   readonly #turns = new Map<string, Promise<void>>();
   /** Like {@link #turns}, for the tasks that rename the directory. */
   readonly #renames = new Map<string, Promise<void>>();
+  /** The data directories of the logs that are about to get their `-delete` name, by that name. */
+  readonly #closing = new Map<string, LogDirectory>();
   readonly #uses = new Map<string, Set<Use>>();
   /** The names that logs are about to get. */
   readonly #returning = new Set<string>();
@@ -87,8 +89,10 @@ export class KeptLogs {
     const isSealed = log.active.sizeBytes > QUICK_SCAN_BYTES && !log.isBusy && log.tryRoll();
     const lastWork = isSealed ? log.cleaning.settle() : null;
     const { name, done } = logs.retireAs(log, { id: hexOfUuid(topicId), lastWork });
+    this.#closing.set(name, directory);
     const kept = this.#inTurn(name, async () => {
       await done;
+      this.#closing.delete(name);
       if (!scheduler.stopped) await logs.syncRetired(directory, name);
     });
     scheduler.inBackground(remember(this.#renames, name, kept));
@@ -97,9 +101,11 @@ export class KeptLogs {
   /** The working data directory that has the log. */
   directoryOf(place: KeptPlace): LogDirectory | undefined {
     const { directories, logs } = this.#parts;
-    return directories.find((one) =>
-      !logs.failed.has(one) && this.#context.disk.exists(join(one.path, folderOf(place)))
-    );
+    return directories.find((one) => !logs.failed.has(one) && this.#has(one, folderOf(place)));
+  }
+
+  #has(directory: LogDirectory, folder: string): boolean {
+    return this.#closing.get(folder) === directory || this.#context.disk.exists(join(directory.path, folder));
   }
 
   /** Resolves when the directory has the name that it was given last, durably. */
@@ -116,12 +122,16 @@ export class KeptLogs {
   remove(place: KeptPlace, directory: LogDirectory): void {
     const { logs, scheduler } = this.#parts;
     const folder = folderOf(place);
-    if (!this.#context.disk.exists(join(directory.path, folder))) return;
-    const remove = () => logs.removeUnopened(place, { directory, name: folder });
-    if (!this.#cancel(folder)) return remove();
-    scheduler.inBackground(
-      this.#inTurn(folder, () => Promise.resolve(scheduler.stopped ? undefined : remove())),
-    );
+    if (!this.#has(directory, folder)) return;
+    const remove = () => {
+      if (!scheduler.stopped && this.#has(directory, folder)) {
+        logs.removeUnopened(place, { directory, name: folder });
+      }
+    };
+    this.#cancel(folder);
+    if (this.#turns.has(folder)) {
+      scheduler.inBackground(this.#inTurn(folder, () => Promise.resolve(remove())));
+    } else remove();
   }
 
   /**
@@ -280,11 +290,9 @@ export class KeptLogs {
     });
   }
 
-  /** Ends the tasks that may have the log open, as a crash would. Returns whether there were any. */
-  #cancel(folder: string): boolean {
-    const uses = this.#uses.get(folder);
-    for (const use of uses ?? []) end(use);
-    return uses !== undefined;
+  /** Ends the tasks that may have the log open, as a crash would. */
+  #cancel(folder: string): void {
+    for (const use of this.#uses.get(folder) ?? []) end(use);
   }
 
   #inTurn<T>(folder: string, task: () => Promise<T>): Promise<T> {
