@@ -231,6 +231,26 @@ Deno.test("a replica that is down during an undelete, or has lost its copy, rejo
   assert.deepEqual(leftovers(staged), []);
 });
 
+Deno.test("a replica that a power cut has shortened after the deletion follows, and raises no alarm", async () => {
+  const staged = await started(3);
+  const model = await create(staged, "t", { "segment.index.bytes": "1048576" });
+  await write(staged, model, 6);
+  await remove(staged, model);
+  await staged.wait(100);
+  staged.node(1).crash("power");
+  for (const [path, file] of staged.node(1).machine.medium.root.files("")) {
+    if (/-delete\/\d+\.log$/.test(path)) file.truncate(0);
+  }
+  await staged.start();
+  await staged.preferLeaders();
+  const warnings = staged.collectWarnings();
+  await undelete(staged, model);
+  assert.notEqual((await staged.leaderOf("t")).localId, 1);
+  await staged.preferLeaders();
+  await check(staged, model);
+  assert.deepEqual(warnings, []);
+});
+
 Deno.test("an undelete does not scan the records", async () => {
   const staged = await started(1);
   const reads = [];

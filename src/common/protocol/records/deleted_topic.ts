@@ -12,7 +12,7 @@ export const DELETED_TOPIC_FORMAT = 1;
 export interface DeletedPartition {
   /** -1 if the broker has only learned from a snapshot that the topic is gone, so that the state may be outdated. */
   readonly partitionEpoch: number;
-  /** Null in the first notes, until the broker has read its log. */
+  /** Null in the first notes. For an undelete, the broker derives it from the log. */
   readonly leaderEpoch: number | null;
   readonly leader: number;
   readonly replicas: readonly number[];
@@ -32,6 +32,8 @@ export interface KeptReplica {
   readonly oldestMs: number | null;
   /** Whether retention must open the log whatever `oldestMs` says, for example to finish a trim. */
   readonly needsUpkeep: boolean;
+  /** Set for an undelete if a power cut has taken records that may have been committed. It is not stored. */
+  readonly isShort?: boolean;
   readonly hasOpenTransaction: boolean;
   readonly segments: readonly { readonly baseOffset: number; readonly sizeBytes: number }[];
 }
@@ -68,6 +70,8 @@ export interface DeletedTopicNote {
   readonly name: string;
   readonly topicId: Uuid;
   readonly deletedMs: number;
+  /** The run of the operating system in which the note was written; null if that is unknown. */
+  readonly bootId: string | null;
   /** How often the topic had been undeleted before. Only the notes with the highest count describe its last deletion. */
   readonly undeletions: number;
   readonly replicationFactor: number;

@@ -44,7 +44,9 @@ export interface NoteSources {
 export function noteOfDeletion(
   { replicas, groups, shareStates }: NoteSources,
   change: TopicChange,
-  { image, deletedMs }: { readonly image: MetadataImage; readonly deletedMs: number },
+  { image, deletedMs, bootId }: Pick<DeletedTopicNote, "deletedMs" | "bootId"> & {
+    readonly image: MetadataImage;
+  },
 ): DeletedTopicNote {
   const topic = change.before!;
   const [first] = change.last ?? topic.partitions;
@@ -55,6 +57,7 @@ export function noteOfDeletion(
     name: topic.name,
     topicId: topic.id,
     deletedMs,
+    bootId,
     undeletions: Number(markValue(image, ["undeletions", topic.id])),
     replicationFactor: first!.replicas.length - first!.addingReplicas.length,
     hasAutomaticFactor: hasMark(image, ["automaticFactor", topic.id]),
@@ -178,6 +181,7 @@ function withAllFields(note: DeletedTopicNote): DeletedTopicNote {
   const unknown = { recoveryPoint: 0, firstDirtyOffset: 0, oldestMs: null, needsUpkeep: true };
   return {
     ...note,
+    bootId: null,
     undeletions: 0,
     partitions: note.partitions.map((one) => ({ ...one, leaderEpoch: null })),
     replicas: note.replicas.map((one) => ({ ...one, ...unknown })),

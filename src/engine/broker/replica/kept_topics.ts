@@ -12,6 +12,7 @@ import { messageOf } from "../../../common/core/errors.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import { isInternalTopic } from "../../../common/core/topic_names.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import type { TopicChange } from "../../../common/metadata/change.ts";
 import { topicConfigs } from "../../../common/metadata/image.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
@@ -60,6 +61,8 @@ interface Kept {
   readonly written: Promise<unknown>;
   /** The replicas by their partition, as retention has left them. */
   readonly replicas: Map<number, KeptReplica>;
+  /** Where the logs have ended when they were opened, by their partition. A power cut may have shortened them. */
+  readonly found: Map<number, { readonly endOffset: number; readonly latestEpoch: number }>;
   /** The data directories that a low disk has emptied of the topic. */
   readonly evicted: Set<LogDirectory>;
   /** When retention looks at the replicas next, on the monotonic clock. */
@@ -76,6 +79,7 @@ function keptOf(note: DeletedTopicNote, written?: Promise<unknown>): Kept {
     isOfThisRun: written !== undefined,
     written: written ?? Promise.resolve(),
     replicas: new Map(note.replicas.map((one) => [one.partition, one])),
+    found: new Map(),
     evicted: new Set(),
     upkeepMs: 0,
     isAskedBack: false,
@@ -134,17 +138,28 @@ export class KeptTopics {
   async describe(note: DeletedTopicNote): Promise<DeletedTopicNote> {
     const kept = this.#topics.get(note.topicId)!;
     await kept.written;
-    const partitions = [...note.partitions];
-    for (const replica of note.replicas) {
-      await this.#logs.renamed(placeOf(note, replica.partition));
-      const state = partitions[replica.partition]!;
-      if (state.leaderEpoch !== null || this.isBack(note)) continue;
-      // Each election after the log's last epoch has raised the partition epoch.
-      const latest = await this.#visit(kept, replica, (log) => Promise.resolve(log.epochs.latestEpoch));
-      const leaderEpoch = latest === null ? null : Math.max(0, latest) + state.partitionEpoch;
-      partitions[replica.partition] = { ...state, leaderEpoch };
+    for (const { partition } of note.replicas) await this.#logs.renamed(placeOf(note, partition));
+    if (this.isBack(note)) return note;
+    if (!this.#isOfThisBoot(note)) {
+      const unread = [...kept.replicas.values()].filter(({ partition }) => !kept.found.has(partition));
+      await mapConcurrently(unread, (replica) => this.#visit(kept, replica, () => Promise.resolve()));
     }
-    return { ...note, partitions, replicas: this.isBack(note) ? note.replicas : this.replicasOf(note) };
+    const replicas = this.replicasOf(note).flatMap((replica) => {
+      const found = kept.found.get(replica.partition);
+      if (found === undefined) return this.#isOfThisBoot(note) ? replica : [];
+      // A follower does not know whether its last records were committed.
+      const committedEnd = this.#hasLed(note, replica.partition) ? replica.highWatermark : replica.endOffset;
+      const { endOffset } = found;
+      const highWatermark = Math.min(replica.highWatermark, endOffset);
+      return { ...replica, endOffset, highWatermark, isShort: endOffset < committedEnd };
+    });
+    // Each election after the last epoch of a log has raised the partition epoch.
+    const partitions = note.partitions.map((one, index) => ({
+      ...one,
+      leaderEpoch: one.leaderEpoch ??
+        Math.max(0, kept.found.get(index)?.latestEpoch ?? 0) + one.partitionEpoch,
+    }));
+    return { ...note, partitions, replicas };
   }
 
   /** Call it before the logs and the committed offsets of a deleted topic are dropped. Returns whether it is kept. */
@@ -155,7 +170,11 @@ export class KeptTopics {
     if (earlier !== undefined) this.#forget(earlier.note);
     if (topic === null || this.keepMs === 0 || isInternalTopic(topic.name)) return false;
     if (config.topic(topicConfigs(image, topic.name))["restore.running"]) return false;
-    const note = noteOfDeletion(this.#parts, change, { image, deletedMs: clock.wallMs() });
+    const note = noteOfDeletion(this.#parts, change, {
+      image,
+      deletedMs: clock.wallMs(),
+      bootId: disk.bootId ?? null,
+    });
     const warnOfSync = (error: unknown) =>
       logger.warn("a deleted topic may not be kept through a power failure", {
         topic: note.name,
@@ -197,7 +216,7 @@ export class KeptTopics {
     if (kept === undefined) return undefined;
     kept.isAskedBack = true;
     const replica = kept.replicas.get(partition);
-    return replica && logOf(kept, replica);
+    return replica && this.#logOf(kept, replica);
   }
 
   /** Frees the space of a deleted topic. */
@@ -398,26 +417,32 @@ export class KeptTopics {
   }
 
   #visit<T>(kept: Kept, replica: KeptReplica, work: (log: PartitionLog) => Promise<T>): Promise<T | null> {
-    return this.#logs.visit(logOf(kept, replica), this.#configOf(kept.note), work);
+    return this.#logs.visit(this.#logOf(kept, replica), this.#configOf(kept.note), (log) => {
+      kept.found.set(replica.partition, { endOffset: log.logEndOffset, latestEpoch: log.epochs.latestEpoch });
+      return work(log);
+    });
+  }
+
+  #isOfThisBoot({ topicId, bootId }: DeletedTopicNote): boolean {
+    return this.#topics.get(topicId)?.isOfThisRun === true ||
+      bootId !== null && bootId === this.#parts.platform.disk.bootId;
+  }
+
+  #logOf({ note, found }: Kept, replica: KeptReplica): KeptLog {
+    const { partition, recoveryPoint, firstDirtyOffset } = replica;
+    return {
+      ...placeOf(note, partition),
+      logStartOffset: Math.max(replica.startOffset, replica.localStartOffset),
+      highWatermark: Math.min(replica.highWatermark, found.get(partition)?.endOffset ?? Infinity),
+      recoveryPoint,
+      firstDirtyOffset,
+      isOfThisBoot: this.#isOfThisBoot(note),
+    };
   }
 }
 
 function placeOf({ name: topic, topicId }: DeletedTopicNote, partition: number): KeptPlace {
   return { topic, topicId, partition };
-}
-
-function logOf({ note, isOfThisRun }: Kept, replica: KeptReplica): KeptLog {
-  const { partition, startOffset, localStartOffset, highWatermark, recoveryPoint, firstDirtyOffset } =
-    replica;
-  const logStartOffset = Math.max(startOffset, localStartOffset);
-  return {
-    ...placeOf(note, partition),
-    logStartOffset,
-    highWatermark,
-    recoveryPoint,
-    firstDirtyOffset,
-    isOfThisRun,
-  };
 }
 
 /** The bytes that a disk can take before it is low; negative if it is low. */

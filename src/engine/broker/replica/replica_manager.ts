@@ -602,11 +602,12 @@ export class ReplicaManager {
     const { logs, nodeId } = this.#parts;
     if (logs.isNameTaken(topic, index)) return null;
     const kept = this.#parts.keptTopics().askBack(id, index);
-    if (kept !== undefined) logs.kept.bringBack(kept, { topic, config });
+    const isInSync = state.isr.includes(nodeId);
+    if (kept !== undefined) logs.kept.bringBack(kept, { topic, config, isInSync });
     if (logs.isNameTaken(topic, index)) return null;
     const log = logs.getOrCreate(topic, index, { topicId: id, config });
     // An undeleted partition goes on in a later epoch, with those replicas in sync that had their logs a moment ago.
-    if (state.leaderEpoch > 0 && state.isr.includes(nodeId) && hasMark(this.#image, ["undeletions", id])) {
+    if (state.leaderEpoch > 0 && isInSync && hasMark(this.#image, ["undeletions", id])) {
       log.repair.onEndLost();
       log.repair.expectEnd(kept?.highWatermark ?? 0);
     }

@@ -44,8 +44,14 @@ export interface KeptLog extends KeptPlace {
   readonly highWatermark: number;
   readonly recoveryPoint: number;
   readonly firstDirtyOffset: number;
-  /** Whether this process has deleted the log, so that no power cut can have taken any of its writes. */
-  readonly isOfThisRun: boolean;
+  /** Whether the machine has run since the deletion, so that no power cut can have taken any of the log's writes. */
+  readonly isOfThisBoot: boolean;
+}
+
+interface Return {
+  readonly config: LogConfig;
+  /** Whether the other replicas rely on this one to have all committed records. */
+  readonly isInSync: boolean;
 }
 
 /** One task that has a kept directory to itself. */
@@ -169,7 +175,7 @@ export class KeptLogs {
   }
 
   /** Begins to make a kept log the log of its partition in `topic`, unless no data directory has it. */
-  bringBack(kept: KeptLog, { topic, config }: { readonly topic: string; readonly config: LogConfig }): void {
+  bringBack(kept: KeptLog, { topic, ...wanted }: Return & { readonly topic: string }): void {
     const { logs, scheduler, onSettled } = this.#parts;
     const name = partitionDirectoryName(topic, kept.partition);
     const directory = this.directoryOf(kept);
@@ -181,7 +187,8 @@ export class KeptLogs {
     };
     this.#cancel(folder);
     this.#returning.add(name);
-    const open = (use: Use) => this.#returns.run(() => this.#reopen(use, { kept, directory, name, config }));
+    const open = (use: Use) =>
+      this.#returns.run(() => this.#reopen(use, { kept, directory, name, ...wanted }));
     remember(this.#renames, folder, this.#use(folder, open)).then(settle, (error) => {
       if (!(error instanceof DiskError)) throw error;
       const message = `cannot open ${join(directory.path, folder)} for its undeleted topic: ${error.message}`;
@@ -204,11 +211,10 @@ export class KeptLogs {
    */
   async #reopen(
     use: Use,
-    { kept, directory, name, config }: {
+    { kept, directory, name, config, isInSync }: Return & {
       readonly kept: KeptLog;
       readonly directory: LogDirectory;
       readonly name: string;
-      readonly config: LogConfig;
     },
   ): Promise<void> {
     const { logs, scheduler } = this.#parts;
@@ -217,7 +223,7 @@ export class KeptLogs {
     disk.keepAt(path, join(directory.path, folderOf(kept)));
     const context = directory.contextOf(this.#context, disk);
     const log = await this.#open(use, { kept, context, directory, path, config });
-    log.repair.expectEnd(kept.highWatermark);
+    if (isInSync) log.repair.expectEnd(kept.highWatermark);
     await log.removeDeletedSegments();
     await log.inventory.save();
     // The checkpoint files may have the offsets of another topic with this name.
@@ -255,7 +261,7 @@ export class KeptLogs {
       ...kept,
       directory: path,
       config,
-      lastEnd: kept.isOfThisRun ? "killed" : "unknown",
+      lastEnd: kept.isOfThisBoot ? "killed" : "unknown",
       lastWriter: directory.isAdopted ? "sluice" : "unknown",
       isRepairable: true,
       scansOnlyUnlisted: true,

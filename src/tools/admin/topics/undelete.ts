@@ -61,6 +61,7 @@ interface KeptGroup {
 
 interface KeptPartition extends DeletedPartition {
   readonly leaderEpoch: number;
+  /** If a power cut has shortened all of them, it has only the longest. */
   readonly complete: readonly (KeptReplica & { readonly brokerId: number })[];
 }
 
@@ -95,7 +96,7 @@ export const undeleteTopic = changeOperation({
       boolean({
         description:
           "Go on without the offsets of groups that have members or that only a stopped broker keeps, " +
-          "and without the records of transactions that were open at the deletion.",
+          "and without records that a power cut has taken, or whose transaction was open at the deletion.",
       }),
       false,
     ),
@@ -193,21 +194,20 @@ function mustFitName({ name, notes: [note] }: Undelete): void {
 /** The last state of each partition, with the kept replicas that have all its committed records, the leader's first. */
 function partitionsOf(notes: readonly BrokerNote[]): KeptPartition[] {
   const replicas = Map.groupBy(
-    notes.flatMap(({ brokerId, replicas, partitions }) =>
-      replicas.filter(({ partition }) => partitions[partition]!.leaderEpoch !== null)
-        .map((one) => ({ ...one, brokerId }))
-    ),
+    notes.flatMap(({ brokerId, replicas }) => replicas.map((one) => ({ ...one, brokerId }))),
     ({ partition }) => partition,
   );
   const count = Math.max(...notes.map(({ partitions }) => partitions.length));
   return Array.from({ length: count }, (_, index) => {
     const states = notes.flatMap(({ partitions }) => partitions[index] ?? []);
     const last = states.reduce((newest, one) => one.partitionEpoch > newest.partitionEpoch ? one : newest);
+    const inSync = (replicas.get(index) ?? []).filter(({ brokerId }) => last.isr.includes(brokerId));
+    const whole = inSync.filter(({ isShort }) => !isShort)
+      .sort((a, b) => Number(b.brokerId === last.leader) - Number(a.brokerId === last.leader));
     return {
       ...last,
       leaderEpoch: Math.max(...states.map(({ leaderEpoch }) => leaderEpoch ?? 0)),
-      complete: (replicas.get(index) ?? []).filter(({ brokerId }) => last.isr.includes(brokerId))
-        .sort((a, b) => Number(b.brokerId === last.leader) - Number(a.brokerId === last.leader)),
+      complete: whole.length > 0 ? whole : inSync.sort((a, b) => b.endOffset - a.endOffset).slice(0, 1),
     };
   });
 }
@@ -235,6 +235,11 @@ function lossesOf({ notes, partitions }: Undelete): string[] {
     ...lacksShards("offsets") || lacksShards("queues")
       ? ["the committed offsets of some groups are on a broker that is down, or was at the deletion"]
       : [],
+    ...partitions.flatMap(({ complete: [best] }, index) =>
+      best!.isShort
+        ? `a power cut has taken the records of partition ${index} from offset ${best!.endOffset} on`
+        : []
+    ),
     ...open.length > 0
       ? [
         `a transaction was open in partition ${
