@@ -93,7 +93,7 @@ _sluice() {
     1:*) words="broker controller topic produce consume work group backup mirror schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor telemetry context fault demo help completions --help --version" ;;
     2:topic) words="create list describe producers clone analyze alter delete undelete trim clean accept-loss --help" ;;
     2:group) words="list describe wait reset delete remove-member redrive jobs cancel-job run-job clone export import --help" ;;
-    2:backup) words="create list verify prune restore --help" ;;
+    2:backup) words="create list show verify prune restore --help" ;;
     2:mirror) words="create status verify alter pause resume promote delete --help" ;;
     2:schema) words="list show register check compatibility mode delete export import --help" ;;
     2:config) words="list get set --help" ;;
@@ -757,6 +757,17 @@ __sluice_words() {
           *) : ;;
         esac ;;
       esac ;;
+    "backup show")
+      case $prev in
+        --at) : ;;
+        --store-config) : ;;
+        --set) __sluice_broker_configs ;;
+        -o | --output) words="table json" ;;
+        *) case $cur in
+          -*) words="--at --store-config --set -o --output --heads -h --help" ;;
+          *) : ;;
+        esac ;;
+      esac ;;
     "backup verify")
       case $prev in
         --store-config) : ;;
@@ -797,7 +808,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--data-dir --node-id --topic --as --dry-run --at --store-config --set --context -b --bootstrap --timeout --config --command-config --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--data-dir --node-id --topic --as --no-groups --dry-run --at --store-config --set --context -b --bootstrap --timeout --config --command-config --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;

@@ -148,6 +148,7 @@ export const catalog: Group = {
     group("backup", "Back up a running cluster, and restore it or one topic", [
       command("create", "Add a restore point to a directory or a bucket", () => import("./backup/create.ts")),
       command("list", "List the restore points", () => import("./backup/list.ts")),
+      command("show", "Show the topics and committed offsets of a point", () => import("./backup/list.ts")),
       command("verify", "Read the whole backup, and check every batch", () => import("./backup/list.ts")),
       command("prune", "Remove old restore points", () => import("./backup/prune.ts")),
       command("restore", "Restore the cluster or one topic", () => import("./backup/restore.ts")),

@@ -16,7 +16,8 @@ import { createPoint } from "../../src/node/backup/create.ts";
 import type { Point } from "../../src/node/backup/point.ts";
 import { prune } from "../../src/node/backup/pruning.ts";
 import { Repository } from "../../src/node/backup/repository.ts";
-import { restoreDirectory } from "../../src/node/backup/restore_directory.ts";
+import { pointSnapshot } from "../../src/node/backup/point_snapshot.ts";
+import { writeDirectory } from "../../src/node/restore/data_directory.ts";
 import { verify } from "../../src/node/backup/verify.ts";
 import { createMissingTopics } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
@@ -407,7 +408,10 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
       const reader = repositoryOf(store, platform);
       const source = { repository: reader, chains: await reader.chains(), platform, onRead: () => {} };
       await restored.until(
-        restoreDirectory(source, one.point, { directory: "/data", nodeId: nodeId(1), warn: assert.fail }),
+        writeDirectory(pointSnapshot(source, one.point, assert.fail), platform, {
+          directory: "/data",
+          nodeId: nodeId(1),
+        }),
       );
       machine.crash("power");
       await restored.start();

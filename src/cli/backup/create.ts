@@ -18,7 +18,7 @@ import { withInterrupts } from "../shared/terminal/interrupt.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
 import { durationWithUnit, message, multiple, option, optional, string } from "../shared/values/options.ts";
-import { userTopicsOf } from "./list.ts";
+import { userTopicNamesOf } from "./list.ts";
 import {
   clientOptions,
   clusterFlags,
@@ -36,7 +36,7 @@ const flags = {
   })),
   excluded: multiple(option("--exclude", string({ metavar: "PART|PATTERN" }), {
     description:
-      message`Leave out groups, schemas, acls, quotas or users, or the topics that match a pattern. Write topic:users for a topic with the name of a part. May be repeated.`,
+      message`Leave out groups, schemas, acls, quotas, users or cluster-configs, or the topics that match a pattern. Write topic:users for a topic with the name of a part. May be repeated.`,
   })),
   everyMs: optional(option("--every", durationWithUnit, {
     description:
@@ -55,7 +55,7 @@ export const createCommand = defineCommand({
   section: { title: "Bucket", options: repositoryFlags },
   sharedOptions: { ...clusterFlags, ...outputFlags },
   description:
-    message`Adds a restore point to the backup of a running Sluice or Kafka cluster, and copies only what is new. A point has the records with their offsets, topic configs, committed offsets, the state of queues, schemas, ACLs, quotas and users. It exits with 1 if a partition cannot be read, or if the cluster has deleted records before any run could copy them.`,
+    message`Adds a restore point to the backup of a running Sluice or Kafka cluster, and copies only what is new. A point has the records with their offsets, topic and cluster-wide configs, committed offsets, the state of queues, schemas, ACLs, quotas and users. It exits with 1 if a partition cannot be read, or if the cluster has deleted records before any run could copy them.`,
   examples: [
     ["sluice backup create /mnt/backup", "Add one point"],
     ["sluice backup create s3://backups/production --every 1m --keep 30d", "Add a point every minute"],
@@ -141,7 +141,7 @@ async function addPoint(
     ? { points: 0, problems: [] }
     : await pruneBefore(point.timeMs - keepMs);
   const time = new Date(point.timeMs).toISOString();
-  const topics = userTopicsOf(point);
+  const topics = userTopicNamesOf(point);
   if (context.isJson) await printJson(context, { time, topics, addedBytes, removedPoints, missed, failures });
   else {
     const removed = removedPoints === 0 ? "" : `, ${counted(removedPoints, "old point")} removed`;

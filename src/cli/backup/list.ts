@@ -1,22 +1,40 @@
-/** `sluice backup list` and `sluice backup verify`. */
+/** `sluice backup list`, `show` and `verify`. */
 
 import { warn } from "../../tools/access/caller.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
+import { millisecondsOf } from "../../tools/admin/positions.ts";
 import type { Chains } from "../../node/backup/chains.ts";
-import { logsOf, type Point, stalePartitionsOf } from "../../node/backup/point.ts";
+import {
+  logsOf,
+  omittedParts,
+  type Point,
+  recordCountOf,
+  type SavedTopic,
+  stalePartitionsOf,
+} from "../../node/backup/point.ts";
 import { intactOf } from "../../node/backup/repository.ts";
+import { choosePoint } from "../../node/backup/restore.ts";
 import { sizeOf } from "../../node/backup/saved_batches.ts";
 import { verify } from "../../node/backup/verify.ts";
+import { compareTexts } from "../../common/core/collections/lists.ts";
 import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
 import { StoreError } from "../../engine/tier/store/object_store.ts";
 import { defineCommand } from "../command.ts";
 import { complain, ExitCode, print } from "../context.ts";
-import { outputFlags, printJson, printResult, sizeCell } from "../shared/terminal/output.ts";
+import {
+  outputFlags,
+  printJson,
+  printResult,
+  printTable,
+  sizeCell,
+  tableOf,
+} from "../shared/terminal/output.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
 import { message } from "../shared/values/options.ts";
-import { openRepository, repositoryFlags, urlArgument } from "./repository_flags.ts";
+import { atFlag, openRepository, repositoryFlags, urlArgument } from "./repository_flags.ts";
 
 const SHOWN_TOPICS = 5;
+const SHOWN_PARTITIONS = 10;
 
 const common = {
   options: { url: urlArgument },
@@ -24,10 +42,28 @@ const common = {
   sharedOptions: outputFlags,
 };
 
-const timeOf = (timeMs: number) => new Date(timeMs).toISOString();
+export const timeOf = (timeMs: number) => new Date(timeMs).toISOString();
 
-export function userTopicsOf({ topics }: Point): string[] {
-  return topics.map(({ name }) => name).filter((name) => !holdsOwnState(name)).sort();
+export function userTopicsOf({ topics }: Point): SavedTopic[] {
+  return topics.filter(({ name }) => !holdsOwnState(name)).sort((one, other) =>
+    compareTexts(one.name, other.name)
+  );
+}
+
+export const userTopicNamesOf = (point: Point): string[] => userTopicsOf(point).map(({ name }) => name);
+
+export function offsetRangesOf({ partitions }: SavedTopic) {
+  return partitions.map(({ startOffset, endOffset }, partition) => ({ partition, startOffset, endOffset }));
+}
+
+export function partialWarnings(topics: readonly SavedTopic[]): string[] {
+  const stale = stalePartitionsOf(topics);
+  return stale.length === 0 ? [] : [
+    `this point is partial: it lacks the newest records of ${
+      firstOf(stale, SHOWN_PARTITIONS)
+    }, so committed offsets ` +
+    "and the partitions with new transactions are restored as of the last complete point",
+  ];
 }
 
 interface Row {
@@ -38,26 +74,36 @@ interface Row {
   readonly topics: readonly string[];
   readonly clusterId: string | null;
   readonly omitted: readonly string[];
+  readonly records: number | null;
+  /** The names that stand for another topic than in the last point that had them. */
+  readonly recreated: readonly string[];
 }
 
-function rowOf(point: Point | StoreError, chains: Chains): Omit<Row, "time"> {
+/** `lastIds` are the topic ids of the earlier points by name, which this adds to. */
+function rowOf(point: Point | StoreError, chains: Chains, lastIds: Map<string, string>): Omit<Row, "time"> {
   if (point instanceof StoreError) {
     return {
       sizeBytes: null,
       topics: [],
       clusterId: null,
       omitted: [],
+      records: null,
+      recreated: [],
       status: "corrupt",
       problem: point.message,
     };
   }
-  const { clusterId, omitted } = point;
+  const topics = userTopicsOf(point);
+  const recreated = topics.filter(({ name, id }) => (lastIds.get(name) ?? id) !== id).map(({ name }) => name);
+  for (const { name, id } of topics) lastIds.set(name, id);
   const broken = logsOf(point.topics).find((log) => chains.gapIn(log) !== null);
   return {
     sizeBytes: broken ? null : sizeOf(chains, point.topics),
-    topics: userTopicsOf(point),
-    clusterId,
-    omitted,
+    topics: topics.map(({ name }) => name),
+    clusterId: point.clusterId,
+    omitted: omittedParts(point),
+    records: recordCountOf(topics),
+    recreated,
     status: broken ? "corrupt" : stalePartitionsOf(point.topics).length > 0 ? "partial" : "complete",
     problem: broken ? `an object of ${broken.topic.name}-${broken.index} is missing or corrupt` : null,
   };
@@ -66,26 +112,30 @@ function rowOf(point: Point | StoreError, chains: Chains): Omit<Row, "time"> {
 export const listCommand = defineCommand({
   ...common,
   description:
-    message`Lists the restore points of a backup, oldest first. The size is what a restore of that point reads; points share their records. It exits with 1 if a point is unreadable, lacks an object, or has one that verify has found corrupt.`,
-  examples: [["sluice backup list /mnt/backup", "Show the time, size and topics of each point"]],
+    message`Lists the restore points of a backup, oldest first. The size is what a restore of that point reads; points share their records. RECREATED has the names that stand for another topic than in the points before. It exits with 1 if a point is unreadable, lacks an object, or has one that verify has found corrupt.`,
+  examples: [["sluice backup list /mnt/backup", "Show the time, size, topics and records of each point"]],
   async run(options, context) {
     const repository = await openRepository(options, context);
     const names = await repository.existingPoints();
     const chains = intactOf(await repository.chains(), await repository.reports());
     const rows: Row[] = [];
+    const lastIds = new Map<string, string>();
     for await (const [{ timeMs }, point] of repository.readPoints(names)) {
       // A missing point has been pruned meanwhile.
       if (!(point instanceof StoreError && point.isMissing)) {
-        rows.push({ time: timeOf(timeMs), ...rowOf(point, chains) });
+        rows.push({ time: timeOf(timeMs), ...rowOf(point, chains, lastIds) });
       }
     }
+    const namesCell = (names: readonly string[]) =>
+      context.process.stdout.isTerminal ? firstOf(names, SHOWN_TOPICS) : names.join();
     await printResult(context, rows, {
       TIME: ({ time }) => time,
       SIZE: ({ sizeBytes }) => sizeBytes === null ? "-" : sizeCell(sizeBytes, context),
       TOPICS: ({ topics }) => topics.length,
-      NAMES: ({ topics }) =>
-        context.process.stdout.isTerminal ? firstOf(topics, SHOWN_TOPICS) : topics.join(),
+      NAMES: ({ topics }) => namesCell(topics),
       STATUS: ({ status }) => status,
+      RECORDS: "records",
+      RECREATED: ({ recreated }) => recreated.length === 0 ? "-" : namesCell(recreated),
     });
     const problems = rows.flatMap(({ problem }) => problem ?? []);
     if (problems.length === 0) return ExitCode.DONE;
@@ -95,6 +145,83 @@ export const listCommand = defineCommand({
         problems.at(-1)
       }`,
     );
+  },
+});
+
+export const showCommand = defineCommand({
+  ...common,
+  options: { url: urlArgument, at: atFlag },
+  description:
+    message`Shows the topics of a restore point, and the committed offsets that a restore of the cluster gives its groups. In a pipe, each line begins with "topic" or "offset".`,
+  examples: [
+    ["sluice backup show /mnt/backup", "Show the newest point"],
+    [
+      "sluice backup show /mnt/backup --at -2h -o json",
+      "Show an earlier point, with the offsets of each partition",
+    ],
+  ],
+  async run(options, context) {
+    const { platform, process } = context;
+    const repository = await openRepository(options, context);
+    const point = await choosePoint(repository, {
+      atMs: millisecondsOf(options.at, platform.clock.wallMs()),
+    });
+    const { readSavedGroups } = await import("../../node/backup/restore_groups.ts");
+    const offsets = (await readSavedGroups({ repository, platform }, point.topics)).flatMap((
+      { group, type, offsets },
+    ) =>
+      offsets.filter(({ offset }) => offset >= 0).map(({ topic, partition, offset }) => ({
+        group,
+        type,
+        topic,
+        partition,
+        offset,
+      }))
+    );
+    const topics = userTopicsOf(point).map((topic) => ({
+      name: topic.name,
+      topicId: topic.id,
+      records: recordCountOf([topic]),
+      partitions: offsetRangesOf(topic),
+    }));
+    const [time, omitted, stale] = [
+      timeOf(point.timeMs),
+      omittedParts(point),
+      stalePartitionsOf(point.topics),
+    ];
+    if (context.isJson) {
+      return await printJson(context, { time, clusterId: point.clusterId, omitted, stale, topics, offsets });
+    }
+    const { isTerminal } = process.stdout;
+    if (isTerminal) await print(context, `Restore point ${time} of cluster ${point.clusterId}\n`);
+    const kind = (name: string) => !isTerminal && (() => name);
+    await printTable(
+      context,
+      tableOf(topics, {
+        KIND: kind("topic"),
+        TOPIC: "name",
+        PARTITIONS: ({ partitions }) => partitions.length,
+        RECORDS: "records",
+        ID: "topicId",
+      }),
+    );
+    if (offsets.length > 0) {
+      await printTable(
+        context,
+        tableOf(offsets, {
+          KIND: kind("offset"),
+          GROUP: "group",
+          TYPE: "type",
+          TOPIC: "topic",
+          PARTITION: "partition",
+          OFFSET: "offset",
+        }),
+      );
+    }
+    await warn(context, [
+      ...omitted.includes("groups") ? ["this point has left out the groups"] : [],
+      ...partialWarnings(point.topics),
+    ]);
   },
 });
 

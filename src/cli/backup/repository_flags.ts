@@ -5,17 +5,32 @@ import { Repository } from "../../node/backup/repository.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { absolutePathOn } from "../../common/platform/disk.ts";
 import { storeSettings } from "../../node/tier_recovery/store_settings.ts";
+import { parseTime } from "../../tools/admin/positions.ts";
 import type { ValuesOf } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import { loadFlags } from "../shared/node/settings.ts";
-import { argument, message, multiple, option, optional, pair, string } from "../shared/values/options.ts";
+import {
+  argument,
+  message,
+  multiple,
+  option,
+  optional,
+  pair,
+  string,
+  valueOf,
+} from "../shared/values/options.ts";
 
 const STORE_CONFIG = /^(remote\.storage|rsm\.config)\./;
 
 export const urlArgument = argument(string({ metavar: "URL" }), {
   description: message`The backup: a directory, or s3://BUCKET/PREFIX.`,
 });
+
+export const atFlag = optional(option("--at", valueOf("TIME", parseTime), {
+  description:
+    message`Use the newest point that is not later than this time, such as 2027-01-05T09:30:00Z or -2h.`,
+}));
 
 const { set: _, ...flagsWithoutSet } = connectionFlags;
 

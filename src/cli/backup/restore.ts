@@ -2,26 +2,35 @@
 
 import { warn } from "../../tools/access/caller.ts";
 import { withCluster } from "../../tools/access/connect.ts";
-import { millisecondsOf, parseTime } from "../../tools/admin/positions.ts";
+import { millisecondsOf } from "../../tools/admin/positions.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
-import { aloneOf, type Point, type SavedTopic, stalePartitionsOf } from "../../node/backup/point.ts";
+import {
+  aloneOf,
+  omittedParts,
+  type Point,
+  recordCountOf,
+  type SavedTopic,
+} from "../../node/backup/point.ts";
 import type { Repository } from "../../node/backup/repository.ts";
-import { choosePoint } from "../../node/backup/restore.ts";
-import { restoredLog, sizeOf, type Source } from "../../node/backup/saved_batches.ts";
+import { choosePoint, findNamesakes, type Namesake } from "../../node/backup/restore.ts";
+import { sizeOf, type Source } from "../../node/backup/saved_batches.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { StoreError } from "../../engine/tier/store/object_store.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { nodeId as asNodeId } from "../../common/core/ids.ts";
 import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
 import { SCHEMAS_TOPIC, topicNameProblem } from "../../common/core/topic_names.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
-import { type CliContext, print } from "../context.ts";
+import { type CliContext, complain, ExitCode, print } from "../context.ts";
 import { dryRunFlag } from "../shared/connection/flags.ts";
 import { checkEmpty, fillNewDirectory } from "../shared/node/new_directory.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
-import { integer, message, option, optional, string, valueOf } from "../shared/values/options.ts";
+import { integer, message, option, optional, string, toggle } from "../shared/values/options.ts";
 import { shellWord } from "../shared/values/shell_word.ts";
-import { userTopicsOf } from "./list.ts";
+import { offsetRangesOf, partialWarnings, timeOf, userTopicNamesOf, userTopicsOf } from "./list.ts";
 import {
+  atFlag,
   clientOptions,
   clusterFlags,
   openRepository,
@@ -29,7 +38,7 @@ import {
   urlArgument,
 } from "./repository_flags.ts";
 
-const SHOWN_PARTITIONS = 10;
+const SHOWN_GROUPS = 10;
 
 const flags = {
   url: urlArgument,
@@ -45,11 +54,12 @@ const flags = {
   as: optional(option("--as", string({ metavar: "NAME" }), {
     description: message`With --topic: the name of the restored topic.`,
   })),
+  skipsGroups: toggle(
+    "--no-groups",
+    message`With --topic: do not restore committed offsets and the state of jobs.`,
+  ),
   dryRun: dryRunFlag,
-  at: optional(option("--at", valueOf("TIME", parseTime), {
-    description:
-      message`Use the newest point that is not later than this time, such as 2027-01-05T09:30:00Z or -2h.`,
-  })),
+  at: atFlag,
 };
 
 type Options = ValuesOf<typeof flags & typeof repositoryFlags & typeof clusterFlags>;
@@ -59,7 +69,7 @@ export const restoreCommand = defineCommand({
   section: { title: "Bucket", options: repositoryFlags },
   sharedOptions: { ...clusterFlags, ...outputFlags },
   description:
-    message`Restores a cluster or one topic from a backup, with the same offsets. A restored cluster has a new id, and knows no address of the original. A topic is restored from the newest point that has it, and never overwrites an existing topic.`,
+    message`Restores a cluster or one topic from a backup, with the same offsets. A restored cluster has a new id, and knows no address of the original. A topic is restored from the newest point that has it, and never overwrites an existing topic. Under its own name, it gets the committed offsets of its groups and the state of its jobs back.`,
   examples: [
     ["sluice backup restore /mnt/backup --data-dir /var/lib/sluice", "Restore the cluster"],
     ["sluice backup restore /mnt/backup --topic orders --as orders-2 --at -2h", "Restore a topic as it was"],
@@ -70,14 +80,16 @@ export const restoreCommand = defineCommand({
       throw new UsageError("pass either --data-dir DIR to restore the cluster, or --topic TOPIC");
     }
     if (options.as !== undefined && topic === undefined) throw new UsageError("--as requires --topic");
+    if (options.skipsGroups && topic === undefined) throw new UsageError("--no-groups requires --topic");
     if (options.nodeId !== undefined && directory === undefined) {
       throw new UsageError("--node-id requires --data-dir");
     }
     const repository = await openRepository(options, context, { connects: topic !== undefined });
     const atMs = millisecondsOf(options.at, context.platform.clock.wallMs());
     const chosen = { repository, point: await choosePoint(repository, { atMs, topic }) };
-    if (directory !== undefined) await restoreCluster(chosen, { ...options, directory }, context);
-    else await restoreOneTopic(chosen, { ...options, topic: topic! }, context);
+    if (topic !== undefined) return await restoreOneTopic(chosen, { ...options, topic }, context);
+    await restoreCluster(chosen, { ...options, directory: directory! }, context);
+    return ExitCode.DONE;
   },
 });
 
@@ -92,15 +104,9 @@ async function reading<T>(
   context: CliContext,
   restore: (source: Source, warn: (text: string) => void) => Promise<T>,
 ): Promise<T> {
-  const chains = await repository.chains(topics.length === 1 ? topics[0]!.id : undefined);
+  const chains = await repository.chains(topics.length === 1 ? [topics[0]!.id] : undefined);
   const total = humanBytes(sizeOf(chains, topics));
-  const stale = stalePartitionsOf(topics);
-  const warnings = stale.length === 0 ? [] : [
-    `this point is partial: it lacks the newest records of ${
-      firstOf(stale, SHOWN_PARTITIONS)
-    }, so committed offsets ` +
-    "and the partitions with new transactions are restored as of the last complete point",
-  ];
+  const warnings = partialWarnings(topics);
   let readBytes = 0;
   const progress = showProgress(context, () => `${humanBytes(readBytes)} of ${total} restored`);
   const onRead = (bytes: number) => void (readBytes += bytes);
@@ -114,24 +120,43 @@ async function restoreCluster(
   { directory, nodeId = 1, dryRun }: Options & { readonly directory: string },
   context: CliContext,
 ): Promise<void> {
-  const { restoreDirectory } = await import("../../node/backup/restore_directory.ts");
+  const { pointSnapshot } = await import("../../node/backup/point_snapshot.ts");
+  const { writeDirectory } = await import("../../node/restore/data_directory.ts");
+  const namesakes = await findNamesakes(repository, { point, topics: userTopicsOf(point) });
   const clusterId = await reading(
     { repository, topics: point.topics },
     context,
     async (source, warn) => {
       checkEmpty(context, directory);
-      const fill = () => restoreDirectory(source, point, { directory, nodeId: asNodeId(nodeId), warn });
-      return dryRun ? null : await fillNewDirectory(context, directory, fill);
+      const snapshot = pointSnapshot(source, point, warn);
+      if (dryRun) return null;
+      const write = () => writeDirectory(snapshot, context.platform, { directory, nodeId: asNodeId(nodeId) });
+      await fillNewDirectory(context, directory, write);
+      return snapshot.metadata.clusterId;
     },
   );
-  const time = new Date(point.timeMs).toISOString();
-  const topics = userTopicsOf(point);
-  const { omitted, patterns, excludedTopics = [] } = point;
-  if (context.isJson) return await printJson(context, { time, clusterId, nodeId, topics, omitted });
-  if (dryRun) return await print(context, `Would restore ${counted(topics.length, "topic")} from ${time}.\n`);
+  const time = timeOf(point.timeMs);
+  const topics = userTopicNamesOf(point);
+  const records = recordCountOf(userTopicsOf(point));
+  const { patterns, excludedTopics = [] } = point;
+  const omitted = omittedParts(point);
+  if (context.isJson) {
+    return await printJson(context, {
+      time,
+      clusterId,
+      nodeId,
+      topics,
+      omitted,
+      records,
+      namesakes: namesakes.map(namesakeJson),
+    });
+  }
+  const contents = `${counted(topics.length, "topic")} with ${counted(records, "record")} from ${time}`;
+  const history = namesakes.map(namesakeLine).join("");
+  if (dryRun) return await print(context, `Would restore ${contents}.\n${history}`);
   await print(
     context,
-    `Restored ${counted(topics.length, "topic")} from ${time} as cluster ${clusterId}.\n` +
+    `Restored ${contents} as cluster ${clusterId}.\n${history}` +
       (patterns.length === 0 ? "" : `That point has only the topics ${patterns.join(", ")}.\n`) +
       (excludedTopics.length === 0
         ? ""
@@ -147,44 +172,72 @@ async function restoreOneTopic(
   { repository, point }: Chosen,
   options: Options & { readonly topic: string },
   context: CliContext,
-): Promise<void> {
+): Promise<number> {
   const { topic, as: name = topic, dryRun } = options;
   const problem = topicNameProblem(name);
   if (problem !== null) throw new UsageError(`--as: ${problem}`);
   if (holdsOwnState(name) && name !== SCHEMAS_TOPIC) {
     throw new UsageError(`topic "${name}" is internal, and is restored only with --data-dir`);
   }
-  const saved = aloneOf(point.topics.find((one) => one.name === topic)!);
+  const alone = aloneOf(point, topic);
+  const [saved] = alone;
   const { restoreTopic } = await import("../../node/backup/restore_topic.ts");
   const { checkSchemas } = await import("../../node/backup/restore_schemas.ts");
-  await withCluster(
+  const { NO_GROUPS_ADVICE, readSavedGroups } = await import("../../node/backup/restore_groups.ts");
+  const { snapshotTopic } = await import("../../node/backup/point_snapshot.ts");
+  const namesakes = await findNamesakes(repository, { point, topics: [saved] });
+  const readGroups = (source: Source) =>
+    readSavedGroups(source, alone).catch((error) => {
+      throw error instanceof StoreError && !error.isTransient
+        ? new CommandError([error.message, NO_GROUPS_ADVICE])
+        : error;
+    });
+  const { groups, problems } = await withCluster(
     clientOptions(options),
     context,
     (cluster) =>
-      reading(
-        { repository, topics: [saved] },
-        context,
-        async (source, warn) => {
-          await checkSchemas(source, { point, topic, cluster });
-          const partitions = saved.partitions.map(({ startOffset }, index) => ({
-            startOffset,
-            log: () => restoredLog(source, saved, index),
-          }));
-          await restoreTopic({ ...saved, partitions }, { cluster, name, dryRun, warn });
-        },
-      ),
+      reading({ repository, topics: [saved] }, context, async (source, warn) => {
+        await checkSchemas(source, { point, topic, cluster });
+        const groups = name !== topic || options.skipsGroups ? [] : await readGroups(source);
+        const { partitions } = snapshotTopic(source, saved);
+        return await restoreTopic({ ...saved, partitions, groups }, { cluster, name, dryRun, warn });
+      }),
   );
-  const time = new Date(point.timeMs).toISOString();
-  const partitions = saved.partitions.map(({ startOffset, endOffset }, partition) => ({
-    partition,
-    startOffset,
-    endOffset,
-  }));
-  if (context.isJson) return await printJson(context, { time, topic: name, partitions });
-  await print(
-    context,
-    `${dryRun ? "Would restore" : "Restored"} topic "${name}" with ${
-      counted(partitions.length, "partition")
-    } from ${time}.\n`,
-  );
+  const time = timeOf(point.timeMs);
+  const partitions = offsetRangesOf(saved);
+  const records = recordCountOf([saved]);
+  const verb = dryRun ? "Would restore" : "Restored";
+  if (context.isJson) {
+    await printJson(context, {
+      time,
+      topic: name,
+      partitions,
+      records,
+      groups,
+      namesakes: namesakes.map(namesakeJson),
+    });
+  } else {
+    await print(
+      context,
+      `${verb} topic "${name}" with ${counted(partitions.length, "partition")} and ${
+        counted(records, "record")
+      } from ${time}.\n` +
+        (groups.length === 0
+          ? ""
+          : `${verb} the offsets of ${counted(groups.length, "group")}: ${
+            firstOf(groups, SHOWN_GROUPS)
+          }.\n`) +
+        namesakes.map(namesakeLine).join(""),
+    );
+  }
+  return await complain(context, ...problems);
+}
+
+function namesakeJson({ topic, timeMs, records }: Namesake) {
+  return { topic, time: timeOf(timeMs), records };
+}
+
+function namesakeLine({ topic, timeMs, records }: Namesake): string {
+  return `The name "${topic}" stood for another topic before, which had ${counted(records, "record")}. ` +
+    `To restore that one, pass --at ${timeOf(timeMs)}.\n`;
 }

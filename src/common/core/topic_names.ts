@@ -83,3 +83,8 @@ export function collisionKey(name: string): string {
 export function hasCollisionChars(name: string): boolean {
   return name.includes(".") || name.includes("_");
 }
+
+/** Whether a topic holds the progress of groups: their committed offsets, or the state of their jobs. */
+export function isCoordinatorTopic(name: string): boolean {
+  return name === OFFSETS_TOPIC || name === SHARE_STATE_TOPIC;
+}

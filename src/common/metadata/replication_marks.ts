@@ -29,6 +29,8 @@ const CLUSTER_MARKS = {
   namedMinIsr: "replication.named.min.isr",
   /** The ids of the controllers that have logged their feature levels and users after the cluster was formed. */
   lateBootstraps: "bootstrap.logged.late",
+  /** A restore has written this metadata, and no controller has compared it with its config file yet. */
+  restored: "restore.unsettled",
 } as const;
 
 const TOPIC_MARKS = {
@@ -40,6 +42,8 @@ const TOPIC_MARKS = {
   formerFactor: "replication.former.factor",
   /** How often the topic was undeleted. It tells the notes of its deletions apart. */
   undeletions: "undeletions",
+  /** The configs that a restore has set on the topic, although the original had inherited them from its brokers. */
+  inheritedConfigs: "restore.inherited.configs",
 } as const;
 
 type TopicMarkName = keyof typeof TOPIC_MARKS;
@@ -110,6 +114,12 @@ export function markRecords(
 /** Returns the records that remove the marks of a deleted topic. */
 export function unmarkRecords(image: MetadataImage, topicId: Uuid): MetadataRecordDraft[] {
   return TOPIC_MARK_NAMES.flatMap((name) => markRecords(image, [name, topicId], false));
+}
+
+/** Whether the broker resource of this name holds marks. */
+export function holdsMarks(resourceName: string): boolean {
+  const index = FIRST_TOPIC_RESOURCE - Number(resourceName);
+  return resourceName === CLUSTER_RESOURCE || index >= 0 && index < TOPIC_RESOURCES;
 }
 
 /** Whether Kafka exits when it replays a record of this resource, even one that removes a config. */

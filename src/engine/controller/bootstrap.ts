@@ -1,4 +1,4 @@
-/** The first records of a new cluster: its initial feature levels and users, as Kafka's format step writes them. */
+/** The first records of a new cluster: its initial feature levels and users, as Kafka's format step writes them, and those of a restored cluster. */
 
 import { BOOTSTRAP_SNAPSHOT } from "../log/files/file_names.ts";
 import { BOOTSTRAP_FEATURES, ELIGIBLE_LEADER_REPLICAS_VERSION } from "../../common/metadata/features.ts";
@@ -11,6 +11,7 @@ import {
 import { decodeMetadataRecord, type MetadataRecordDraft } from "../../common/metadata/record_codec.ts";
 import { featureRecords } from "../../common/metadata/replay/image_snapshot.ts";
 import type { BrokerConfig } from "../../common/config/broker_config.ts";
+import { type BrokerConfigName, definitionIn, synonymsOf, topicTable } from "../../common/config/table.ts";
 import type { Disk } from "../../common/platform/disk.ts";
 import { METADATA_LOG } from "../quorum/files/metadata_log.ts";
 import type { MetadataQuorum } from "../quorum/metadata_quorum.ts";
@@ -24,14 +25,17 @@ import { hasMark, markRecords, markValue, MIN_ISR } from "../../common/metadata/
  * `DecodeError` if a file of the format step is corrupt.
  */
 export function bootstrapRecords(disk: Disk, directory: string, config: BrokerConfig): MetadataRecordDraft[] {
-  const records = formatRecords(disk, directory) ?? [
-    ...BOOTSTRAP_FEATURES.map(([name, featureLevel]): MetadataRecordDraft => ({
-      type: "FeatureLevelRecord",
-      data: { name, featureLevel },
-    })),
-    ...markRecords(emptyImage(""), ["formedAutomatic"], true),
-  ];
-  return withMinIsr(records, config);
+  const formatted = formatRecords(disk, directory);
+  return formatted === undefined ? newClusterRecords(config) : withMinIsr(formatted, config);
+}
+
+/** The first records of a cluster that no format step has prepared. */
+export function newClusterRecords(config: BrokerConfig): MetadataRecordDraft[] {
+  const features = BOOTSTRAP_FEATURES.map(([name, featureLevel]): MetadataRecordDraft => ({
+    type: "FeatureLevelRecord",
+    data: { name, featureLevel },
+  }));
+  return withMinIsr([...features, ...markRecords(emptyImage(""), ["formedAutomatic"], true)], config);
 }
 
 /** Kafka 4.4 writes the records into the checkpoint at offset 0, and earlier releases into `bootstrap.checkpoint`. */
@@ -85,4 +89,34 @@ export function lateBootstrapRecords(
     ...brokerConfigs(image).has(MIN_ISR) ? records : withMinIsr(records, config),
     ...markRecords(image, ["lateBootstraps"], [...done, meta.nodeId].join()),
   ];
+}
+
+/**
+ * Returns the records that settle the configs of a restored cluster, once. A restore stores the values that the original
+ * had inherited, so that a node without its config file loses no records. Those that this node has a source for must not
+ * override it.
+ */
+export function restoredConfigRecords(
+  image: MetadataImage,
+  { statics }: BrokerConfig,
+): MetadataRecordDraft[] {
+  if (!hasMark(image, ["restored"])) return [];
+  const records = markRecords(image, ["restored"], false);
+  const set = (resourceType: number, resourceName: string, name: string, value: string | null) =>
+    records.push({ type: "ConfigRecord", data: { resourceType, resourceName, name, value } });
+  const minIsr = statics.get(MIN_ISR)?.text.trim();
+  // Only a cluster that was formed with marks has recorded whether a user set the cluster-wide value.
+  const isInherited = hasMark(image, ["formedAutomatic"]) && !hasMark(image, ["namedMinIsr"]);
+  if (minIsr && isInherited && brokerConfigs(image).has(MIN_ISR)) {
+    set(ConfigResourceType.BROKER, "", MIN_ISR, minIsr);
+  }
+  const hasSource = (name: string) =>
+    synonymsOf(definitionIn(topicTable, name)?.broker as BrokerConfigName)
+      .some((synonym) => statics.has(synonym) || brokerConfigs(image).has(synonym));
+  for (const { id, name: topic } of image.topics.byId.values()) {
+    const inherited = markValue(image, ["inheritedConfigs", id])?.split(",") ?? [];
+    for (const name of inherited.filter(hasSource)) set(ConfigResourceType.TOPIC, topic, name, null);
+    records.push(...markRecords(image, ["inheritedConfigs", id], false));
+  }
+  return records;
 }

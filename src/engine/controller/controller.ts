@@ -17,7 +17,7 @@ import type { QuorumOptions } from "../quorum/options.ts";
 import { AuditLog } from "../server/access/audit_log.ts";
 import { handlerOf } from "../server/declaration.ts";
 import type { Handler } from "../server/handlers.ts";
-import { bootstrapRecords, lateBootstrapRecords } from "./bootstrap.ts";
+import { bootstrapRecords, lateBootstrapRecords, restoredConfigRecords } from "./bootstrap.ts";
 import type { GossipEvidence } from "./brokers/failure_detector.ts";
 import { stateTopicRecords } from "./config_changes.ts";
 import { ControllerContext } from "./context.ts";
@@ -146,7 +146,10 @@ export class Controller {
       if (image.features.has(METADATA_VERSION)) {
         tellLateUsers(config, image, { ...platform, logger });
         const late = lateBootstrapRecords(image, this.quorum, this.#options);
-        return { records: [...late, ...stateTopicRecords(view)], result: null };
+        return {
+          records: [...late, ...restoredConfigRecords(image, config), ...stateTopicRecords(view)],
+          result: null,
+        };
       }
       const first = [
         ...bootstrapRecords(platform.disk, directory, config),

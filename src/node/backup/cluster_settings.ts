@@ -1,11 +1,15 @@
-/** Reads what a restore point has besides records: the configs of topics and groups, ACLs, quotas and users. */
+/** Reads what a restore point has besides records: the configs of the cluster, topics and groups, ACLs, quotas and users. */
 
 import { ANY_ACL } from "../../tools/admin/access/resource.ts";
-import { ownConfigs } from "../../tools/admin/cluster_file/configs.ts";
+import { isSetByTools, ownConfigs } from "../../tools/admin/cluster_file/configs.ts";
 import { listAcls } from "../../client/admin/access/acls.ts";
 import { listQuotas } from "../../client/admin/access/quotas.ts";
 import { listUsers } from "../../client/admin/access/users.ts";
-import { groupsWithConfigs, ResourceType } from "../../client/admin/configs.ts";
+import {
+  describeConfigs as describeResource,
+  groupsWithConfigs,
+  ResourceType,
+} from "../../client/admin/configs.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed, NotServedError } from "../../client/errors.ts";
 import { BrokerConfig } from "../../common/config/broker_config.ts";
@@ -14,10 +18,11 @@ import { RestoreConfig } from "../../common/core/backups.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import { configsToCopy, topicDefaultsOf } from "../mirror/metadata/source_topics.ts";
+import { AUTOMATIC_REPLICAS, MIN_ISR } from "../../common/metadata/replication_marks.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { describeConfigs } from "../../common/protocol/messages/32_describe_configs.ts";
 import { exportCredentials } from "../../common/protocol/own/backups.ts";
-import type { Part, SavedCredential, SavedSettings, SavedTopic } from "./point.ts";
+import type { Part, SavedClusterConfigs, SavedCredential, SavedSettings, SavedTopic } from "./point.ts";
 
 const TOPICS_PER_REQUEST = 100;
 /** A mirror leaves these to each cluster, but a restored topic gets them back. */
@@ -28,7 +33,7 @@ const RESTORED_LOCAL_CONFIGS = [
 ];
 
 export interface TopicSettings
-  extends Pick<SavedTopic, "configs" | "hasAutomaticFactor" | "replicationFactor"> {
+  extends Pick<SavedTopic, "configs" | "inherited" | "hasAutomaticFactor" | "replicationFactor"> {
   /** Whether a restore or an undelete has created the topic, and whether that is complete. */
   readonly restore: "none" | "running" | "done";
 }
@@ -57,12 +62,17 @@ export async function readTopicSettings(
       );
       const isSet = (config: string) =>
         result.configs.some(({ name, value }) => name === config && (value === "true" || Number(value) > 0));
+      const inherited = configsToCopy(
+        result.configs.filter((one) => one.configSource !== ConfigSource.topic),
+        defaults,
+      );
       settings.set(name, {
         restore: isSet(RestoreConfig.isRunning) ? "running" : isSet(RestoreConfig.timeMs) ? "done" : "none",
         configs: Object.fromEntries([
           ...configsToCopy(result.configs, defaults),
           ...local.map(({ name, value }) => [name, value!] as const),
         ]),
+        ...inherited.length > 0 && { inherited: inherited.map(([name]) => name) },
         hasAutomaticFactor: result.hasAutomaticFactor,
         // A partition has more replicas while it is reassigned.
         replicationFactor: partitions.reduce(
@@ -80,8 +90,8 @@ export async function readSettings(
   cluster: Cluster,
   excluded: readonly Part[],
 ): Promise<SavedSettings & { readonly hasHiddenUsers: boolean }> {
-  const read = async <T>(part: Part, from: (cluster: Cluster) => Promise<T>): Promise<T | []> => {
-    if (excluded.includes(part)) return [];
+  const read = async <T>(part: Part, from: (cluster: Cluster) => Promise<T>): Promise<T | undefined> => {
+    if (excluded.includes(part)) return undefined;
     return await from(cluster).catch((error) => {
       throw error instanceof BrokerError || error instanceof NotServedError
         ? unreadable(part, error.message)
@@ -89,17 +99,50 @@ export async function readSettings(
     });
   };
   const users = await read("users", readUsers);
-  return {
-    groups: await read("groups", readGroupConfigs),
-    acls: await read("acls", readAcls),
-    quotas: await read("quotas", (cluster) => listQuotas(cluster, [])),
+  const settings = {
+    groups: await read("groups", readGroupConfigs) ?? [],
+    acls: await read("acls", readAcls) ?? [],
+    quotas: await read("quotas", (cluster) => listQuotas(cluster, [])) ?? [],
     users: users ?? [],
     hasHiddenUsers: users === null,
   };
+  const clusterConfigs = await read("cluster-configs", readClusterConfigs);
+  return clusterConfigs === undefined ? settings : { ...settings, clusterConfigs };
 }
 
 export function unreadable(part: Part, reason: string): CommandError {
   return new CommandError(`cannot back up the ${part}: ${reason}; to leave them out, pass --exclude ${part}`);
+}
+
+async function readClusterConfigs(cluster: Cluster): Promise<SavedClusterConfigs> {
+  const entries = (await ownConfigs(cluster, { type: ResourceType.BROKER, name: "" }))
+    .filter(({ name }) => !isSetByTools(name));
+  const configs = Object.fromEntries(
+    entries.flatMap(({ name, value }) => value === null ? [] : [[name, value]]),
+  );
+  return {
+    configs,
+    inherited: MIN_ISR in configs && await isMinIsrInherited(cluster) ? [MIN_ISR] : [],
+    hidden: entries.filter(({ value }) => value === null).map(({ name }) => name),
+  };
+}
+
+/** The controller stores a cluster-wide `min.insync.replicas` also if no user has set one (KIP-966). */
+async function isMinIsrInherited(cluster: Cluster): Promise<boolean> {
+  await cluster.refresh([]);
+  const [brokerId = -1] = cluster.brokers.keys();
+  const entries = await describeResource(cluster, { type: ResourceType.BROKER, name: String(brokerId) }, {
+    synonyms: true,
+  });
+  const entryOf = (config: string) => entries.find(({ name }) => name === config);
+  const { source, value, synonyms = [] } = entryOf(MIN_ISR) ?? {};
+  if (source !== "cluster") return true;
+  const inFile = synonyms.find(({ source }) => source === "file");
+  if (inFile !== undefined) return value === inFile.value;
+  // Here the broker would show the automatic value as a default, unless a user had set this one.
+  const wouldBeAutomatic = entryOf("default.replication.automatic")?.value === "true" &&
+    Number(entryOf("default.replication.factor")?.value) >= AUTOMATIC_REPLICAS;
+  return value === "1" && !wouldBeAutomatic;
 }
 
 async function readGroupConfigs(cluster: Cluster): Promise<SavedSettings["groups"]> {

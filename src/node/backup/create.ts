@@ -18,7 +18,7 @@ import { uuidFromRandom, ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import { matchesWildcard } from "../../common/core/text/wildcards.ts";
-import { SHARE_STATE_TOPIC, topicNameProblem } from "../../common/core/topic_names.ts";
+import { isCoordinatorTopic, SHARE_STATE_TOPIC, topicNameProblem } from "../../common/core/topic_names.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import type { OffsetRange } from "../../engine/log/offset_range.ts";
 import { REPARTITION_TOPIC } from "../../common/metadata/mirrors.ts";
@@ -30,7 +30,6 @@ import type { Chains } from "./chains.ts";
 import { readSettings, readTopicSettings, type TopicSettings, unreadable } from "./cluster_settings.ts";
 import { EMPTY, PartitionCopy, type Run } from "./partition_copy.ts";
 import {
-  isCoordinatorTopic,
   isSelected,
   latestOf,
   type Part,

@@ -16,12 +16,13 @@ import { keyOf } from "../../client/group/topic_partitions.ts";
 import { EARLIEST, findOffsets } from "../../client/offsets.ts";
 import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { CommandError } from "../../common/core/command_error.ts";
+import { isCoordinatorTopic } from "../../common/core/topic_names.ts";
 import type { OffsetRange } from "../../engine/log/offset_range.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import type { BatchView } from "../../common/records/batch.ts";
 import { partitionKeyOf } from "./chains.ts";
 import { isCommitMarker } from "./saved_batches.ts";
-import { isCoordinatorTopic, latestOf, type PruningNote, type SavedPartition } from "./point.ts";
+import { latestOf, type PruningNote, type SavedPartition } from "./point.ts";
 import type { Repository, RunMarker } from "./repository.ts";
 import type { Span } from "./transaction_cut.ts";
 
@@ -170,7 +171,9 @@ export class PartitionCopy {
     if (latest.startOffset <= former.startOffset || former.startOffset === former.endOffset) return latest;
     // The committed offsets are those of an earlier point, so the groups still need the records that were deleted since.
     const isContinued = this.#chain!.firstBytes !== null;
-    return isContinued ? { ...latest, startOffset: former.startOffset } : { ...former, latest };
+    return isContinued
+      ? { ...latest, startOffset: former.startOffset, trimmedOffset: latest.startOffset }
+      : { ...former, latest };
   }
 
   #copied({ undone, commitsEndOffset = Infinity }: PartitionCut): SavedPartition {

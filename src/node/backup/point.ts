@@ -4,8 +4,10 @@
  */
 
 import type { ClientQuota } from "../../client/admin/access/quotas.ts";
+import { sum } from "../../common/core/collections/lists.ts";
 import { matchesWildcard } from "../../common/core/text/wildcards.ts";
 import {
+  isCoordinatorTopic,
   OFFSETS_TOPIC,
   SCHEMAS_TOPIC,
   SHARE_STATE_TOPIC,
@@ -17,10 +19,8 @@ import type { Acl } from "../../common/security/acl/acl.ts";
 export const POINT_FORMAT = 1;
 
 /** What a user can leave out of a backup. */
-export const PARTS = ["groups", "schemas", "acls", "quotas", "users"] as const;
+export const PARTS = ["groups", "schemas", "acls", "quotas", "users", "cluster-configs"] as const;
 export type Part = (typeof PARTS)[number];
-
-export const isCoordinatorTopic = (name: string) => name === OFFSETS_TOPIC || name === SHARE_STATE_TOPIC;
 
 export type Configs = Readonly<Record<string, string>>;
 
@@ -50,6 +50,8 @@ export interface SavedPartition {
    * may be commits of work that the point lacks. Default: `endOffset`.
    */
   readonly commitsEndOffset?: number;
+  /** In a partial point, the log start offset if `startOffset` is lower, for the older committed offsets. */
+  readonly trimmedOffset?: number;
   /**
    * Set if the run could not read the partition, and has taken it over from the point before. The value is the time at
    * which the last run that read it began, in Unix milliseconds; 0 if none has. Such a point is partial.
@@ -70,6 +72,8 @@ export interface SavedTopic {
   /** Whether the topic gains replicas as its cluster grows. */
   readonly hasAutomaticFactor: boolean;
   readonly configs: Configs;
+  /** The names among `configs` whose values the topic has inherited from its brokers. Default: none. */
+  readonly inherited?: readonly string[];
   readonly partitions: readonly SavedPartition[];
 }
 
@@ -83,7 +87,18 @@ export interface SavedCredential {
   readonly serverKey: string;
 }
 
+/** The configs that are stored in a cluster for all its brokers. */
+export interface SavedClusterConfigs {
+  readonly configs: Configs;
+  /** The names among `configs` that no user has set, because the controller has taken them from its config file. */
+  readonly inherited: readonly string[];
+  /** The configs whose values the brokers do not reveal. */
+  readonly hidden: readonly string[];
+}
+
 export interface SavedSettings {
+  /** Absent if the point has left them out. */
+  readonly clusterConfigs?: SavedClusterConfigs;
   readonly groups: readonly { readonly name: string; readonly configs: Configs }[];
   readonly acls: readonly Acl[];
   readonly quotas: readonly ClientQuota[];
@@ -134,11 +149,42 @@ export function stalePartitionsOf(topics: readonly SavedTopic[]): string[] {
   );
 }
 
-/** A topic for a restore of its own, which does not depend on the stale partitions of other topics. */
-export function aloneOf(topic: SavedTopic): SavedTopic {
-  return stalePartitionsOf([topic]).length > 0
-    ? topic
-    : { ...topic, partitions: topic.partitions.map(latestOf) };
+/**
+ * Returns a topic for a restore of its own, followed by the coordinators' topics. It does not depend on the stale
+ * partitions of other topics, and has no records that were trimmed.
+ */
+export function aloneOf({ topics }: Point, name: string): [SavedTopic, ...SavedTopic[]] {
+  const topic = topics.find((one) => one.name === name)!;
+  const isStale = stalePartitionsOf([topic]).length > 0;
+  const stateOf = (saved: SavedPartition) => isStale ? saved : latestOf(saved);
+  const partitions = topic.partitions.map((saved) => {
+    const { startOffset, trimmedOffset = startOffset } = latestOf(saved);
+    const state = stateOf(saved);
+    return { ...state, startOffset: Math.max(state.startOffset, Math.min(trimmedOffset, state.endOffset)) };
+  });
+  const coordinators = topics.filter((one) => one !== topic && isCoordinatorTopic(one.name));
+  return [
+    { ...topic, partitions },
+    ...coordinators.map((one) => ({ ...one, partitions: one.partitions.map(stateOf) })),
+  ];
+}
+
+/** The most records that the topics can have. The count includes transaction markers and aborted records. */
+export function recordCountOf(topics: readonly SavedTopic[]): number {
+  return sum(
+    topics.flatMap(({ partitions }) =>
+      partitions.map(({ startOffset, endOffset, compared }) =>
+        Math.min(endOffset - startOffset, compared?.recordCount ?? Infinity)
+      )
+    ),
+  );
+}
+
+/** The parts that a point lacks. */
+export function omittedParts({ omitted, clusterConfigs }: Point): Part[] {
+  return [
+    ...new Set<Part>([...omitted, ...clusterConfigs === undefined ? ["cluster-configs" as const] : []]),
+  ];
 }
 
 /** A partition of a point, as far as its objects are concerned. */

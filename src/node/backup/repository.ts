@@ -252,8 +252,10 @@ export class Repository {
     return objects.filter(({ key }) => PIECE_NAME.test(finishedKeyOf(key)));
   }
 
-  async chains(topicId?: string): Promise<Chains> {
-    return new Chains(piecesAmong(await this.recordObjects(topicId)));
+  /** Lists the chains of some topics, or of all. */
+  async chains(topicIds?: readonly string[]): Promise<Chains> {
+    const listed = await Promise.all((topicIds ?? [undefined]).map((id) => this.recordObjects(id)));
+    return new Chains(piecesAmong(listed.flat()));
   }
 
   /** Lists the keys of the reports. */

@@ -5,7 +5,7 @@ import { withStateKept } from "../../common/config/changes/state_topics.ts";
 import { RestoreConfig } from "../../common/core/backups.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { StoreError } from "../../engine/tier/store/object_store.ts";
-import type { Point, SavedTopic } from "./point.ts";
+import { type Point, recordCountOf, type SavedTopic } from "./point.ts";
 import type { Repository } from "./repository.ts";
 
 /**
@@ -50,4 +50,36 @@ export function restoredConfigs(
     return problem === null;
   });
   return withStateKept(topic, [...accepted, [RestoreConfig.timeMs, String(nowMs)]]);
+}
+
+/** An earlier topic with the name of a restored one. */
+export interface Namesake {
+  readonly topic: string;
+  /** The time of the last point that has it, in Unix milliseconds. */
+  readonly timeMs: number;
+  readonly records: number;
+}
+
+/** Finds the topics that had the names of `topics` before `point`. Passes over the points that cannot be read. */
+export async function findNamesakes(
+  repository: Repository,
+  { point, topics }: { readonly point: Point; readonly topics: readonly SavedTopic[] },
+): Promise<Namesake[]> {
+  const earlier = (await repository.points()).filter(({ timeMs }) => timeMs < point.timeMs);
+  const ids = new Map(topics.map(({ name, id }) => [name, id]));
+  // A topic that is as old as the backup needs no search.
+  const oldest = earlier[0] && await repository.tryPoint(earlier[0]);
+  for (const { name, id } of oldest === undefined || oldest instanceof StoreError ? [] : oldest.topics) {
+    if (ids.get(name) === id) ids.delete(name);
+  }
+  const found: Namesake[] = [];
+  for await (const [{ timeMs }, other] of repository.readPoints(ids.size === 0 ? [] : earlier.reverse())) {
+    for (const topic of other instanceof StoreError ? [] : other.topics) {
+      if ((ids.get(topic.name) ?? topic.id) === topic.id) continue;
+      found.push({ topic: topic.name, timeMs, records: recordCountOf([topic]) });
+      ids.delete(topic.name);
+    }
+    if (ids.size === 0) break;
+  }
+  return found;
 }

@@ -1,131 +1,115 @@
 /**
- * Turns the copies of the coordinators' logs into the records for a restored cluster: the committed offsets, and the
- * state of each job of a queue. The members of groups are left out, because they would delay each first rebalance.
+ * Gives the groups of a restored topic their committed offsets and the state of their jobs back. A group that has members,
+ * or an offset of its own in the topic, is never moved.
  */
 
-import type { KeyValue } from "../../engine/broker/coordination/shard_writer.ts";
-import { decodeGroupRecord, encodeGroupRecord } from "../../engine/broker/groups/group_records.ts";
-import { decodeStateRecord, encodeStateRecord } from "../../engine/broker/shares/state_coordinator.ts";
-import type { GroupRecord } from "../../engine/coordinator/group/types.ts";
-import { nameOf, type StateRecord } from "../../engine/coordinator/share/state_requests.ts";
-import { partitionForName } from "../../common/core/bytes/java_hash.ts";
-import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
-import { addTo } from "../../common/core/collections/lists.ts";
-import { OFFSETS_TOPIC, SHARE_STATE_TOPIC } from "../../common/core/topic_names.ts";
-import { batches, type BatchView } from "../../common/records/batch.ts";
-import { recordsOf } from "../../common/records/record.ts";
-import { shareGroupRecords } from "../tier_recovery/rebuild/share_groups.ts";
-import type { Point, SavedTopic } from "./point.ts";
-import { isCommitMarker, restoredLog, type Source } from "./saved_batches.ts";
+import { groupPermissions } from "../../client/admin/access/permissions.ts";
+import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError } from "../../client/errors.ts";
+import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
+import { GroupAdmin } from "../../client/group/group_admin.ts";
+import type { OffsetToCommit } from "../../client/group/group_offsets.ts";
+import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
+import { keyOf } from "../../client/group/topic_partitions.ts";
+import { compareTexts } from "../../common/core/collections/lists.ts";
+import { CommandError } from "../../common/core/command_error.ts";
+import { isCoordinatorTopic } from "../../common/core/topic_names.ts";
+import { mapConcurrently } from "../../common/core/work/concurrently.ts";
+import { AclOperation } from "../../common/security/acl/names.ts";
+import { OperationError } from "../../tools/admin/errors.ts";
+import { offsetSteps, readGroup } from "../../tools/admin/groups/offset_step.ts";
+import { carryOut } from "../../tools/admin/plan.ts";
+import { readGroups } from "../restore/groups.ts";
+import type { SavedTopic } from "./point.ts";
+import { snapshotTopic } from "./point_snapshot.ts";
+import type { Source } from "./saved_batches.ts";
 
-type OffsetRecord = Extract<GroupRecord, { readonly type: "offsetCommit" }>;
+export const NO_GROUPS_ADVICE = "To restore the topic without the offsets of its groups, pass --no-groups";
 
-/** A record of a coordinator, with its offset in the coordinator's log. */
-interface Logged {
-  readonly record: OffsetRecord;
-  readonly offset: number;
+export interface SavedGroup {
+  readonly group: string;
+  readonly type: typeof CONSUMER_PROTOCOL | typeof SHARE_PROTOCOL;
+  /** The start offset of a share group is -1 if no member has fetched from the partition. */
+  readonly offsets: readonly OffsetToCommit[];
 }
 
-/** The encoders reuse their buffer. */
-const copyOf = ({ key, value }: KeyValue): KeyValue => ({ key: key.slice(), value: value && value.slice() });
-
-/** Returns the records for each partition of the coordinators' topics. */
-export async function groupRecordsOf(
-  source: Source,
-  { topics }: Point,
-): Promise<Map<SavedTopic, KeyValue[][]>> {
-  const byName = new Map(topics.map((topic) => [topic.name, topic]));
-  const byId = new Map(topics.map((topic) => [topic.id, topic]));
-  const [offsetsTopic, stateTopic] = [byName.get(OFFSETS_TOPIC), byName.get(SHARE_STATE_TOPIC)];
-  if (offsetsTopic === undefined) return new Map();
-  const nowMs = source.platform.clock.wallMs();
-
-  const offsets: KeyValue[][] = [];
-  for (const index of offsetsTopic.partitions.keys()) {
-    const committed = await lastCommits(batchesOf(source, offsetsTopic, index));
-    offsets.push(committed.flatMap(({ key, value, ...record }) => {
-      const topic = byName.get(key.topic);
-      const partition = topic?.partitions[key.partition];
-      if (value === null || partition === undefined || ![ZERO_UUID, topic!.id].includes(value.topicId)) {
-        return [];
-      }
-      // A group must not skip the records that will get the offsets beyond the point. Its offsets expire from now on.
-      const offset = value.offset > partition.endOffset ? partition.endOffset : value.offset;
-      return copyOf(
-        encodeGroupRecord({ ...record, key, value: { ...value, offset, commitTimestamp: nowMs } }),
-      );
-    }));
-  }
-  if (stateTopic === undefined) return new Map([[offsetsTopic, offsets]]);
-
-  const states: StateRecord[][] = [];
-  for (const index of stateTopic.partitions.keys()) {
-    const records = await currentStates(batchesOf(source, stateTopic, index));
-    states.push(records.filter(({ key }) => byId.get(key.topicId)?.partitions[key.partition] !== undefined));
-  }
-  const shared = states.flat().filter(({ type }) => type === "snapshot")
-    .map(({ key }) => ({ key, topicName: byId.get(key.topicId)!.name }));
-  for (const [groupId, ofGroup] of Map.groupBy(shared, ({ key }) => key.groupId)) {
-    offsets[partitionForName(groupId, offsets.length)]!.push(
-      ...shareGroupRecords(groupId, ofGroup).map((record) => copyOf(encodeGroupRecord(record))),
-    );
-  }
-  return new Map([[offsetsTopic, offsets], [
-    stateTopic,
-    states.map((records) => records.map((record) => copyOf(encodeStateRecord(record)))),
-  ]]);
-}
-
-async function* batchesOf(source: Source, topic: SavedTopic, index: number): AsyncGenerator<BatchView> {
-  const { commitsEndOffset = Infinity } = topic.partitions[index]!;
-  for await (const range of restoredLog(source, topic, index)) {
-    for (const batch of batches(range)) {
-      if (batch.isTransactional || batch.baseOffset < commitsEndOffset) yield batch;
-    }
-  }
-}
-
-/** Replays a log of the group coordinator. An offset of a transaction counts once its commit marker has come. */
-async function lastCommits(log: AsyncIterable<BatchView>): Promise<OffsetRecord[]> {
-  const last = new Map<string, Logged>();
-  const pending = new Map<string, Logged[]>();
-  const apply = (logged: Logged) => {
-    const { group, topic, partition } = logged.record.key;
-    const name = JSON.stringify([group, topic, partition]);
-    if (logged.offset > (last.get(name)?.offset ?? -1)) last.set(name, logged);
-  };
-  for await (const batch of log) {
-    const producer = String(batch.producerId);
-    if (batch.isControl) {
-      if (isCommitMarker(batch)) pending.get(producer)?.forEach(apply);
-      pending.delete(producer);
-      continue;
-    }
-    for (const { key, value, offset } of recordsOf(batch)) {
-      const record = key && decodeGroupRecord(key, value);
-      if (record?.type !== "offsetCommit") continue;
-      if (batch.isTransactional) addTo(pending, producer, { record, offset });
-      else apply({ record, offset });
-    }
-  }
-  return Array.from(last.values(), ({ record }) => record);
+/** Reads the groups of some topics, sorted by name. `topics` also has the coordinators' topics. Throws `StoreError`. */
+export async function readSavedGroups(
+  { repository, platform }: Pick<Source, "repository" | "platform">,
+  topics: readonly SavedTopic[],
+): Promise<SavedGroup[]> {
+  const chains = await repository.chains(
+    topics.filter(({ name }) => isCoordinatorTopic(name)).map(({ id }) => id),
+  );
+  const source = { repository, platform, chains, onRead: () => {} };
+  const { offsets, jobs } = await readGroups(topics.map((topic) => snapshotTopic(source, topic)));
+  const all = [
+    ...offsets.map(({ commit: { offset, metadata }, ...one }) => ({ ...one, saved: { offset, metadata } })),
+    ...jobs.map(({ state: { startOffset, deliveryCompleteCount, stateBatches, checkpoint }, ...one }) => ({
+      ...one,
+      saved: { offset: startOffset, progress: { deliveryCompleteCount, stateBatches, checkpoint } },
+    })),
+  ].filter(({ topic }) => !isCoordinatorTopic(topic.name)).sort((one, other) =>
+    compareTexts(one.group, other.group) || compareTexts(one.topic.name, other.topic.name) ||
+    one.partition - other.partition
+  );
+  return Array.from(Map.groupBy(all, ({ group }) => group), ([group, ofGroup]) => ({
+    group,
+    type: "progress" in ofGroup[0]!.saved ? SHARE_PROTOCOL : CONSUMER_PROTOCOL,
+    offsets: ofGroup.map(({ topic, partition, saved }) => ({ topic: topic.name, partition, ...saved })),
+  }));
 }
 
 /**
- * Returns the last snapshot of each share partition, with the updates after it. The group's epochs begin again. The
- * first leader drops the state of the offsets beyond its log.
+ * Returns the groups that can get their offsets back, and warns of the consumer groups that have members. Throws if the
+ * user may not set the offsets, or if workers would take the jobs before their state is back.
  */
-async function currentStates(log: AsyncIterable<BatchView>): Promise<StateRecord[]> {
-  const states = new Map<string, StateRecord[]>();
-  for await (const batch of log) {
-    for (const { key, value } of batch.isControl ? [] : recordsOf(batch)) {
-      const record = key && decodeStateRecord(key, value);
-      if (!record) continue;
-      const name = nameOf(record.key);
-      if (record.type === "update") states.get(name)?.push(record);
-      else if (record.value === null) states.delete(name);
-      else states.set(name, [{ ...record, value: { ...record.value, stateEpoch: 0, epochs: [] } }]);
+export async function idleGroups(
+  cluster: Cluster,
+  groups: readonly SavedGroup[],
+  warn: (text: string) => void,
+): Promise<SavedGroup[]> {
+  const idle = await mapConcurrently(groups, async (saved) => {
+    const { group, type } = saved;
+    if ((await groupPermissions(cluster, group))(AclOperation.READ) === false) {
+      throw new CommandError([
+        `restoring the offsets of group "${group}" needs READ on it`,
+        NO_GROUPS_ADVICE,
+      ]);
     }
+    const { members, protocolType } = await new GroupAdmin(cluster, group).describe();
+    if (members.length === 0) return [saved];
+    if (type === SHARE_PROTOCOL && protocolType === SHARE_PROTOCOL) {
+      throw new CommandError([
+        `queue "${group}" has workers, which would run its finished jobs again; stop them during the restore`,
+        NO_GROUPS_ADVICE,
+      ]);
+    }
+    warn(unmovedText(saved, "it has members"));
+    return [];
+  });
+  return idle.flat();
+}
+
+/** Sets the offsets of a group. Returns null, or why the group has not got all of them. */
+export async function restoreGroup(cluster: Cluster, saved: SavedGroup): Promise<string | null> {
+  const { group, type, offsets } = saved;
+  try {
+    const state = await readGroup(cluster, group);
+    const committed = new Map(state.committed.map((one) => [keyOf(one), one.offset]));
+    if (offsets.some((one) => (committed.get(keyOf(one)) ?? one.offset) !== one.offset)) {
+      return unmovedText(saved, "it has read the topic during the restore");
+    }
+    const steps = await offsetSteps(cluster, state, { action: "commit", type, offsets, isRestore: true });
+    for (const { error } of await carryOut(cluster, { steps })) if (error !== null) throw error;
+    return null;
+  } catch (error) {
+    if (!(error instanceof BrokerError || error instanceof OperationError)) throw error;
+    return unmovedText(saved, `the cluster refuses it (${error.message})`);
   }
-  return [...states.values()].flat();
+}
+
+function unmovedText({ group, offsets }: SavedGroup, reason: string): string {
+  const saved = offsets.map(({ partition, offset }) => `${offset} in partition ${partition}`).join(", ");
+  return `group "${group}" is not moved, because ${reason}; its offsets were ${saved}, which "sluice group reset" can set`;
 }

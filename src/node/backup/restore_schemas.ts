@@ -21,7 +21,7 @@ export async function checkSchemas(
   const registry = point.topics.find(({ name }) => name === SCHEMAS_TOPIC);
   await cluster.refresh([]);
   if (registry === undefined || cluster.clusterId === point.clusterId) return;
-  const chains = await source.repository.chains(registry.id);
+  const chains = await source.repository.chains([registry.id]);
   const saved: StoredSchema[] = [];
   for await (const range of restoredLog({ ...source, chains, onRead: () => {} }, registry, 0)) {
     for (const schema of schemasIn(batches(range))) {

@@ -1,11 +1,11 @@
 /**
- * Creates a topic of a restore point, or a deleted one, in a running Sluice cluster, with the same offsets. The topic
+ * Creates a topic of a restore point in a running Sluice cluster, with the same offsets. The topic
  * takes no records from producers until it is complete.
  */
 
 import { alterConfigs, ResourceType, topicConfigsOn, topicConfigValue } from "../../client/admin/configs.ts";
-import { createTopics, deleteTopics } from "../../client/admin/topics.ts";
-import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
+import { createTopics, defaultsOfNewTopic, deleteTopics, type NewTopic } from "../../client/admin/topics.ts";
+import type { Cluster } from "../../client/cluster.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { askLeaders } from "../../client/leaders.ts";
 import { RestoreConfig } from "../../common/core/backups.ts";
@@ -15,22 +15,20 @@ import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { restoreRecords } from "../../common/protocol/own/backups.ts";
 import type { Encodable } from "../../common/protocol/schema.ts";
-import { BatchCursor, NO_PRODUCER_ID, setProducer } from "../../common/records/batch.ts";
+import { BatchCursor } from "../../common/records/batch.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
+import { retireProducers, type SnapshotPartition } from "../restore/snapshot.ts";
 import type { SavedTopic } from "./point.ts";
 import { restoredConfigs } from "./restore.ts";
+import { idleGroups, restoreGroup, type SavedGroup } from "./restore_groups.ts";
 
 const PROTECTION = "deletion.protection";
 const PARTITIONS = { atOnce: 3 };
-/** No cluster assigns the highest 2^50 producer ids that JavaScript can hold. */
-const RETIRED_IDS = 2n ** 50n;
-const FIRST_RETIRED_ID = 2n ** 53n - RETIRED_IDS;
 
 export interface RestoredTopic extends Omit<SavedTopic, "id" | "partitions"> {
-  readonly partitions: readonly {
-    readonly startOffset: number;
-    readonly log: () => AsyncIterable<Uint8Array>;
-  }[];
+  readonly partitions: readonly Pick<SnapshotPartition, "startOffset" | "log">[];
+  /** The groups that get their offsets in the topic back. */
+  readonly groups: readonly SavedGroup[];
 }
 
 export interface TopicOptions {
@@ -41,27 +39,27 @@ export interface TopicOptions {
   readonly warn: (text: string) => void;
 }
 
-/** What a caller does while the topic is incomplete. */
-export interface RestoreSteps {
-  /** May throw to give up a topic that has been created. */
-  beforeCopy?(topic: TopicMetadata): void;
-  afterCopy?(): Promise<void>;
+export interface TopicOutcome {
+  /** The groups that have their offsets back, or would get them. */
+  readonly groups: readonly string[];
+  /** Why other groups have not, although they had no members when the restore began. */
+  readonly problems: readonly string[];
 }
 
 /** Deletes the topic again if the restore fails, so that it can be repeated and occupies no space. */
-export async function restoreTopic(
-  saved: RestoredTopic,
-  options: TopicOptions,
-  steps: RestoreSteps = {},
-): Promise<void> {
-  const { cluster, name } = options;
-  const topicId = await createRestoring(saved, options);
-  if (options.dryRun) return;
+export async function restoreTopic(saved: RestoredTopic, options: TopicOptions): Promise<TopicOutcome> {
+  const { cluster, name, warn } = options;
+  const topic = await planTopic(saved, options);
+  const groups = await idleGroups(cluster, saved.groups, warn);
+  if (options.dryRun) return { groups: groups.map(({ group }) => group), problems: [] };
+  const [created] = await createTopics(cluster, [topic]);
+  mustSucceed(`cannot create topic "${name}"`, created!);
+  const { topicId } = created!;
+  let problems: (string | null)[];
   try {
-    const topic = await cluster.topic(name);
-    steps.beforeCopy?.(topic);
+    await cluster.topic(name);
     await copyRecords(cluster, saved, { topic: name, topicId });
-    await steps.afterCopy?.();
+    problems = await mapConcurrently(groups, (group) => restoreGroup(cluster, group));
   } catch (error) {
     await deleteIncomplete(topicId, options);
     throw error;
@@ -73,6 +71,10 @@ export async function restoreTopic(
   ]);
   mustSucceed(`cannot open topic "${name}" for producers`, outcome);
   await untilWritable(cluster, name);
+  return {
+    groups: groups.filter((_, index) => problems[index] === null).map(({ group }) => group),
+    problems: problems.filter((problem) => problem !== null),
+  };
 }
 
 async function copyRecords(
@@ -84,9 +86,9 @@ async function copyRecords(
     const place = { ...target, partition };
     let offset = startOffset;
     for await (const records of log()) {
-      const nextOffset = retireProducers(records);
+      retireProducers(records);
       await append(cluster, { ...place, startOffset, offset, records, isLast: false });
-      offset = nextOffset;
+      for (const batch = new BatchCursor(records); batch.next();) offset = batch.nextOffset;
     }
     await append(cluster, { ...place, startOffset, offset, records: new Uint8Array(0), isLast: true });
   }, PARTITIONS);
@@ -101,11 +103,8 @@ async function deleteIncomplete(topicId: string, { cluster, name, warn }: TopicO
   }
 }
 
-/** Creates the topic, and returns its id. Throws if it exists. */
-async function createRestoring(
-  saved: RestoredTopic,
-  { cluster, name, dryRun, warn }: TopicOptions,
-): Promise<string> {
+/** Returns the topic to create. Throws if it exists, or if the cluster would refuse it. */
+async function planTopic(saved: RestoredTopic, { cluster, name, warn }: TopicOptions): Promise<NewTopic> {
   if (holdsOwnState(name) && name !== saved.name) {
     throw new CommandError(
       `topic "${name}" is internal, and cannot get the records of topic "${saved.name}"`,
@@ -122,48 +121,35 @@ async function createRestoring(
   const configs = restoredConfigs(saved, { nowMs: cluster.options.clock.wallMs(), warn });
   // An incomplete topic must stay deletable, so its protection is set at the end.
   configs.delete(PROTECTION);
-  const create = async (replicationFactor: number) =>
-    (await createTopics(cluster, [{
-      name,
-      partitions: saved.partitions.length,
-      replicationFactor,
-      configs: [...configs, [RestoreConfig.isRunning, "true"]],
-    }], { validateOnly: dryRun }))[0]!;
-  let created = await create(saved.hasAutomaticFactor ? -1 : saved.replicationFactor);
-  if (created.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR && !saved.hasAutomaticFactor) {
+  // The topic goes on following the brokers wherever they give it the value that it had inherited.
+  const { inherited = [] } = saved;
+  const defaults = inherited.length === 0 || holdsOwnState(name)
+    ? null
+    : await defaultsOfNewTopic(cluster, name);
+  for (const config of inherited) {
+    if (defaults?.configs.get(config) === configs.get(config)) configs.delete(config);
+  }
+  configs.set(RestoreConfig.isRunning, "true");
+  const validate = async (replicationFactor: number) => {
+    const topic = { name, partitions: saved.partitions.length, replicationFactor, configs: [...configs] };
+    return { topic, ...(await createTopics(cluster, [topic], { validateOnly: true }))[0]! };
+  };
+  let checked = await validate(saved.hasAutomaticFactor ? -1 : saved.replicationFactor);
+  if (checked.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR && !saved.hasAutomaticFactor) {
     warn(
       `the cluster has fewer than ${saved.replicationFactor} brokers, so the topic gets the default number of replicas`,
     );
-    created = await create(-1);
+    checked = await validate(-1);
   }
-  if (created.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) {
+  if (checked.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) {
     throw new CommandError(
       await topicConfigValue(cluster, name, RestoreConfig.isRunning) === "true"
         ? `topic "${name}" is being restored; if that restore has ended, delete the topic and try again`
         : `topic "${name}" exists, and is never overwritten; choose another name with --as`,
     );
   }
-  mustSucceed(`cannot create topic "${name}"`, created);
-  return created.topicId;
-}
-
-/**
- * Gives the batches producer ids that no running producer has. Otherwise the topic could discard that producer's first
- * records as duplicates. Returns the offset after the last batch.
- */
-function retireProducers(records: Uint8Array): number {
-  let nextOffset = -1;
-  for (const batch = new BatchCursor(records); batch.next();) {
-    const { producerId, producerEpoch: epoch, baseSequence } = batch;
-    nextOffset = batch.nextOffset;
-    if (producerId === NO_PRODUCER_ID) continue;
-    setProducer(records, batch.at, {
-      id: Number(FIRST_RETIRED_ID + BigInt(producerId) % RETIRED_IDS),
-      epoch,
-      baseSequence,
-    });
-  }
-  return nextOffset;
+  mustSucceed(`cannot create topic "${name}"`, checked);
+  return checked.topic;
 }
 
 async function append(

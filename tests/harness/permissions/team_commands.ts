@@ -259,6 +259,7 @@ export const LOCAL_COMMANDS: readonly string[] = [
   "cluster recover",
   "cluster handover",
   "backup list",
+  "backup show",
   "backup verify",
   "backup prune",
   "log dump",

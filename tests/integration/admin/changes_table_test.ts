@@ -91,7 +91,7 @@ const TESTED_ELSEWHERE = {
 const WITHOUT_PLAN = new RegExp(
   "^(broker|controller|produce|consume|work|export|certificate|dashboard|bench|doctor|demo|help|completions|" +
     "(log|context) .*|.* (list|describe|export)|topic (producers|analyze)|group (jobs|wait)|schema (show|check)|config get|" +
-    "mirror (status|verify)|backup (create|verify)|" +
+    "mirror (status|verify)|backup (create|show|verify)|" +
     "acl explain|cluster (status|connections|features|can-stop|format|recover|handover)|stream (run|test|query|logs))$",
 );
 

@@ -157,6 +157,11 @@ Deno.test("a partial point keeps the trimmed records that its older committed of
     ),
     ["a\nb\n", "a\n"],
   );
+  // A topic of its own comes with the newest offsets, so it needs no trimmed record.
+  for (const [topic, values] of [["continued", "b\n"], ["overtaken", ""]]) {
+    await commands(restored).succeed(`backup restore ${url} --topic ${topic} --as ${topic}-2`);
+    assert.equal(await commands(restored).output(`consume ${topic}-2 --from start --exit`), values);
+  }
 });
 
 Deno.test("a run stores no partial point after a point that has left out a topic", async () => {

@@ -11,11 +11,19 @@ import { GroupMember } from "../../harness/group_member.ts";
 import { startNode } from "../../harness/node.ts";
 import { startNodes } from "../../harness/node_cluster.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
-import { check, createTopic, offsetOf, produceTo, readAll, untilLed } from "../../harness/requests.ts";
+import {
+  check,
+  createTopic,
+  offsetOf,
+  produceTo,
+  readAll,
+  setConfigs,
+  untilLed,
+} from "../../harness/requests.ts";
 import { S3_SERVER } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
 import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
-import { SHARE_CONFIGS, ShareMember } from "../../harness/share_member.ts";
+import { ACCEPT, RELEASE, SHARE_CONFIGS, ShareMember } from "../../harness/share_member.ts";
 import { createTiered, fill, filled, readTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
@@ -116,14 +124,7 @@ Deno.test("recover: share groups resume at their start offsets, although they wo
       assert.equal(code, 0, stderr);
     }
     await until(() => storedFiles(folder, ".rsm-manifest").length === 4, "the closed segments");
-    // The end offsets are copied last, so the second of these backups has begun after the resets.
-    for (const topic of ["first", "second"]) {
-      const id = await createTopic(client, topic);
-      await until(
-        () => storedFiles(folder, "").some((one) => /\/ends\/\d+$/.test(one) && hasText(one, id)),
-        "a backup",
-      );
-    }
+    await untilBackedUp(client, folder);
   }
   const directory = `${temporaryDirectory()}/new`;
   const { code, stdout, stderr } = await runCommand([
@@ -146,6 +147,53 @@ Deno.test("recover: share groups resume at their start offsets, although they wo
   assert.match(stdout, /2 groups with 2 committed offsets[^]*pointed to lost records: 1/);
   assert.doesNotMatch(stdout, /__share_group_state/);
   assert.doesNotMatch((await runCommand(["log", "verify", `file://${folder}`])).stdout, /unknown object/);
+});
+
+/** The end offsets are copied last, so the second of these backups has begun after the call. */
+async function untilBackedUp(client: WireClient, folder: string): Promise<void> {
+  for (const topic of ["first", "second"]) {
+    const id = await createTopic(client, topic);
+    await until(
+      () => storedFiles(folder, "").some((one) => /\/ends\/\d+$/.test(one) && hasText(one, id)),
+      "a backup",
+    );
+  }
+}
+
+Deno.test("recover: finished jobs stay finished, a running producer goes on, and the node's config file counts", async () => {
+  const folder = temporaryDirectory();
+  const settings = { ...tieredNode(folder), ...SETTINGS, ...SHARE_CONFIGS };
+  const own = (baseSequence: number) => batch(["own"], { producerId: 7, producerEpoch: 0, baseSequence });
+  const queue = { topic: "orders", topicId: "", groupId: "workers" };
+  {
+    await using node = await startNode(settings);
+    using client = await WireClient.connect(node.address);
+    queue.topicId = await createTiered(client, "orders");
+    await setConfigs(client, { group: "workers" }, { "share.auto.offset.reset": "earliest" });
+    await produceTo(client, place, own(0));
+    await fill(client, place, 3);
+    await produceTo(client, place, own(1));
+    const member = new ShareMember(client, queue);
+    await member.join();
+    await eventually(async () => assert.match((await member.poll()).join(), /-31#/));
+    await member.close([[0, 2, ACCEPT], [3, 3, RELEASE], [4, 31, ACCEPT]]);
+    await until(() => storedFiles(folder, ".rsm-manifest").length >= 2, "the closed segments");
+    await untilBackedUp(client, folder);
+  }
+  const directory = `${temporaryDirectory()}/new`;
+  const { code, stderr } = await runCommand(["cluster", "recover", directory, "--from", `file://${folder}`]);
+  assert.equal(code, 0, stderr);
+  await using node = await startNode({ ...settings, "log.dirs": directory, "min.insync.replicas": 2 });
+  using client = await WireClient.connect(node.address);
+  await untilLed(client, "orders");
+  const offset = await produceTo(client, place, own(2));
+  assert.ok(offset < 32, "the new record has the offset of a finished job");
+  const member = new ShareMember(client, queue);
+  await member.join();
+  const taken: string[] = [];
+  while (taken.length < 2) taken.push(...await member.take());
+  assert.deepEqual(taken.toSorted(), [`${offset}-${offset}#1`, "3-3#2"].toSorted());
+  assert.equal(node.image().configs.get("4:")!.get("min.insync.replicas"), "2");
 });
 
 /** A node with a mistyped URL must not take an empty folder for the storage of its cluster. */

@@ -8,8 +8,9 @@ import { humanBytes, withCommas } from "../../../common/core/text/amounts.ts";
 import { applicationTopic, SCHEMAS_TOPIC, SHARE_STATE_TOPIC } from "../../../common/core/topic_names.ts";
 import type { TopicImage } from "../../../common/metadata/image.ts";
 import { baseOffsetOf } from "../../../engine/tier/catalogue/object_keys.ts";
-import { rebuildDirectory } from "../../../node/tier_recovery/rebuild/data_directory.ts";
-import type { RebuiltPositions } from "../../../node/tier_recovery/rebuild/group_positions.ts";
+import { writeDirectory } from "../../../node/restore/data_directory.ts";
+import type { RestoredGroups } from "../../../node/restore/groups.ts";
+import { storedSnapshot } from "../../../node/tier_recovery/rebuild/stored_snapshot.ts";
 import {
   findCluster,
   partitionKey,
@@ -40,16 +41,16 @@ export async function rebuildCluster(
   checkEnds(cluster);
   const former = [...cluster.image.brokers.keys()];
   const nodeId = asNodeId(options.nodeId ?? Math.min(...former, former.length === 0 ? 1 : Infinity));
-  const positions = await fillNewDirectory(context, directory, async () => {
-    const positions = await rebuildDirectory(cluster, platform, { directory, nodeId });
+  const groups = await fillNewDirectory(context, directory, async () => {
+    const groups = await writeDirectory(storedSnapshot(cluster), platform, { directory, nodeId });
     // Saves the URL of the remote storage in the data directory, so that the node can detect a mistyped URL in its
     // config. With a wrong URL, the node would otherwise start with empty remote storage.
     if (await hasObject(store, CLUSTERS + cluster.clusterId)) {
       await new StoreNote(platform.disk, directory).write(from);
     }
-    return positions;
+    return groups;
   });
-  await print(context, describeFound(cluster, positions) + describeLost(cluster, positions));
+  await print(context, describeFound(cluster, groups) + describeLost(cluster, groups));
   const others = former.filter((id) => id !== nodeId);
   await print(context, nextSteps({ ...options, directory }, { nodeId, others }));
   return ExitCode.DONE;
@@ -111,7 +112,11 @@ function reportedTopics({ image, schemas, shares }: StoredCluster): TopicImage[]
   return [...image.topics.byId.values()].filter(({ name }) => !isRestored(name));
 }
 
-function describeFound(cluster: StoredCluster, positions: readonly RebuiltPositions[]): string {
+function namesOf({ offsets, jobs }: RestoredGroups): string[] {
+  return [...new Set([...offsets, ...jobs].map(({ group }) => group))];
+}
+
+function describeFound(cluster: StoredCluster, groups: RestoredGroups): string {
   const { clusterId, copiedMs, partitions, schemas } = cluster;
   const records = sum(
     partitions.map(({ startOffset, endOffset, missing }) =>
@@ -123,12 +128,11 @@ function describeFound(cluster: StoredCluster, positions: readonly RebuiltPositi
       .map((one) => one.sizeBytes),
   );
   const topics = reportedTopics(cluster);
-  const groups = sum(positions.map((one) => one.groups.size));
+  const offsets = groups.offsets.length + groups.jobs.filter(({ state }) => state.startOffset >= 0).length;
   return `Cluster ${clusterId}, last backed up at ${new Date(copiedMs).toISOString()}:\n` +
     `  ${withCommas(topics.length)} topics with their configs\n` +
     `  ${withCommas(records)} records (${humanBytes(bytes)})\n` +
-    `  ${withCommas(groups)} groups with ${withCommas(sum(positions.map((one) => one.count)))} ` +
-    "committed offsets\n" +
+    `  ${withCommas(namesOf(groups).length)} groups with ${withCommas(offsets)} committed offsets\n` +
     (schemas === null ? "" : "  the schema registry\n");
 }
 
@@ -136,7 +140,7 @@ function describeFound(cluster: StoredCluster, positions: readonly RebuiltPositi
  * Describes the lost data: everything that was never uploaded to remote storage, such as the records after the last
  * closed segment.
  */
-function describeLost(cluster: StoredCluster, positions: readonly RebuiltPositions[]): string {
+function describeLost(cluster: StoredCluster, groups: RestoredGroups): string {
   const { unknownFolders, partitions } = cluster;
   const topics = reportedTopics(cluster);
   const stored = new Map(partitions.map((one) => [partitionKey(one.topicId, one.index), one.endOffset]));
@@ -152,12 +156,12 @@ function describeLost(cluster: StoredCluster, positions: readonly RebuiltPositio
     `  ${key}: cannot be read, because its manifest is missing`
   );
   const unused = sum(partitions.map(({ faults }) => faults.size));
-  const movedBack = sum(positions.map((one) => one.movedBack));
+  const movedBack = [...groups.offsets, ...groups.jobs].filter(({ isLowered }) => isLowered).length;
   return (lines.length + gaps.length + unreadable.length === 0
     ? "No data loss was detected.\n"
     : "Lost, according to the last backup:\n") +
     shortened(lines) + shortened(gaps) + shortened(unreadable) + describeSegments(cluster) +
-    describeTransactions(cluster) + describeApplications(topics, positions) +
+    describeTransactions(cluster) + describeApplications(topics, groups) +
     (movedBack === 0 ? "" : "Committed offsets that were moved back because they pointed to lost records: " +
       `${withCommas(movedBack)}\n`) +
     (unused === 0
@@ -204,10 +208,10 @@ function describeTransactions({ image, partitions }: StoredCluster): string {
 }
 
 /** Changelogs are compacted and therefore never uploaded, while the offsets of their applications are restored. */
-function describeApplications(topics: readonly TopicImage[], positions: readonly RebuiltPositions[]): string {
+function describeApplications(topics: readonly TopicImage[], groups: RestoredGroups): string {
   const names = new Set(topics.map(({ name }) => name));
   const changelogs = [...names].filter((name) => name.endsWith("-changelog"));
-  const lines = positions.flatMap(({ groups }) => [...groups])
+  const lines = namesOf(groups)
     .filter((id) => names.has(applicationTopic(id)) && changelogs.some((name) => name.startsWith(`${id}-`)))
     .map((id) => `  ${id}`);
   if (lines.length === 0) return "";

@@ -60,23 +60,6 @@ export type StateRecord =
   | { readonly type: "snapshot"; readonly key: ShareKey; readonly value: ShareSnapshotValue | null }
   | { readonly type: "update"; readonly key: ShareKey; readonly value: ShareUpdateValue };
 
-/** The first snapshot of a share partition in which all records from `startOffset` on are unfinished. */
-export function firstSnapshot(key: ShareKey, startOffset: number, wallMs: number): StateRecord {
-  const value = {
-    epochs: [],
-    snapshotEpoch: 0,
-    stateEpoch: 0,
-    leaderEpoch: 0,
-    startOffset,
-    deliveryCompleteCount: startOffset === -1 ? -1 : 0,
-    stateBatches: [],
-    checkpoint: null,
-    createTimestamp: wallMs,
-    writeTimestamp: wallMs,
-  };
-  return { type: "snapshot", key, value };
-}
-
 /** Builds a response that has only an error code and no share state. */
 export function stateError(errorCode: number, errorMessage: string | null = null): StateResponse {
   return {

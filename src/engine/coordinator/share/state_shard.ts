@@ -17,6 +17,7 @@ import { sum } from "../../../common/core/collections/lists.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import type { TopicsImage } from "../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import type { ShareSnapshotValue } from "../../../common/protocol/records/groups/share_state.ts";
 import {
   appendErrorToResponse,
   InFlightAppends,
@@ -124,6 +125,20 @@ export class StateShard {
     return [...this.#states.values()].filter(({ key }) => key.topicId === topicId).map((state) => (
       { ...describe(state, false), key: state.key, stateBatches: state.batches.toArray() }
     ));
+  }
+
+  /** Yields a record that has the whole state of each share partition, from its first unfinished offset on. */
+  *snapshots(): Generator<
+    { readonly type: "snapshot"; readonly key: ShareKey; readonly value: ShareSnapshotValue }
+  > {
+    for (const state of this.#states.values()) {
+      const { key, batches, updates: _, ...fields } = state;
+      const { startOffset, deliveryCompleteCount } = describe(state, false);
+      const stateBatches = withFittingReasons(
+        batches.toArray().filter((one) => one.lastOffset >= startOffset),
+      );
+      yield { type: "snapshot", key, value: { ...fields, startOffset, deliveryCompleteCount, stateBatches } };
+    }
   }
 
   /**

@@ -1,7 +1,7 @@
 /**
  * Backs up cluster data to remote storage. Together with the segments, this data is enough to rebuild a lost cluster.
  * - The live broker with the lowest id copies the metadata.
- * - Group coordinators copy the committed offsets, and share coordinators the start offsets of share groups.
+ * - Group coordinators copy the committed offsets, and share coordinators the state of jobs.
  * - Partition leaders copy the schemas and the end offsets. After a rebuild, the end offsets show which records were
  *   lost.
  *
@@ -24,6 +24,7 @@ import type { PartitionLog } from "../../../engine/log/partition_log.ts";
 import { aliveBrokerIds, ConfigResourceType, type MetadataImage } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import { snapshotRecords } from "../../../common/metadata/replay/image_snapshot.ts";
+import { holdsMarks } from "../../../common/metadata/replication_marks.ts";
 import type { Platform, Timer } from "../../../common/platform/platform.ts";
 import { every } from "../../../common/platform/time/repeater.ts";
 import { encodeSnapshot } from "../../../engine/quorum/snapshots/snapshot_image.ts";
@@ -39,7 +40,10 @@ import { StoredVersions } from "../../../engine/tier/backup/stored_versions.ts";
 import type { StorePermissions } from "../../../engine/tier/history/store_permissions.ts";
 import { contentOf, type ObjectStore, StoreError } from "../../../engine/tier/store/object_store.ts";
 import { type StoreWarning, storeWarning } from "../../../engine/tier/store/store_warnings.ts";
-import { committedOffsets, encodePositions, shareStartOffsets } from "./group_positions.ts";
+import { encodeGroupRecord } from "../../../engine/broker/groups/group_records.ts";
+import { encodeStateRecord } from "../../../engine/broker/shares/state_coordinator.ts";
+import { offsetCommitRecord } from "../../../engine/coordinator/group/records.ts";
+import { encodeLog } from "../../restore/groups.ts";
 
 export interface StoreBackupParts {
   readonly nodeId: number;
@@ -87,7 +91,7 @@ export class StoreBackup {
   }
 
   async #copy(): Promise<void> {
-    const { broker, permissions, platform } = this.#parts;
+    const { broker, permissions } = this.#parts;
     try {
       await permissions.confirm();
       await this.#copyMetadata();
@@ -98,7 +102,7 @@ export class StoreBackup {
         await this.#copyOffsets(
           coordinator,
           sharesFolder,
-          shareStartOffsets(coordinator, platform.clock.wallMs()),
+          coordinator.shard.snapshots().map(encodeStateRecord),
         );
       }
       await this.#copySchemas();
@@ -151,7 +155,10 @@ export class StoreBackup {
     this.#ends = ends.join();
   }
 
-  /** Backs up the offsets of a coordinator, unless it has applied no records since the last backup. */
+  /**
+   * Backs up the offsets of a coordinator as batches of its log, unless it has applied no records since the last backup.
+   * Groups may commit meanwhile, so the result may mix older and newer offsets, each of which was valid at some time.
+   */
   async #copyOffsets(
     coordinator: Coordinator,
     folderOf: (clusterId: string, partition: number) => BackupFolder,
@@ -165,11 +172,22 @@ export class StoreBackup {
       this.#offsetBackups.set(coordinator, copied = { versions, endOffset: 0 });
     }
     if (this.#isStopped || !isLoaded || endOffset === copied.endOffset) return;
-    const bytes = await encodePositions(records, platform);
+    const bytes = await encodeLog(records, platform);
     // Drops the result if the coordinator was unloaded during the encoding, because groups may be missing from it.
     if (this.#isStopped || !coordinator.isLoaded) return;
     await copied.versions.put({ epoch: partition.state.leaderEpoch, offset: endOffset }, bytes);
     copied.endOffset = endOffset;
+  }
+}
+
+/** Yields a record of `__consumer_offsets` for each committed offset. */
+function* committedOffsets({ shard }: Pick<GroupRunner, "shard">): Generator<KeyValue> {
+  for (const [group, topics] of shard.committed()) {
+    for (const [topic, partitions] of topics) {
+      for (const [partition, value] of partitions) {
+        yield encodeGroupRecord(offsetCommitRecord({ group, topic, partition }, value));
+      }
+    }
   }
 }
 
@@ -191,7 +209,7 @@ function* publicRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
 function isSecret({ type, data }: MetadataRecordDraft): boolean {
   if (type === "DelegationTokenRecord") return true;
   if (type !== "ConfigRecord" || data.resourceType !== ConfigResourceType.BROKER) return false;
-  return isSensitiveBrokerConfig(data.name);
+  return !holdsMarks(data.resourceName ?? "") && isSensitiveBrokerConfig(data.name);
 }
 
 /**

@@ -8,8 +8,9 @@ import { hasMetaProperties } from "../../../engine/quorum/files/meta_properties.
 import { openStore } from "../../../engine/tier/store/open_store.ts";
 import type { NodeDirectories } from "../../../engine/data_dir/directories.ts";
 import { storeSettings } from "../store_settings.ts";
-import { rebuildDirectory } from "./data_directory.ts";
+import { writeDirectory } from "../../restore/data_directory.ts";
 import { findCluster } from "./stored_cluster.ts";
+import { storedSnapshot } from "./stored_snapshot.ts";
 
 /**
  * Builds the node's data directory from remote storage, unless it already exists. Throws {@link UsageError} if the
@@ -32,9 +33,8 @@ export async function beginFollowing(
   }
   const store = await openStore({ url, ...storeSettings(config) }, platform);
   const cluster = await findCluster(store, config.get("cluster.id") ?? undefined, platform);
-  await rebuildDirectory(cluster, platform, {
+  await writeDirectory(storedSnapshot(cluster, { isAlone: true }), platform, {
     directory,
     nodeId: nodeId(config.get("node.id")),
-    isAlone: true,
   });
 }

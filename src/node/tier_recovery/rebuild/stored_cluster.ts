@@ -13,7 +13,6 @@ import { TxnIndex } from "../../../engine/log/segments/txn_index.ts";
 import type { MetadataImage } from "../../../common/metadata/image.ts";
 import { decodeSnapshot } from "../../../engine/quorum/snapshots/snapshot_files.ts";
 import { imageOfSnapshot } from "../../../engine/quorum/snapshots/snapshot_image.ts";
-import type { OffsetAndEpoch } from "../../../engine/raft/types.ts";
 import {
   BACKUP,
   clusterOfBackup,
@@ -51,9 +50,8 @@ import { readStoredTopic, type StoredPartition } from "../../../engine/tier/stor
 
 export interface StoredCluster {
   readonly clusterId: string;
-  /** The latest backup of the metadata. `id` is its position in the metadata log. */
+  /** The latest backup of the metadata. */
   readonly image: MetadataImage;
-  readonly id: OffsetAndEpoch;
   /** The time of the most recent backup, in Unix milliseconds. Segment uploads are not considered. */
   readonly copiedMs: number;
   /**
@@ -72,7 +70,7 @@ export interface StoredCluster {
    * `__consumer_offsets`.
    */
   readonly positions: ReadonlyMap<number, Uint8Array>;
-  /** The same for the start offsets of share groups, and `__share_group_state`. */
+  /** The same for the state of the jobs of share groups, and `__share_group_state`. */
   readonly shares: ReadonlyMap<number, Uint8Array>;
   /** The record batches of the schema registry's topic; null if the store has no backup of that topic. */
   readonly schemas: Uint8Array | null;
@@ -140,7 +138,6 @@ export async function findCluster(
   return {
     clusterId,
     image,
-    id,
     partitions,
     history: history === History.ANY ? historyOfObjects(own, partitions) : history,
     copiedMs: Math.max(...own.map(({ storedMs }) => storedMs)),

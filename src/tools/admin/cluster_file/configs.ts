@@ -31,7 +31,7 @@ import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.
 
 /** Matches the replication throttle configs, which the tools set and remove during a partition reassignment. */
 const THROTTLE = /^(leader|follower)\.replication\.throttled\./;
-const isSetByTools = (name: string) => THROTTLE.test(name) || isBackupState(name);
+export const isSetByTools = (name: string) => THROTTLE.test(name) || isBackupState(name);
 const ALL_BROKERS: ConfigResource = { type: ResourceType.BROKER, name: "" };
 /** The controller sets this config as the default for all brokers, and does not allow its removal (KIP-966). */
 const ALWAYS_SET = "min.insync.replicas";
