@@ -7,6 +7,8 @@
  *
  * Step N of an application writes N to its own topic, with or without a transaction, and then commits N outside of it.
  *
+ * The models of backup_models.ts change configs, delete and recreate a topic, and run jobs.
+ *
  * Meanwhile the backup is pruned, and its objects are lost or corrupted. Each point is restored from the objects that
  * were left just before its removal, with the damaged ones put back. A last run must repair the damage by itself.
  */
@@ -19,27 +21,33 @@ import { Repository } from "../../src/node/backup/repository.ts";
 import { pointSnapshot } from "../../src/node/backup/point_snapshot.ts";
 import { writeDirectory } from "../../src/node/restore/data_directory.ts";
 import { verify } from "../../src/node/backup/verify.ts";
+import { ResourceType } from "../../src/client/admin/configs.ts";
 import { createMissingTopics } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
-import { RangeReader } from "../../src/client/consumer/range_reader.ts";
 import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts";
-import { commitOffsets, fetchOffsets } from "../../src/client/group/group_offsets.ts";
+import { commitOffsets } from "../../src/client/group/group_offsets.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
-import { InvariantError } from "../../src/common/core/assert.ts";
-import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../src/common/core/bytes/bytes.ts";
 import { nodeId } from "../../src/common/core/ids.ts";
 import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
 import { KeyRing } from "../../src/engine/tier/encoding/key_ring.ts";
 import type { Platform } from "../../src/common/platform/platform.ts";
-import {
-  CorruptObjectError,
-  type ObjectStore,
-  StoreError,
-} from "../../src/engine/tier/store/object_store.ts";
+import { CorruptObjectError, type ObjectStore } from "../../src/engine/tier/store/object_store.ts";
 import { MemoryStore } from "../harness/memory_store.ts";
 import { seeds } from "../harness/sample.ts";
 import { Prng } from "../simulator/prng.ts";
+import {
+  committedIn,
+  committedNumber,
+  ConfigModel,
+  ignoreFailure,
+  type Load,
+  type Model,
+  NamesakeModel,
+  QueueModel,
+  sendNumber,
+} from "./backup_models.ts";
 import { BOTH, SMALL_SEGMENTS, StagedCluster } from "./staged_cluster.ts";
 
 const WRITERS = ["a", "b", "c"];
@@ -49,7 +57,11 @@ const KEYS = 5;
 const LOAD_MS = 9_000;
 const KEEP_MS = 1_000;
 const ALL = { patterns: [], excluded: [] };
-const SETTINGS = { "offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2 };
+const SETTINGS = {
+  "offsets.topic.num.partitions": 2,
+  "transaction.state.log.num.partitions": 2,
+  "share.coordinator.state.topic.num.partitions": 2,
+};
 
 /** The transactions of a writer whose commit it has requested, and those of them that were confirmed. */
 interface History {
@@ -120,20 +132,6 @@ class Backup {
   }
 }
 
-interface Load {
-  readonly cluster: Cluster;
-  readonly prng: Prng;
-  readonly isRunning: () => boolean;
-}
-
-/** A kill makes requests fail, and the load then starts over. */
-function ignoreFailure(error: unknown): void {
-  if (error instanceof InvariantError || error instanceof TypeError || error instanceof StoreError) {
-    throw error;
-  }
-  assert.doesNotMatch(String(error), /has cancelled this one/);
-}
-
 async function write({ cluster, prng, isRunning }: Load, writer: string, history: History): Promise<void> {
   const committer = { groupId: writer, memberId: "", generationId: -1, groupInstanceId: null };
   const keyOf = (number: number) => encodeUtf8(`${writer}${number % KEYS}`);
@@ -182,14 +180,11 @@ async function runApplication({ cluster, isRunning }: Load, name: string): Promi
       ? new Producer(cluster, { lingerMs: 0 })
       : await TransactionalProducer.init(cluster, { transactionalId: name, timeoutMs: 60_000 });
     while (isRunning()) {
-      const record = { key: encodeUtf8(name), value: encodeUtf8(String(++number)), partition: 0 };
-      if (producer instanceof Producer) {
-        const { promise, resolve, reject } = Promise.withResolvers<void>();
-        await producer.send(name, record, ({ error }) => error ? reject(error) : resolve());
-        await promise;
-      } else {
+      number++;
+      if (producer instanceof Producer) await sendNumber(producer, name, number);
+      else {
         producer.begin();
-        await producer.send(name, record);
+        await producer.send(name, { key: encodeUtf8(name), value: encodeUtf8(String(number)), partition: 0 });
         await producer.commit();
       }
       const offset = { topic: "events", partition: 0, offset: 0, metadata: String(number) };
@@ -265,24 +260,6 @@ async function killNodes({ cluster: { options: { timers } }, prng, isRunning }: 
   }
 }
 
-async function committedIn(cluster: Cluster, topic: string, partition: number) {
-  const records: { key: string; value: number | null }[] = [];
-  for await (
-    const piece of new RangeReader(cluster, { topic, partition }, { from: 0, isolation: "read_committed" })
-  ) {
-    for (const { key, value } of piece.records()) {
-      records.push({ key: textOf(key!)!, value: value && Number(textOf(value)) });
-    }
-  }
-  return records;
-}
-
-async function committedNumber(cluster: Cluster, group: string): Promise<number> {
-  const coordinator = new CoordinatorClient(cluster, group);
-  const offsets = await fetchOffsets(cluster, coordinator, group, null).finally(() => coordinator.close());
-  return Number(offsets[0]?.metadata ?? 0);
-}
-
 /** Returns the number that the application has committed. */
 async function checkApplication(cluster: Cluster, name: string): Promise<number> {
   await cluster.topic(name);
@@ -339,8 +316,30 @@ async function checkRestored(
   }
 }
 
+function newModels(): Record<string, Model> {
+  return {
+    clusterConfig: new ConfigModel(
+      { type: ResourceType.BROKER, name: "" },
+      "log.cleaner.io.buffer.size",
+      524_288,
+    ),
+    topicConfig: new ConfigModel(
+      { type: ResourceType.TOPIC, name: "events" },
+      "max.message.bytes",
+      1_048_588,
+    ),
+    groupConfig: new ConfigModel(
+      { type: ResourceType.GROUP, name: "a" },
+      "consumer.session.timeout.ms",
+      45_000,
+    ),
+    namesake: new NamesakeModel(),
+    queue: new QueueModel("jobs"),
+  };
+}
+
 for (const seed of seeds({ gate: 2, long: 40 })) {
-  Deno.test(`each point of a backup under load restores whole transactions with their offsets, seed ${seed}`, async () => {
+  Deno.test(`each point of a backup under load restores whole transactions, offsets, jobs and configs, seed ${seed}`, async () => {
     const prng = new Prng(seed);
     const staged = new StagedCluster([BOTH, BOTH, BOTH], { ...SETTINGS, "min.insync.replicas": 2 });
     await staged.start();
@@ -349,6 +348,7 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
     const histories = new Map(
       WRITERS.map((one): [string, History] => [one, { requested: new Set(), confirmed: [] }]),
     );
+    const models = newModels();
     const compacted = {
       ...SMALL_SEGMENTS,
       "cleanup.policy": "compact",
@@ -359,7 +359,12 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
       createMissingTopics(cluster, [
         { name: "events", partitions: PARTITIONS.length, replicationFactor: 3, configs: [] },
         { name: "state", partitions: 1, replicationFactor: 3, configs: Object.entries(compacted) },
-        ...APPLICATIONS.map((name) => ({ name, partitions: 1, replicationFactor: 3, configs: [] })),
+        ...[...APPLICATIONS, "jobs"].map((name) => ({
+          name,
+          partitions: 1,
+          replicationFactor: 3,
+          configs: [],
+        })),
       ])
     );
     const endMs = platform.clock.monotonicMs() + LOAD_MS;
@@ -375,6 +380,7 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
         backUp(withSlowLinks(load()), backup, histories),
         backUp(withSlowLinks(load()), backup, histories),
         ...APPLICATIONS.map((name) => runApplication(load(), name)),
+        ...Object.values(models).map((model) => model.run(load())),
         killNodes(load(), staged),
         maintain(load(), backup),
         ...[...histories].map(([writer, history]) => write(load(), writer, history)),
@@ -397,7 +403,7 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
     backup.lastStates.set(last.run, backup.store.objects);
     taken.push({ point: last, confirmed: lastConfirmed(histories) });
 
-    const committers = new Set<string>();
+    const compared = new Set<string>();
     for (const one of taken) {
       const restored = new StagedCluster([BOTH], SETTINGS);
       const { machine } = restored.node(1);
@@ -417,9 +423,16 @@ for (const seed of seeds({ gate: 2, long: 40 })) {
       await restored.start();
       await restored.withClient((cluster) => checkRestored(cluster, one, histories));
       for (const name of APPLICATIONS) {
-        if (await restored.withClient((cluster) => checkApplication(cluster, name)) > 0) committers.add(name);
+        if (await restored.withClient((cluster) => checkApplication(cluster, name)) > 0) compared.add(name);
+      }
+      for (const [name, model] of Object.entries(models)) {
+        if (await restored.withClient((cluster) => model.check(cluster, one.point))) compared.add(name);
       }
     }
-    assert.equal(committers.size, APPLICATIONS.length, "some point has a commit of each application");
+    assert.deepEqual(
+      [...APPLICATIONS, ...Object.keys(models)].filter((name) => !compared.has(name)),
+      [],
+      "some point has a state of each application and model",
+    );
   });
 }
