@@ -1,8 +1,7 @@
 /** `sluice backup create`. */
 
-import { type Created, createPoint, mayExist, reportPoint } from "../../node/backup/create.ts";
+import { type Created, createPoint, pruneBeside, reportPoint } from "../../node/backup/create.ts";
 import { type Part, PARTS } from "../../node/backup/point.ts";
-import { prune } from "../../node/backup/pruning.ts";
 import type { Repository } from "../../node/backup/repository.ts";
 import { warn } from "../../tools/access/caller.ts";
 import { withCluster } from "../../tools/access/connect.ts";
@@ -10,7 +9,6 @@ import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
 import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
-import { StoreError } from "../../engine/tier/store/object_store.ts";
 import { defineCommand, type ValuesOf } from "../command.ts";
 import { type CliContext, complain, ExitCode, print } from "../context.ts";
 import { exitCodeOf } from "../exit.ts";
@@ -106,20 +104,7 @@ async function addPoint(
     onStored,
     warn: (text: string) => void warnings.push(text),
   };
-  const pruneBefore = (beforeMs: number) =>
-    prune(repository, { beforeMs, mayExist: (topic) => mayExist(cluster, topic) });
-  const createAfterPruning = async (error: unknown) => {
-    // A full disk or quota refuses every run until something is removed.
-    if (keepMs === undefined || !(error instanceof StoreError) || error.isTransient) throw error;
-    const { points } = await pruneBefore(context.platform.clock.wallMs() - keepMs).catch((cause) => {
-      warnings.push(`cannot prune after the failed run: ${messageOf(cause)}`);
-      throw error;
-    });
-    if (points === 0) throw error;
-    warnings.push(`${error.message}; removed ${counted(points, "old point")}, and began again`);
-    return await createPoint(cluster, repository, options);
-  };
-  const created = await createPoint(cluster, repository, options).catch(createAfterPruning)
+  const created = await createPoint(cluster, repository, options)
     .finally(progress.stop).finally(() => warn(context, warnings));
   const { point, missed, failures, incomplete, broken, unreadable, undecided } = created;
   await warn(context, [
@@ -139,7 +124,7 @@ async function addPoint(
   await report(cluster, { created, everyMs }, context);
   const { points: removedPoints, problems } = keepMs === undefined || !created.isPruningDue
     ? { points: 0, problems: [] }
-    : await pruneBefore(point.timeMs - keepMs);
+    : await pruneBeside(cluster, repository, point.timeMs - keepMs);
   const time = new Date(point.timeMs).toISOString();
   const topics = userTopicNamesOf(point);
   if (context.isJson) await printJson(context, { time, topics, addedBytes, removedPoints, missed, failures });

@@ -17,10 +17,12 @@ import { BackupConfig, MIN_DUE_MS } from "../../common/core/backups.ts";
 import { uuidFromRandom, ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { messageOf } from "../../common/core/errors.ts";
+import { counted } from "../../common/core/text/amounts.ts";
 import { matchesWildcard } from "../../common/core/text/wildcards.ts";
 import { isCoordinatorTopic, SHARE_STATE_TOPIC, topicNameProblem } from "../../common/core/topic_names.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import type { OffsetRange } from "../../engine/log/offset_range.ts";
+import { StoreError } from "../../engine/tier/store/object_store.ts";
 import { REPARTITION_TOPIC } from "../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { exportCredentials } from "../../common/protocol/own/backups.ts";
@@ -40,6 +42,7 @@ import {
   type SavedTopic,
   TOPICS_OF_PARTS,
 } from "./point.ts";
+import { prune, type Pruned } from "./pruning.ts";
 import type { Repository } from "./repository.ts";
 import { type Cut, cutOf, type Snapshot, type Span } from "./transaction_cut.ts";
 import { planUpkeep } from "./upkeep.ts";
@@ -90,7 +93,31 @@ export interface Created {
   readonly undecided: readonly string[];
 }
 
+/** With `keepMs`, a run that the store refuses is repeated once, after the expired points have been removed. */
 export async function createPoint(
+  cluster: Cluster,
+  repository: Repository,
+  options: CreateOptions,
+): Promise<Created> {
+  const { keepMs, warn } = options;
+  try {
+    return await runOnce(cluster, repository, options);
+  } catch (error) {
+    // A full disk or quota refuses every run until something is removed.
+    if (keepMs === undefined || !(error instanceof StoreError) || error.isTransient) throw error;
+    const { points } = await pruneBeside(cluster, repository, cluster.options.clock.wallMs() - keepMs).catch(
+      (cause) => {
+        warn?.(`cannot prune after the failed run: ${messageOf(cause)}`);
+        throw error;
+      },
+    );
+    if (points === 0) throw error;
+    warn?.(`${error.message}; removed ${counted(points, "old point")}, and began again`);
+    return await runOnce(cluster, repository, options);
+  }
+}
+
+async function runOnce(
   cluster: Cluster,
   repository: Repository,
   options: CreateOptions,
@@ -196,9 +223,11 @@ export async function reportPoint(
   mustSucceed("cannot tell the cluster the time of this backup", outcome);
 }
 
-/** Whether a topic exists, or is hidden from this user. */
-export async function mayExist(cluster: Cluster, topic: string): Promise<boolean> {
-  return (await cluster.refresh([topic])).topics[0]?.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+/** Prunes a backup, and spares the last point of each topic that exists in the cluster or is hidden from this user. */
+export function pruneBeside(cluster: Cluster, repository: Repository, beforeMs: number): Promise<Pruned> {
+  const mayExist = async (topic: string) =>
+    (await cluster.refresh([topic])).topics[0]?.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  return prune(repository, { beforeMs, mayExist });
 }
 
 interface TopicCopy {
