@@ -3,7 +3,7 @@
  * or an offset of its own in the topic, is never moved.
  */
 
-import { groupPermissions } from "../../client/admin/access/permissions.ts";
+import { groupPermissions, topicPermissions } from "../../client/admin/access/permissions.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError } from "../../client/errors.ts";
 import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
@@ -69,6 +69,14 @@ export async function idleGroups(
   groups: readonly SavedGroup[],
   warn: (text: string) => void,
 ): Promise<SavedGroup[]> {
+  const topics = groups.flatMap(({ offsets }) => offsets[0]!.topic);
+  for (const [topic, allows] of topics.length === 0 ? [] : await topicPermissions(cluster, topics)) {
+    if (allows(AclOperation.READ) !== false) continue;
+    throw new CommandError([
+      `restoring the offsets of groups needs READ on topic "${topic}"`,
+      NO_GROUPS_ADVICE,
+    ]);
+  }
   const idle = await mapConcurrently(groups, async (saved) => {
     const { group, type } = saved;
     if ((await groupPermissions(cluster, group))(AclOperation.READ) === false) {

@@ -233,6 +233,11 @@ Deno.test("a topic restore fails before it creates the topic if it cannot restor
   await succeed("acl add alice read group:g");
   const restore = `backup restore ${url} --topic t`;
   assert.match((await run(restore)).stderr, /group "g" needs READ.*--no-groups/s);
+  for (const operation of ["create", "write", "describe-configs", "alter-configs"]) {
+    await succeed(`acl add ANONYMOUS ${operation} topic:t`);
+  }
+  assert.match((await run(restore)).stderr, /needs READ on topic "t".*--no-groups/s);
+  await succeed("acl add ANONYMOUS read topic:t");
 
   const folder = hexOfUuid(await idOf(broker, "__consumer_offsets"));
   filesIn(`${url}/records/${folder}`).forEach(flipLastBit);
