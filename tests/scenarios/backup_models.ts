@@ -19,6 +19,7 @@ import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { StoreError } from "../../src/engine/tier/store/object_store.ts";
 import { type Point, stalePartitionsOf } from "../../src/node/backup/point.ts";
+import { undeleteTopic } from "../../src/tools/admin/topics/undelete.ts";
 import type { Prng } from "../simulator/prng.ts";
 
 /** Brokers learn of a change of the metadata a moment after the controller has confirmed it. */
@@ -148,7 +149,7 @@ interface Incarnation {
 }
 
 /**
- * A topic is deleted and created again, with other configs. An application writes ascending numbers to it, and then
+ * A topic is deleted, and then undeleted or created again with other configs. An application writes ascending numbers to it, and then
  * commits each as the metadata of its offset.
  */
 export class NamesakeModel implements Model {
@@ -165,8 +166,12 @@ export class NamesakeModel implements Model {
     const { cluster, prng, isRunning } = load;
     while (isRunning()) {
       const topic = this.#history.at(-1)!.topic;
-      if (topic === null) await this.#become(cluster, () => this.#create(cluster));
-      else if (prng.chance(0.15)) await this.#become(cluster, () => this.#delete(cluster, topic));
+      const earlier = this.#history.flatMap(({ topic }) => topic ?? []);
+      if (topic === null && earlier.length > 0 && prng.chance(0.6)) {
+        const chosen = prng.pick(earlier);
+        await this.#become(cluster, () => this.#undelete(cluster, chosen));
+      } else if (topic === null) await this.#become(cluster, () => this.#create(cluster));
+      else if (prng.chance(0.25)) await this.#become(cluster, () => this.#delete(cluster, topic));
       else await this.#writeAndCommit(cluster, topic).catch(ignoreFailure);
       await cluster.options.timers.sleep(prng.below(500));
     }
@@ -194,6 +199,20 @@ export class NamesakeModel implements Model {
     const [outcome] = await deleteTopics(cluster, [this.#name], [id]);
     if (outcome!.errorCode !== ErrorCode.UNKNOWN_TOPIC_ID) mustSucceed("delete", outcome!);
     return null;
+  }
+
+  async #undelete(cluster: Cluster, topic: Incarnation): Promise<Incarnation> {
+    const input = { topic: this.#name, topicId: topic.id };
+    await undeleteTopic.run(cluster, input).catch(async (error) => {
+      // The response to the last step of an earlier attempt was lost.
+      if (error.kind === "missing" && (await listTopics(cluster, [this.#name]))[0]!.topicId === topic.id) {
+        return;
+      }
+      if (!/offsets of some groups are on a broker that is down/.test(error.message)) throw error;
+      for (const change of topic.committed.values()) change.confirmedMs = Infinity;
+      await undeleteTopic.run(cluster, { ...input, force: true });
+    });
+    return topic;
   }
 
   async #writeAndCommit(cluster: Cluster, { id, written, committed }: Incarnation): Promise<void> {
@@ -243,8 +262,9 @@ export class NamesakeModel implements Model {
       last === 0 || mayHave(point, committed.get(last)) && numbers.includes(last),
       `commit ${last} has its record`,
     );
-    // The coordinator drops the offsets as soon as the deletion begins.
-    const isKept = !possible.slice(possible.indexOf(state) + 1).some((one) => mayHave(point, one));
+    // The coordinator drops the offsets as soon as the deletion begins, and gets them back at the end of an undelete.
+    const isKept = mustHaveMetadata(point, state) &&
+      !possible.slice(possible.indexOf(state) + 1).some((one) => mayHave(point, one));
     if (isKept) assert.ok(last >= (due(committed).at(-1) ?? 0), `the group is at ${last}`);
     return last > 0 && this.#history.indexOf(state) > 1;
   }

@@ -7,7 +7,7 @@
  *
  * Step N of an application writes N to its own topic, with or without a transaction, and then commits N outside of it.
  *
- * The models of backup_models.ts change configs, delete and recreate a topic, and run jobs.
+ * The models of backup_models.ts change configs, delete, recreate and undelete a topic, and run jobs.
  *
  * Meanwhile the backup is pruned, and its objects are lost or corrupted. Each point is restored from the objects that
  * were left just before its removal, with the damaged ones put back. A last run must repair the damage by itself.

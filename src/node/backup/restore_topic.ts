@@ -16,11 +16,12 @@ import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { restoreRecords } from "../../common/protocol/own/backups.ts";
 import type { Encodable } from "../../common/protocol/schema.ts";
 import { BatchCursor } from "../../common/records/batch.ts";
+import { restoreGroup, type SavedGroup } from "../../tools/admin/groups/saved_offsets.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
 import { retireProducers, type SnapshotPartition } from "../restore/snapshot.ts";
 import type { SavedTopic } from "./point.ts";
 import { restoredConfigs } from "./restore.ts";
-import { idleGroups, restoreGroup, type SavedGroup } from "./restore_groups.ts";
+import { idleGroups } from "./restore_groups.ts";
 
 const PROTECTION = "deletion.protection";
 const PARTITIONS = { atOnce: 3 };

@@ -252,7 +252,7 @@ Deno.test("an undelete and its preview need --force while a group of the topic h
   await using kafka = await connect(bootstrapOf(broker.address));
   await kafka.consume("other", { group: "billing", from: "start" })[Symbol.asyncIterator]().next();
   await succeed("topic delete orders");
-  const loss = /cannot restore the offsets of group "billing": it has members; they were \d+ in partition/;
+  const loss = /group "billing" is not moved, because it has members; its offsets were \d+ in partition/;
   for (
     const [flags, expected] of [[["--dry-run"], 1], [[], 1], [["--force", "--dry-run"], 0], [
       ["--force"],
@@ -308,7 +308,7 @@ Deno.test("an undelete that has failed to restore some offsets is finished by re
   await succeed("topic alter __consumer_offsets -c max.message.bytes=70 --force");
   const failed = await run("topic undelete orders");
   assert.equal(failed.code, 1);
-  assert.match(failed.stderr, /cannot restore the offsets of group "audit".*repeat the undelete/);
+  assert.match(failed.stderr, /group "billing" is not moved.*repeat the undelete/);
   await succeed("topic alter __consumer_offsets -d max.message.bytes --force");
   await broker.restart();
   await succeed("group reset audit --topic orders --to 33");

@@ -41,19 +41,17 @@ import {
 import type { Change } from "../change.ts";
 import { OperationError } from "../errors.ts";
 import { topicName } from "../fields.ts";
-import { offsetSteps, readGroup } from "../groups/offset_step.ts";
+import { readGroup } from "../groups/offset_step.ts";
 import { queueOf } from "../groups/redrive_position.ts";
+import { restoreGroup, type SavedGroup, unmovedText } from "../groups/saved_offsets.ts";
 import { changeOperation } from "../operation.ts";
-import { carryOut, concurrent, needing, type Step, step } from "../plan.ts";
+import { concurrent, needing, type Step, step } from "../plan.ts";
 import { boolean, integer, list, optional, string, struct, withDefault } from "../schema.ts";
 import { chosenAmong, topicIdField } from "./deleted.ts";
 import { holdsOwnState } from "./own_state.ts";
 
 /** The offsets of one group in the topic. */
-interface KeptGroup {
-  readonly group: string;
-  readonly protocolType: string;
-  readonly offsets: readonly (KeptOffset | KeptQueue)[];
+interface KeptGroup extends SavedGroup {
   readonly hasMembers: boolean;
   /** Whether it is no group, but the position of a queue's redrives. */
   readonly isPosition: boolean;
@@ -120,7 +118,7 @@ export const undeleteTopic = changeOperation({
     const all = deleted.isBack ? await withoutPresent(undelete, noted) : noted;
     const losses = [
       ...deleted.isBack ? [] : lossesOf(undelete),
-      ...all.filter(({ hasMembers }) => hasMembers).map((one) => lostOffsetsText(one, "it has members")),
+      ...all.filter(({ hasMembers }) => hasMembers).map((one) => unmovedText(one, "it has members")),
     ];
     if (losses.length > 0 && !force) {
       const reasons = [...losses, "to do without that, pass --force"].join("; ");
@@ -319,11 +317,11 @@ async function openPartitions({ cluster, name: topic, deleted, partitions }: Und
 // The offsets of the groups.
 
 /** Throws if the user may not set the offsets of a group. */
-function groupsOf({ cluster, notes, deleted }: Undelete): Promise<KeptGroup[]> {
-  const byGroup = (protocolType: string, entries: readonly (KeptOffset | KeptQueue)[]) =>
+function groupsOf({ cluster, name: topic, notes, deleted }: Undelete): Promise<KeptGroup[]> {
+  const byGroup = (type: SavedGroup["type"], entries: readonly (KeptOffset | KeptQueue)[]) =>
     Array.from(
       Map.groupBy(entries, ({ group }) => group),
-      ([group, offsets]) => ({ group, protocolType, offsets }),
+      ([group, offsets]) => ({ group, type, offsets: offsets.map((one) => ({ ...one, topic })) }),
     );
   const groups = [
     ...byGroup(CONSUMER_PROTOCOL, notes.flatMap(({ offsets }) => offsets.entries)),
@@ -357,14 +355,9 @@ async function withoutPresent(
   return missing.filter(({ offsets }) => offsets.length > 0);
 }
 
-function lostOffsetsText({ group, offsets }: KeptGroup, reason: string): string {
-  const wanted = offsets.map(({ partition, offset }) => `${offset} in partition ${partition}`);
-  return `cannot restore the offsets of group "${group}": ${reason}; they were ${wanted.join(", ")}`;
-}
-
 /** The offset step can be planned only once the topic exists. A failure is also added to `failures`. */
 function commitStep({ cluster, name: topic }: Undelete, kept: KeptGroup, failures: string[]): Step {
-  const { group, protocolType: type, isPosition } = kept;
+  const { group, isPosition } = kept;
   const change: Change = {
     action: "create",
     kind: isPosition ? "redrive position" : "offset",
@@ -372,17 +365,13 @@ function commitStep({ cluster, name: topic }: Undelete, kept: KeptGroup, failure
     details: [`in ${counted(kept.offsets.length, "partition")}`],
   };
   const commit = async () => {
-    const offsets = kept.offsets.map((one) => ({ ...one, topic }));
-    try {
-      const state = await readGroup(cluster, group);
-      const steps = await offsetSteps(cluster, state, { action: "commit", type, offsets, isRestore: true });
-      const error = (await carryOut(cluster, { steps })).find(({ error }) => error !== null)?.error;
-      if (error) throw error;
-    } catch (error) {
-      const text = `${lostOffsetsText(kept, messageOf(error))}; repeat the undelete to try again`;
-      failures.push(text);
-      throw Object.assign(error as Error, { message: text });
-    }
+    const problem = await restoreGroup(cluster, kept).catch((error) => {
+      failures.push(messageOf(error));
+      throw error;
+    });
+    if (problem === null) return;
+    failures.push(problem);
+    throw new OperationError("conflict", `${problem}; or repeat the undelete`);
   };
   return { ...needing([GroupPermission.READ, group], step(change, commit)), isIndependent: true };
 }
