@@ -53,7 +53,7 @@ const bugs: readonly Mutation[] = [
   {
     name: "remove a kept topic whose directories were not renamed yet",
     in: "ReplicaManager.#discard",
-    find: "this.#parts.keptTopics().isKept(log, { topic, partition })",
+    find: "this.#parts.keptTopics().isKept(log.topicId, topic)",
     replace: "false",
   },
   {

@@ -379,11 +379,10 @@ test("a deleted topic is undeleted, and purged", async (rest, open) => {
   await deleted.getByRole("button", { name: "Undelete" }).click();
   await shows(page, "dialog", "This creates 1 topic");
   await dialog.getByRole("button", { name: "Undelete" }).click();
-  await page.waitForURL(/#\/topics\/regretted/);
+  await deleted.waitFor({ state: "detached" });
   assert.equal((await succeed("consume regretted --from start --exit")).stdout, "a\n");
 
   await rest.done("DELETE", "/topics/regretted");
-  await open("#/topics?find=regretted");
   await deleted.getByRole("button", { name: "Purge" }).click();
   await dialog.getByRole("textbox").fill("regretted");
   await dialog.getByRole("button", { name: "Delete records" }).click();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { GroupAdmin } from "../../src/client/group/group_admin.ts";
 import { deleteTopic, trimTopic } from "../../src/tools/admin/topics/delete.ts";
-import { listDeletedTopics } from "../../src/tools/admin/topics/deleted.ts";
+import { listDeletedTopics, purgeDeletedTopic } from "../../src/tools/admin/topics/deleted.ts";
 import { undeleteTopic } from "../../src/tools/admin/topics/undelete.ts";
 import { sized, TEST_SEED } from "../harness/sample.ts";
 import type { Directory } from "../simulator/disk/directory.ts";
@@ -249,6 +249,63 @@ Deno.test("a replica that a power cut has shortened after the deletion follows, 
   await staged.preferLeaders();
   await check(staged, model);
   assert.deepEqual(warnings, []);
+});
+
+Deno.test("a broker that has missed an undelete and the next deletion offers nothing of the first one", async () => {
+  const staged = await started(3);
+  const model = await create(staged, "t");
+  await write(staged, model, 3);
+  await remove(staged, model);
+  await staged.stop(3);
+  await undelete(staged, model);
+  await trim(staged, model, 4);
+  await remove(staged, model);
+  await assert.rejects(
+    staged.withClient((cluster) => purgeDeletedTopic.run(cluster, { topic: "t" })),
+    /still on broker 3/,
+  );
+  await staged.start(3);
+  await untilWhole(staged);
+  assert.deepEqual(await deletedIds(staged), []);
+  await staged.wait(1000);
+  assert.deepEqual(leftovers(staged), []);
+});
+
+Deno.test("each leader of an undeleted partition aborts what was open at the deletion, and nothing later", async () => {
+  const staged = await started(3);
+  const model = await create(staged, "t");
+  await write(staged, model, 1);
+  const before = await staged.begin("t", [{ key: "k", value: "open at the deletion" }]);
+  await remove(staged, model);
+  await assert.rejects(undelete(staged, model), /a transaction was open in partition 0/);
+  await staged.withClient((cluster) => undeleteTopic.run(cluster, { topic: "t", force: true }));
+  // The same producer commits its next transaction.
+  await before.transaction("commit");
+  const later = await staged.begin("t", [{ key: "k", value: "open at the election" }]);
+  await staged.stop((await staged.leaderOf("t")).localId);
+  await later.transaction("commit");
+  model.records.set(later.offset, "k=open at the election");
+  assert.deepEqual(await staged.read("t"), model.records);
+});
+
+Deno.test("the offsets that a forced undelete has left out survive another deletion, and come back later", async () => {
+  const staged = await started(3);
+  const model = await create(staged, "t");
+  await write(staged, model, 3);
+  await commit(staged, model, 4);
+  const { localId: coordinator } = await staged.leaderOf("__consumer_offsets");
+  await remove(staged, model);
+  await staged.stop(coordinator);
+  await assert.rejects(undelete(staged, model), /start it, and repeat the undelete/);
+  await staged.withClient((cluster) => undeleteTopic.run(cluster, { topic: "t", force: true }));
+  await staged.start(coordinator);
+  await staged.preferLeaders();
+  await staged.wait(1000);
+  await remove(staged, model);
+  await undelete(staged, model);
+  await check(staged, model);
+  await staged.wait(1000);
+  assert.deepEqual(leftovers(staged), []);
 });
 
 Deno.test("an undelete does not scan the records", async () => {

@@ -122,7 +122,7 @@ async function restoreCluster(
 ): Promise<void> {
   const { pointSnapshot } = await import("../../node/backup/point_snapshot.ts");
   const { writeDirectory } = await import("../../node/restore/data_directory.ts");
-  const namesakes = await findNamesakes(repository, { point, topics: userTopicsOf(point) });
+  const namesakes = () => findNamesakes(repository, { point, topics: userTopicsOf(point) });
   const clusterId = await reading(
     { repository, topics: point.topics },
     context,
@@ -148,15 +148,13 @@ async function restoreCluster(
       topics,
       omitted,
       records,
-      namesakes: namesakes.map(namesakeJson),
+      namesakes: (await namesakes()).map(namesakeJson),
     });
   }
   const contents = `${counted(topics.length, "topic")} with ${counted(records, "record")} from ${time}`;
-  const history = namesakes.map(namesakeLine).join("");
-  if (dryRun) return await print(context, `Would restore ${contents}.\n${history}`);
   await print(
     context,
-    `Restored ${contents} as cluster ${clusterId}.\n${history}` +
+    dryRun ? `Would restore ${contents}.\n` : `Restored ${contents} as cluster ${clusterId}.\n` +
       (patterns.length === 0 ? "" : `That point has only the topics ${patterns.join(", ")}.\n`) +
       (excludedTopics.length === 0
         ? ""
@@ -166,6 +164,8 @@ async function restoreCluster(
       "Start the first node with its usual settings, and then let the others join it with empty directories:\n" +
       `  sluice broker --data-dir ${shellWord(directory)} --node-id ${nodeId}\n`,
   );
+  // This may read all earlier points, and the node can start meanwhile.
+  await print(context, (await namesakes()).map(namesakeLine).join(""));
 }
 
 async function restoreOneTopic(
@@ -185,7 +185,6 @@ async function restoreOneTopic(
   const { checkSchemas } = await import("../../node/backup/restore_schemas.ts");
   const { NO_GROUPS_ADVICE, readSavedGroups } = await import("../../node/backup/restore_groups.ts");
   const { snapshotTopic } = await import("../../node/backup/point_snapshot.ts");
-  const namesakes = await findNamesakes(repository, { point, topics: [saved] });
   const readGroups = (source: Source) =>
     readSavedGroups(source, alone).catch((error) => {
       throw error instanceof StoreError && !error.isTransient
@@ -203,6 +202,7 @@ async function restoreOneTopic(
         return await restoreTopic({ ...saved, partitions, groups }, { cluster, name, dryRun, warn });
       }),
   );
+  const namesakes = await findNamesakes(repository, { point, topics: [saved] });
   const time = timeOf(point.timeMs);
   const partitions = offsetRangesOf(saved);
   const records = recordCountOf([saved]);

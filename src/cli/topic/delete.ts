@@ -1,7 +1,7 @@
 /** `sluice topic delete`. */
 
 import { deleteTopics } from "../../tools/admin/topics/delete.ts";
-import { purgeDeletedTopic } from "../../tools/admin/topics/deleted.ts";
+import { deletedNames, purgeDeletedTopic } from "../../tools/admin/topics/deleted.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { defineCommand } from "../command.ts";
@@ -14,7 +14,7 @@ import { isPattern, liveNames, matchingTopics } from "../shared/values/partition
 import { topicNames } from "../shared/topic_names.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
 import { counted } from "../../common/core/text/amounts.ts";
-import { deletedNames, deletedTopicId, forOneTopic } from "./deleted.ts";
+import { deletedTopicId, forOneTopic } from "./deleted.ts";
 
 export const deleteCommand = defineCommand({
   options: {

@@ -1,17 +1,11 @@
 /** How `topic undelete` and `topic delete --purge` choose deleted topics. */
 
-import type { Cluster } from "../../client/cluster.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { stillDeleted } from "../../tools/admin/topics/deleted.ts";
 import { type message, option, optional, string } from "../shared/values/options.ts";
 import { isPattern } from "../shared/values/partitions.ts";
 
 export const deletedTopicId = (description: ReturnType<typeof message>) =>
   optional(option("--id", string({ metavar: "ID" }), { description }));
-
-export async function deletedNames(cluster: Cluster): Promise<string[]> {
-  return (await stillDeleted(cluster)).map(({ name }) => name);
-}
 
 /** Returns the value of a flag that makes sense only for a single topic. */
 export function forOneTopic<T>(flag: string, value: T | undefined, names: readonly string[]): T | undefined {

@@ -4,6 +4,7 @@ import { counted } from "../../common/core/text/amounts.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import { mustBeAccepted } from "../../tools/admin/plan.ts";
+import { undeletableNames } from "../../tools/admin/topics/deleted.ts";
 import { undeleteTopic } from "../../tools/admin/topics/undelete.ts";
 import { defineCommand } from "../command.ts";
 import { ExitCode, print } from "../context.ts";
@@ -13,7 +14,7 @@ import { printJson } from "../shared/terminal/output.ts";
 import { topicNames } from "../shared/topic_names.ts";
 import { message, option, optional, string } from "../shared/values/options.ts";
 import { matchingTopics } from "../shared/values/partitions.ts";
-import { deletedNames, deletedTopicId, forOneTopic } from "./deleted.ts";
+import { deletedTopicId, forOneTopic } from "./deleted.ts";
 
 export const undeleteCommand = defineCommand({
   options: {
@@ -43,7 +44,7 @@ export const undeleteCommand = defineCommand({
       const { names, dryRun, force } = options;
       const topicId = forOneTopic("--id", options.id, names);
       const as = forOneTopic("--as", options.as, names);
-      const topics = await matchingTopics(cluster, names, { among: deletedNames });
+      const topics = await matchingTopics(cluster, names, { among: undeletableNames });
       const plans = await mapConcurrently(
         topics,
         (topic) => undeleteTopic.plan(cluster, { topic, topicId, as, force }),

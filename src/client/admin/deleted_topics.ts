@@ -28,12 +28,6 @@ export interface DeletedTopic {
 
 export type BrokerNote = DeletedTopicNote & { readonly brokerId: number };
 
-/** Of the reports about one topic, those about its last deletion. A broker that was down may know an earlier one. */
-function ofLastDeletion<T extends { readonly undeletions: number }>(reports: readonly T[]): T[] {
-  const last = Math.max(...reports.map(({ undeletions }) => undeletions));
-  return reports.filter(({ undeletions }) => undeletions === last);
-}
-
 /** Asks all running brokers, and returns the topics with the newest first. */
 export async function listDeletedTopics(cluster: Cluster): Promise<DeletedTopic[]> {
   await cluster.refresh([]);
@@ -46,21 +40,18 @@ export async function listDeletedTopics(cluster: Cluster): Promise<DeletedTopic[
     mustSucceed(`cannot list the deleted topics of broker ${brokerId}`, response);
     return response.topics.map((topic) => ({ ...topic, brokerId }));
   }));
-  return Array.from(Map.groupBy(lists.flat(), ({ topicId }) => topicId), ([topicId, all]) => {
-    const parts = ofLastDeletion(all);
-    return {
-      name: parts[0]!.name,
-      topicId,
-      deletedMs: Math.min(...parts.map(({ deletedMs }) => Number(deletedMs))),
-      expiresMs: Math.min(...parts.map(({ expiresMs }) => Number(expiresMs))),
-      partitions: parts[0]!.partitionCount,
-      keptPartitions: new Set(parts.flatMap(({ partitions }) => partitions)).size,
-      sizeBytes: sum(all.map(({ sizeBytes }) => Number(sizeBytes))),
-      isBack: all.some(({ isBack }) => isBack),
-      brokerIds: all.map(({ brokerId }) => brokerId),
-      downBrokerIds: parts[0]!.replicaBrokers.filter((id) => !running.includes(id)),
-    };
-  }).sort((one, other) => other.deletedMs - one.deletedMs);
+  return Array.from(Map.groupBy(lists.flat(), ({ topicId }) => topicId), ([topicId, parts]) => ({
+    name: parts[0]!.name,
+    topicId,
+    deletedMs: Math.min(...parts.map(({ deletedMs }) => Number(deletedMs))),
+    expiresMs: Math.min(...parts.map(({ expiresMs }) => Number(expiresMs))),
+    partitions: parts[0]!.partitionCount,
+    keptPartitions: new Set(parts.flatMap(({ partitions }) => partitions)).size,
+    sizeBytes: sum(parts.map(({ sizeBytes }) => Number(sizeBytes))),
+    isBack: parts.some(({ isBack }) => isBack),
+    brokerIds: parts.map(({ brokerId }) => brokerId),
+    downBrokerIds: parts[0]!.replicaBrokers.filter((id) => !running.includes(id)),
+  })).sort((one, other) => other.deletedMs - one.deletedMs);
 }
 
 /** Returns what each broker has noted at the last deletion of a topic. */
@@ -68,13 +59,14 @@ export async function notesOf(
   cluster: Cluster,
   { name, topicId, brokerIds }: DeletedTopic,
 ): Promise<BrokerNote[]> {
-  return ofLastDeletion(
-    await Promise.all(brokerIds.map(async (brokerId) => {
-      const response = await cluster.send(brokerId, deletedTopics, { action: "describe", topicId });
-      mustSucceed(`cannot undelete topic "${name}"`, response);
-      return { ...JSON.parse(textOf(response.content)!) as DeletedTopicNote, brokerId };
-    })),
-  );
+  const notes = await Promise.all(brokerIds.map(async (brokerId) => {
+    const response = await cluster.send(brokerId, deletedTopics, { action: "describe", topicId });
+    mustSucceed(`cannot undelete topic "${name}"`, response);
+    return { ...JSON.parse(textOf(response.content)!) as DeletedTopicNote, brokerId };
+  }));
+  // While the topic is back, a broker that was down may still have the note of an earlier deletion.
+  const last = Math.max(...notes.map(({ undeletedEpoch }) => undeletedEpoch));
+  return notes.filter(({ undeletedEpoch }) => undeletedEpoch === last);
 }
 
 /** Makes the running brokers forget a topic: "purge" frees its space, and "finish" ends its undelete. */

@@ -40,8 +40,8 @@ const TOPIC_MARKS = {
   automaticMinIsr: "replication.automatic.min.isr",
   /** The number of replicas that the topic had before a recovery, until it has them again. */
   formerFactor: "replication.former.factor",
-  /** How often the topic was undeleted. It tells the notes of its deletions apart. */
-  undeletions: "undeletions",
+  /** See {@link lastUndeleteOf}. */
+  undeleted: "undeleted",
   /** The configs that a restore has set on the topic, although the original had inherited them from its brokers. */
   inheritedConfigs: "restore.inherited.configs",
 } as const;
@@ -113,7 +113,33 @@ export function markRecords(
 
 /** Returns the records that remove the marks of a deleted topic. */
 export function unmarkRecords(image: MetadataImage, topicId: Uuid): MetadataRecordDraft[] {
-  return TOPIC_MARK_NAMES.flatMap((name) => markRecords(image, [name, topicId], false));
+  return TOPIC_MARK_NAMES.flatMap((name) =>
+    name === "undeleted" ? [] : markRecords(image, [name, topicId], false)
+  );
+}
+
+/** The partitions with which a topic came back all went on in this leader epoch. */
+export interface Undelete {
+  readonly leaderEpoch: number;
+  readonly partitionCount: number;
+}
+
+/**
+ * Returns the last undelete of a topic; both numbers are 0 if there was none. The mark outlives the topic, so that a
+ * broker which was down can tell that what it has kept is from an earlier deletion.
+ */
+export function lastUndeleteOf(image: MetadataImage, topicId: Uuid): Undelete {
+  const [leaderEpoch = 0, partitionCount = 0] =
+    markValue(image, ["undeleted", topicId])?.split(" ").map(Number) ?? [];
+  return { leaderEpoch, partitionCount };
+}
+
+export function undeleteRecords(
+  image: MetadataImage,
+  topicId: Uuid,
+  undelete: Undelete,
+): MetadataRecordDraft[] {
+  return markRecords(image, ["undeleted", topicId], `${undelete.leaderEpoch} ${undelete.partitionCount}`);
 }
 
 /** Whether the broker resource of this name holds marks. */

@@ -476,7 +476,12 @@ export class Broker {
       listOffsets: () => handlerOf(listOffsetsApi, context),
       describeGroup: () => handlerOf(shareGroupDescribeApi, context),
     });
-    const jobs = new UnfinishedJobs({ config, metadata, shares });
+    const jobs = new UnfinishedJobs({
+      config,
+      metadata,
+      shares,
+      formerName: (id) => context.keptTopics.unfinishedName(id),
+    });
     this.#options.logs.context.expiry.firstUnfinishedJob = (log) => jobs.first(log);
     return context;
   }

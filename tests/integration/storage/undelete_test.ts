@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { EARLIEST_LOCAL } from "../../../src/client/offsets.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { Transaction } from "../../../src/client/transactions/transaction.ts";
+import { TransactionalProducer } from "../../../src/client/transactions/transactional_producer.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { connect } from "../../../src/package/client/client.ts";
@@ -312,7 +313,7 @@ Deno.test("an undelete that has failed to restore some offsets is finished by re
   await succeed("topic alter __consumer_offsets -d max.message.bytes --force");
   await broker.restart();
   await succeed("group reset audit --topic orders --to 33");
-  await succeed("topic undelete orders");
+  await succeed("topic undelete ord*");
   assert.deepEqual(await stateOf(broker, "orders"), before);
   assert.match((await run("group export audit")).stdout, /^(.*"offset":33\b.*\n){3}$/);
   assert.match((await run("topic undelete orders")).stderr, /no broker keeps/);
@@ -321,14 +322,15 @@ Deno.test("an undelete that has failed to restore some offsets is finished by re
 Deno.test("retention in a kept topic spares the jobs of a queue", async () => {
   const configs = { ...KEPT, ...SHARE_CONFIGS, "log.retention.check.interval.ms": 100 };
   await using broker = await startBroker({ configs });
-  const { succeed, output } = commands(broker);
+  const { succeed, run, output } = commands(broker);
   await succeed("topic create jobs plain");
   await succeed("produce jobs --value first");
-  const work = async () => {
+  const work = async (topic: string) => {
     const file = `${temporaryDirectory()}/done`;
     await succeed([
       "work",
-      "jobs",
+      topic,
+      "--group=jobs-workers",
       "-b",
       bootstrapOf(broker.address),
       "--exit",
@@ -339,15 +341,22 @@ Deno.test("retention in a kept topic spares the jobs of a queue", async () => {
     ]);
     return Deno.readTextFileSync(file);
   };
-  assert.equal(await work(), "first");
+  assert.equal(await work("jobs"), "first");
   for (const topic of ["jobs", "plain"]) await succeed(`produce ${topic} --value second`);
   await succeed("topic delete jobs plain");
   await succeed("config set --all-brokers log.retention.ms=1");
   await becomes(async () => /^plain\t.*\t0\t[\w-]{22}$/m.test(await output("topic list --deleted")), true);
   await delay(1_000);
-  await succeed("topic undelete jobs plain");
+  await succeed("topic undelete plain");
   assert.equal(await output("consume plain --from start --exit"), "");
-  assert.equal(await work(), "second");
+
+  // Under another name, the jobs also outlast an undelete that fails before their state is back.
+  await succeed("topic alter __consumer_offsets -c max.message.bytes=70 --force");
+  assert.equal((await run("topic undelete jobs --as renamed")).code, 1);
+  await delay(1_000);
+  await succeed("topic alter __consumer_offsets -d max.message.bytes --force");
+  await succeed("topic undelete jobs --as renamed");
+  assert.equal(await work("renamed"), "second");
 });
 
 Deno.test("workers that ran through a deletion go on after a forced undelete", async () => {
@@ -455,6 +464,24 @@ Deno.test("an undelete aborts a transaction that was open at the deletion only w
   await succeed("topic undelete t --force");
   await succeed("produce t", "after\n");
   assert.equal(await output("consume t --from start --exit"), "before\nafter\n");
+});
+
+Deno.test("an undelete needs --force if an open transaction had offsets in the topic", async () => {
+  await using broker = await startBroker({ configs: KEPT });
+  const { succeed, run } = commands(broker);
+  await fillOrders(broker);
+  using cluster = clientOf([broker.address]);
+  const producer = await TransactionalProducer.init(cluster, { transactionalId: "app", timeoutMs: 600_000 });
+  producer.begin();
+  const committer = { groupId: "billing", memberId: "", generationId: -1, groupInstanceId: null };
+  await producer.sendOffsets(committer, [{ topic: "orders", partition: 0, offset: 70 }]);
+  await succeed("topic delete orders");
+  await producer.commit();
+  await producer.close();
+  assert.match(
+    (await run("topic undelete orders")).stderr,
+    /a transaction with offsets of group "billing" was open/,
+  );
 });
 
 Deno.test("an undelete does not put a topic's records into an internal topic", async () => {

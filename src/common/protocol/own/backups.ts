@@ -106,8 +106,6 @@ const deletedTopicsResponse = message("DeletedTopicsResponse", {
       sizeBytes: int64("0+"),
       /** The brokers that had a replica at the deletion. */
       replicaBrokers: arrayOf(int32, "0+"),
-      /** How often the topic had been undeleted before this deletion. */
-      undeletions: int32("1+", { default: 0 }),
       /** Whether an undelete has created the topic again, and has not finished. */
       isBack: bool("1+", { default: false }),
     }),
@@ -129,8 +127,10 @@ const undeleteTopicRequest = message("UndeleteTopicRequest", {
   fields: {
     name: string("0+"),
     topicId: uuid("0+"),
-    /** How often the topic has been undeleted before. */
-    undeletions: int32("0+"),
+    /** The leader epoch of the topic's last undelete; 0 if there was none. */
+    undeletedEpoch: int32("0+"),
+    /** The highest leader epoch that any partition has had. */
+    leaderEpoch: int32("0+"),
     replicationFactor: int16("0+"),
     hasAutomaticFactor: bool("0+"),
     configs: array("0+", { name: string("0+"), value: string("0+") }),
@@ -139,7 +139,6 @@ const undeleteTopicRequest = message("UndeleteTopicRequest", {
       replicas: arrayOf(int32, "0+"),
       /** The replicas that were in sync and have kept their logs. The first one becomes the leader. */
       complete: arrayOf(int32, "0+"),
-      leaderEpoch: int32("0+"),
       partitionEpoch: int32("0+"),
     }),
     validateOnly: bool("0+", { default: false }),

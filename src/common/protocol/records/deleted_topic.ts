@@ -72,8 +72,8 @@ export interface DeletedTopicNote {
   readonly deletedMs: number;
   /** The run of the operating system in which the note was written; null if that is unknown. */
   readonly bootId: string | null;
-  /** How often the topic had been undeleted before. Only the notes with the highest count describe its last deletion. */
-  readonly undeletions: number;
+  /** The leader epoch of the topic's last undelete before this deletion; 0 if there was none. */
+  readonly undeletedEpoch: number;
   readonly replicationFactor: number;
   readonly hasAutomaticFactor: boolean;
   readonly configs: Readonly<Record<string, string>>;
@@ -82,4 +82,8 @@ export interface DeletedTopicNote {
   readonly replicas: readonly KeptReplica[];
   readonly offsets: Coordinated<KeptOffset>;
   readonly queues: Coordinated<KeptQueue>;
+  /** The groups for which an open transaction had offsets in the topic. */
+  readonly undecidedGroups: readonly string[];
+  /** What an unfinished undelete had still to restore. It counts only where a group has nothing newer. */
+  readonly earlier: { readonly offsets: readonly KeptOffset[]; readonly queues: readonly KeptQueue[] };
 }

@@ -10,7 +10,7 @@ import { NO_NODE } from "../../../common/core/ids.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import type { TopicChange } from "../../../common/metadata/change.ts";
 import type { MetadataImage, PartitionImage, TopicImage } from "../../../common/metadata/image.ts";
-import { hasMark, markValue, namedTopicConfigs } from "../../../common/metadata/replication_marks.ts";
+import { hasMark, lastUndeleteOf, namedTopicConfigs } from "../../../common/metadata/replication_marks.ts";
 import { type Disk, DiskError } from "../../../common/platform/disk.ts";
 import {
   type Coordinated,
@@ -34,6 +34,8 @@ import type { Partition } from "./partition.ts";
 import { deletedBelow } from "./recorded_start.ts";
 import type { ReplicaManager } from "./replica_manager.ts";
 
+const NOTHING_EARLIER = { offsets: [], queues: [] };
+
 export interface NoteSources {
   readonly replicas: ReplicaManager;
   readonly groups: GroupCoordinator;
@@ -44,8 +46,10 @@ export interface NoteSources {
 export function noteOfDeletion(
   { replicas, groups, shareStates }: NoteSources,
   change: TopicChange,
-  { image, deletedMs, bootId }: Pick<DeletedTopicNote, "deletedMs" | "bootId"> & {
+  { image, deletedMs, bootId, unfinished }: Pick<DeletedTopicNote, "deletedMs" | "bootId"> & {
     readonly image: MetadataImage;
+    /** The note of the deletion before, if its undelete has not finished. */
+    readonly unfinished: DeletedTopicNote | undefined;
   },
 ): DeletedTopicNote {
   const topic = change.before!;
@@ -58,7 +62,7 @@ export function noteOfDeletion(
     topicId: topic.id,
     deletedMs,
     bootId,
-    undeletions: Number(markValue(image, ["undeletions", topic.id])),
+    undeletedEpoch: lastUndeleteOf(image, topic.id).leaderEpoch,
     replicationFactor: first!.replicas.length - first!.addingReplicas.length,
     hasAutomaticFactor: hasMark(image, ["automaticFactor", topic.id]),
     configs: Object.fromEntries([...namedTopicConfigs(image, topic.name)].filter(isCarriedOver)),
@@ -73,6 +77,13 @@ export function noteOfDeletion(
       .filter(({ log }) => log.offline === null).map(describeReplica),
     offsets: coordinated(image, groups.shards, (runner) => offsetsIn(runner, topic)),
     queues: coordinated(image, shareStates(), (runner) => queuesIn(runner, topic)),
+    undecidedGroups: [...groups.shards].flatMap(({ isLoaded, shard }) =>
+      isLoaded ? shard.undecidedIn(topic.name) : []
+    ),
+    earlier: unfinished === undefined ? NOTHING_EARLIER : {
+      offsets: [...unfinished.offsets.entries, ...unfinished.earlier.offsets],
+      queues: [...unfinished.queues.entries, ...unfinished.earlier.queues],
+    },
   };
 }
 
@@ -177,12 +188,14 @@ export function readNotes(disk: Disk, directory: string, logger: Logger): Delete
 
 /** Adds the fields that the first notes lack. */
 function withAllFields(note: DeletedTopicNote): DeletedTopicNote {
-  if ("undeletions" in (note as object)) return note;
+  if ("undeletedEpoch" in (note as object)) return note;
   const unknown = { recoveryPoint: 0, firstDirtyOffset: 0, oldestMs: null, needsUpkeep: true };
   return {
     ...note,
     bootId: null,
-    undeletions: 0,
+    undeletedEpoch: 0,
+    undecidedGroups: [],
+    earlier: NOTHING_EARLIER,
     partitions: note.partitions.map((one) => ({ ...one, leaderEpoch: null })),
     replicas: note.replicas.map((one) => ({ ...one, ...unknown })),
   };

@@ -15,6 +15,7 @@ import { isInternalTopic } from "../../../common/core/topic_names.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import type { TopicChange } from "../../../common/metadata/change.ts";
 import { topicConfigs } from "../../../common/metadata/image.ts";
+import { lastUndeleteOf } from "../../../common/metadata/replication_marks.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import type { Platform, Timer } from "../../../common/platform/platform.ts";
 import { within } from "../../../common/platform/time/within.ts";
@@ -116,11 +117,13 @@ export class KeptTopics {
   }
 
   get notes(): DeletedTopicNote[] {
-    return [...this.#topics.values()].filter(({ isFinished }) => !isFinished).map(({ note }) => note);
+    return [...this.#topics.values()].filter(({ note, isFinished }) => !isFinished && !this.#isOutdated(note))
+      .map(({ note }) => note);
   }
 
   noteOf(topicId: Uuid): DeletedTopicNote | undefined {
-    return this.#topics.get(topicId)?.note;
+    const note = this.#topics.get(topicId)?.note;
+    return note === undefined || this.#isOutdated(note) ? undefined : note;
   }
 
   isBack({ topicId }: DeletedTopicNote): boolean {
@@ -174,6 +177,7 @@ export class KeptTopics {
       image,
       deletedMs: clock.wallMs(),
       bootId: disk.bootId ?? null,
+      unfinished: earlier?.isFinished === false ? earlier.note : undefined,
     });
     const warnOfSync = (error: unknown) =>
       logger.warn("a deleted topic may not be kept through a power failure", {
@@ -199,15 +203,15 @@ export class KeptTopics {
     await within(this.#parts.platform.timers, NOTE_WAIT_MS, this.#noted);
   }
 
-  /** Whether a note describes this log, whose directory a crash has left with its usual name. */
-  isKept(
-    log: PartitionLog,
-    { topic, partition }: { readonly topic: string; readonly partition: number },
-  ): boolean {
-    const note = log.topicId === null ? undefined : this.noteOf(log.topicId);
-    // A log with a later epoch has come back since, and was deleted again while this broker was down.
-    return note?.name === topic &&
-      log.epochs.latestEpoch <= (note.partitions[partition]?.leaderEpoch ?? Infinity);
+  /** Whether a note describes a log whose directory a crash has left with its usual name. */
+  isKept(topicId: Uuid | null, topic: string): boolean {
+    return topicId !== null && this.noteOf(topicId)?.name === topic;
+  }
+
+  /** The former name of a topic whose undelete has not finished, so that its queues may still know only that name. */
+  unfinishedName(topicId: Uuid): string | undefined {
+    const kept = this.#topics.get(topicId);
+    return kept?.isFinished === false ? kept.note.name : undefined;
   }
 
   /** Returns the replica that this broker has kept of a topic which is back. */
@@ -221,7 +225,11 @@ export class KeptTopics {
 
   /** Frees the space of a deleted topic. */
   purge(note: DeletedTopicNote, reason: string): void {
-    this.#drop(note, { reason, releases: (partition) => this.#hasLed(note, partition) });
+    this.#forget(note);
+    for (const partition of this.#configOf(note).tier === null ? [] : note.partitions.keys()) {
+      if (this.#hasLed(note, partition)) this.stored?.release(placeOf(note, partition));
+    }
+    this.#parts.logger.info("removed the records of a deleted topic", { topic: note.name, reason });
   }
 
   /** Removes the note of a topic that is back, as soon as none of its replicas needs it. */
@@ -262,27 +270,14 @@ export class KeptTopics {
     return partitions[partition]!.leader === this.#parts.config.get("node.id");
   }
 
-  /**
-   * Whether this broker may change a partition's objects in tiered storage unasked. While it was down, other replicas
-   * may have come back and been deleted again. The search for leftovers then removes the objects.
-   */
-  #ownsObjects({ note, isOfThisRun }: Kept, partition: number): boolean {
-    return this.#hasLed(note, partition) &&
-      (isOfThisRun || note.partitions[partition]!.replicas.length === 1);
+  /** Whether the topic has come back and was deleted again while this broker was down. */
+  #isOutdated(note: DeletedTopicNote): boolean {
+    return lastUndeleteOf(this.#parts.metadata.image, note.topicId).leaderEpoch > note.undeletedEpoch &&
+      !this.isBack(note);
   }
 
   #configOf({ configs }: DeletedTopicNote): LogConfig {
     return logConfigOf(this.#parts.config.topic(new Map(Object.entries(configs))));
-  }
-
-  #drop(
-    note: DeletedTopicNote,
-    { reason, releases }: { readonly reason: string; readonly releases: (partition: number) => boolean },
-  ): void {
-    this.#forget(note);
-    const stored = this.#configOf(note).tier === null ? [] : [...note.partitions.keys()].filter(releases);
-    for (const partition of stored) this.stored?.release(placeOf(note, partition));
-    this.#parts.logger.info("removed the records of a deleted topic", { topic: note.name, reason });
   }
 
   /** Removes a note and its directories. The note goes last, so that the next start finishes a failed removal. */
@@ -328,14 +323,11 @@ export class KeptTopics {
 
   #check(): void {
     const limitMs = this.#parts.replicas.retentionClock.limitMs(this.keepMs);
-    for (const kept of this.#topics.values()) {
-      const { note, isFinished } = kept;
-      if (note.deletedMs > limitMs && !isFinished) continue;
-      if (this.isBack(note)) void this.finish(note);
-      else {
-        const reason = `it was deleted more than delete.topic.keep.ms=${this.keepMs} ago`;
-        this.#drop(note, { reason, releases: (partition) => this.#ownsObjects(kept, partition) });
-      }
+    for (const { note, isFinished } of this.#topics.values()) {
+      const isDue = note.deletedMs <= limitMs || isFinished;
+      if (this.#isOutdated(note)) this.#forget(note);
+      else if (isDue && this.isBack(note)) void this.finish(note);
+      else if (isDue) this.purge(note, `it was deleted more than delete.topic.keep.ms=${this.keepMs} ago`);
     }
     for (const directory of this.#directories) this.#makeRoom(directory);
     if (!this.#isUpkeepRunning) void this.#runUpkeep();
@@ -379,7 +371,7 @@ export class KeptTopics {
   }
 
   #isStillDeleted(kept: Kept): boolean {
-    return this.#isCurrent && this.#topics.get(kept.note.topicId) === kept && !this.isBack(kept.note);
+    return this.#isCurrent && this.noteOf(kept.note.topicId) === kept.note && !this.isBack(kept.note);
   }
 
   #dueReplicas(kept: Kept): KeptReplica[] {
@@ -389,7 +381,7 @@ export class KeptTopics {
     const limitMs = config.cleanupDelete && retentionMs >= 0 ? clock.limitMs(retentionMs) : -Infinity;
     return [...kept.replicas.values()].filter(({ needsUpkeep, oldestMs, partition }) =>
       needsUpkeep ||
-      (config.tier === null ? (oldestMs ?? Infinity) < limitMs : this.#ownsObjects(kept, partition))
+      (config.tier === null ? (oldestMs ?? Infinity) < limitMs : this.#hasLed(kept.note, partition))
     );
   }
 
@@ -400,7 +392,7 @@ export class KeptTopics {
       if (log.active.sizeBytes > 0) log.tryRoll();
       await log.cleaning.settle();
       await log.removeDeletedSegments();
-      if (log.config.tier !== null && this.#ownsObjects(kept, partition)) {
+      if (log.config.tier !== null && this.#hasLed(kept.note, partition)) {
         const isLeader = () => !log.closed && this.#isStillDeleted(kept);
         await this.stored?.expire(placeOf(kept.note, partition), { log, isLeader });
       }

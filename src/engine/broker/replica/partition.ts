@@ -35,6 +35,7 @@ import { deletedBelow, hasUnrecordedStart } from "./recorded_start.ts";
 import type { RoleEffect } from "./role.ts";
 import { RoleDriver } from "./role_driver.ts";
 import { markUncleanElection, needsMark } from "./unclean_election.ts";
+import { abortUndeletedTransactions } from "./undeleted_transactions.ts";
 
 export class Partition {
   readonly topic: string;
@@ -630,6 +631,10 @@ export class Partition {
     const at = this.#point;
     if (state.replicas.length === 1) this.#leading = null;
     else this.#leading ??= new LeaderState(this.#context, state, at);
+    const { undeletedEpoch, mirror } = this.#settings;
+    if (undeletedEpoch !== undefined && mirror === undefined) {
+      abortUndeletedTransactions(this, undeletedEpoch);
+    }
     const wishes = state.leaderRecoveryState !== 0 ||
       this.#leading?.mayExpandToAny(at) === true;
     if (wishes) this.#context.onAlterPartitionNeeded(this);

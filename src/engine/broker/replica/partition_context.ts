@@ -33,6 +33,8 @@ export interface PartitionSettings {
   readonly mirror?: MirroredTopicImage | undefined;
   /** Whether a backup is being restored into the topic. */
   readonly isRestoring?: boolean;
+  /** The leader epoch with which an undelete has last brought the partition back, if any. */
+  readonly undeletedEpoch?: number | undefined;
 }
 
 /** The services that all partitions of a broker share. */

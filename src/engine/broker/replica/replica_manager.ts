@@ -40,7 +40,7 @@ import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Logger } from "../../../common/core/logger.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
-import { hasMark } from "../../../common/metadata/replication_marks.ts";
+import { lastUndeleteOf } from "../../../common/metadata/replication_marks.ts";
 import { neighboursOf } from "../../../common/metadata/machines.ts";
 import { flushingOf } from "../../../common/metadata/durability.ts";
 import { logConfigOf } from "./log_configs.ts";
@@ -71,7 +71,7 @@ export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> 
 
 /** The replicas of deleted topics that stay on the disk; see kept_topics.ts. */
 interface KeptReplicas {
-  isKept(log: PartitionLog, place: TopicPartition): boolean;
+  isKept(topicId: Uuid | null, topic: string): boolean;
   askBack(topicId: Uuid, partition: number): KeptLog | undefined;
 }
 
@@ -425,7 +425,7 @@ export class ReplicaManager {
   #discard(topic: string, partition: number, { isReplaced = false } = {}): void {
     const log = this.logs.get(topic, partition)!;
     // A crash may have come between the note of a kept topic and the renames of its directories.
-    const keptAs = this.#parts.keptTopics().isKept(log, { topic, partition }) ? log.topicId! : undefined;
+    const keptAs = this.#parts.keptTopics().isKept(log.topicId, topic) ? log.topicId! : undefined;
     const isDeleted = keptAs !== undefined || log.topicId !== null && this.deletedTopics.has(log.topicId);
     if (isDeleted && this.logs.displacedBy(log) === undefined) {
       return this.logs.delete(topic, partition, { keptAs });
@@ -606,8 +606,8 @@ export class ReplicaManager {
     if (kept !== undefined) logs.kept.bringBack(kept, { topic, config, isInSync });
     if (logs.isNameTaken(topic, index)) return null;
     const log = logs.getOrCreate(topic, index, { topicId: id, config });
-    // An undeleted partition goes on in a later epoch, with those replicas in sync that had their logs a moment ago.
-    if (state.leaderEpoch > 0 && isInSync && hasMark(this.#image, ["undeletions", id])) {
+    // An undeleted partition goes on with those replicas in sync that had their logs a moment ago.
+    if (isInSync && this.#undeletedEpoch(id, index) !== undefined) {
       log.repair.onEndLost();
       log.repair.expectEnd(kept?.highWatermark ?? 0);
     }
@@ -771,13 +771,19 @@ export class ReplicaManager {
     }
   }
 
-  #settingsOf({ config, admission, mirror }: HostedTopic, index: number): PartitionSettings {
+  #undeletedEpoch(topicId: Uuid, index: number): number | undefined {
+    const { leaderEpoch, partitionCount } = lastUndeleteOf(this.#image, topicId);
+    return index < partitionCount ? leaderEpoch : undefined;
+  }
+
+  #settingsOf({ id, config, admission, mirror }: HostedTopic, index: number): PartitionSettings {
     return {
       minInSyncReplicas: config["min.insync.replicas"],
       flushing: flushingOf(config),
       admission: mirror === undefined ? admission : READ_ONLY_MIRROR,
       mirror,
       isRestoring: mirror === undefined && config["restore.running"],
+      undeletedEpoch: this.#undeletedEpoch(id, index),
       throttled: throttledSides(config, index, this.#parts.nodeId),
     };
   }

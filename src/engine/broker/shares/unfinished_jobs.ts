@@ -25,6 +25,8 @@ interface UnfinishedJobsParts {
   readonly config: BrokerConfig;
   readonly metadata: MetadataCache;
   readonly shares: Pick<Shares, "states" | "leaders" | "warn">;
+  /** The name that a topic had at its deletion, as long as its undelete has not finished. */
+  readonly formerName: (topicId: Uuid) => string | undefined;
 }
 
 interface HoldingGroup {
@@ -51,12 +53,16 @@ export class UnfinishedJobs {
   ): Promise<HeldJob | null> {
     const place = parsePartitionDirectoryName(name);
     if (topicId === null || place === null) return null;
-    // The state of a deleted topic is gone from its coordinator, so any record may be a job of a subscribed group.
-    const firstOf = (group: HoldingGroup) =>
-      isKept
-        ? this.#startIfSubscribed(group.groupId, place.topic)
-        : this.#firstOf(group, { ...place, topicId });
-    const jobs = await Promise.all(this.#groups().map(firstOf));
+    // A deleted topic has no state, so any record may be a job. The same holds for one that has come back under a name
+    // that its groups do not know yet.
+    const formerName = isKept ? place.topic : this.#parts.formerName(topicId);
+    const lacksState = formerName !== undefined && (isKept || formerName !== place.topic);
+    const jobs = await Promise.all(
+      this.#groups().flatMap((group) => [
+        ...lacksState ? [this.#startIfSubscribed(group.groupId, formerName)] : [],
+        ...isKept ? [] : [this.#firstOf(group, { ...place, topicId })],
+      ]),
+    );
     return jobs.reduce(
       (first, job) => job !== null && job.offset < (first?.offset ?? Infinity) ? job : first,
       null,

@@ -17,12 +17,12 @@ const MAX_EPOCH = 2 ** 31 - 2 ** 20;
  */
 export function returningPartition(
   view: ClusterView,
-  { partitions, replicationFactor }: UndeleteTopicRequest,
+  { partitions, replicationFactor, leaderEpoch }: UndeleteTopicRequest,
   index: number,
 ): PartitionImage | Refusal {
   const last = partitions[index]!;
   const { brokers } = view.image;
-  if ([last.leaderEpoch, last.partitionEpoch].some((epoch) => epoch < 0 || epoch > MAX_EPOCH)) {
+  if ([leaderEpoch, last.partitionEpoch].some((epoch) => epoch < 0 || epoch > MAX_EPOCH)) {
     return refuse(
       ErrorCode.INVALID_REQUEST,
       `The epochs of partition ${index} must be from 0 to ${MAX_EPOCH}.`,
@@ -50,7 +50,7 @@ export function returningPartition(
     lastKnownElr: [],
     leader: isr[0]!,
     leaderRecoveryState: 0,
-    leaderEpoch: last.leaderEpoch + 1 as LeaderEpoch,
+    leaderEpoch: leaderEpoch + 1 as LeaderEpoch,
     partitionEpoch: last.partitionEpoch + 1,
   };
 }

@@ -29,7 +29,9 @@ import { partitionRecord } from "../../../common/metadata/replay/image_snapshot.
 import {
   AUTOMATIC_MIN_ISR,
   automaticFactor,
+  lastUndeleteOf,
   markRecords,
+  undeleteRecords,
 } from "../../../common/metadata/replication_marks.ts";
 import { placeReplicas, type RandomBelow } from "../../../common/placement/striped_placement.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
@@ -125,12 +127,16 @@ export class TopicCreations {
     const { view } = this.#context;
     const { name, replicationFactor } = request;
     const topicId = request.topicId as Uuid;
+    const undelete = { leaderEpoch: request.leaderEpoch + 1, partitionCount: request.partitions.length };
+    const { leaderEpoch: lastEpoch } = lastUndeleteOf(view.image, topicId);
+    const existing = view.image.topics.byId.get(topicId);
+    // The request is repeated, because its response was lost.
+    if (existing?.name === name && lastEpoch === undelete.leaderEpoch) return [];
+    if (existing !== undefined || lastEpoch !== request.undeletedEpoch) {
+      return refuse(ErrorCode.INVALID_REQUEST, "The topic has been undeleted meanwhile.");
+    }
     const own = this.#settingsOf(request);
     if (isRefusal(own)) return own;
-    const existing = view.image.topics.byId.get(topicId);
-    if (existing !== undefined) {
-      return refuse(ErrorCode.TOPIC_ALREADY_EXISTS, `The topic already exists as '${existing.name}'.`);
-    }
     if (
       isInternalTopic(name) || [ZERO_UUID, METADATA_TOPIC_ID].includes(topicId) ||
       request.partitions.length === 0
@@ -154,7 +160,7 @@ export class TopicCreations {
     const lacksReplicas = partitions.some(({ data }) => data.replicas.length < replicationFactor);
     return [
       ...creation.records,
-      ...markRecords(view.image, ["undeletions", topicId], String(request.undeletions + 1)),
+      ...undeleteRecords(view.image, topicId, undelete),
       ...markRecords(view.image, ["formerFactor", topicId], lacksReplicas && String(replicationFactor)),
     ];
   }

@@ -213,6 +213,14 @@ export class GroupShard {
     for (const groupId of offsets.groupIds()) yield [groupId, offsets.group(groupId)];
   }
 
+  /** Returns the groups for which an open transaction has an offset in a topic. */
+  undecidedIn(topic: string): string[] {
+    const { pendingOffsets } = this.#state;
+    return [...pendingOffsets.groupIds()].filter((groupId) =>
+      pendingOffsets.group(groupId).some(({ key }) => key.topic === topic)
+    );
+  }
+
   /** How many groups are in each state, for metrics. */
   countByState(): Map<GroupState, number> {
     const counts = new Map<GroupState, number>();

@@ -26,6 +26,18 @@ export async function stillDeleted(cluster: Cluster): Promise<client.DeletedTopi
   return (await client.listDeletedTopics(cluster)).filter(({ isBack }) => !isBack);
 }
 
+export async function deletedNames(cluster: Cluster): Promise<string[]> {
+  return (await stillDeleted(cluster)).map(({ name }) => name);
+}
+
+/** Includes the topics whose undelete under their own name has not finished. */
+export async function undeletableNames(cluster: Cluster): Promise<string[]> {
+  const kept = await client.listDeletedTopics(cluster);
+  await cluster.refresh(kept.filter(({ isBack }) => isBack).map(({ name }) => name));
+  return kept.filter(({ isBack, name, topicId }) => !isBack || cluster.known(name)?.topicId === topicId)
+    .map(({ name }) => name);
+}
+
 /** Returns the topics with this name, and this id if one is given. Throws if there is none. */
 export function chosenAmong(
   topics: readonly client.DeletedTopic[],

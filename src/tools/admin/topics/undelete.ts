@@ -13,10 +13,9 @@ import {
   listDeletedTopics,
   notesOf,
 } from "../../../client/admin/deleted_topics.ts";
-import { abortHanging, findHanging } from "../../../client/admin/transactions.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { startingPoints } from "../../../client/consumer/positions.ts";
-import { mustSucceed } from "../../../client/errors.ts";
+import { BrokerError, isConnectionError, mustSucceed } from "../../../client/errors.ts";
 import { CONSUMER_PROTOCOL } from "../../../client/group/consumer_protocol.ts";
 import { GroupAdmin } from "../../../client/group/group_admin.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
@@ -118,7 +117,9 @@ export const undeleteTopic = changeOperation({
     const all = deleted.isBack ? await withoutPresent(undelete, noted) : noted;
     const losses = [
       ...deleted.isBack ? [] : lossesOf(undelete),
-      ...all.filter(({ hasMembers }) => hasMembers).map((one) => unmovedText(one, "it has members")),
+      ...all.filter(({ hasMembers }) => hasMembers).map((one) =>
+        `${unmovedText(one, "it has members")}; or stop them, and repeat the undelete`
+      ),
     ];
     if (losses.length > 0 && !force) {
       const reasons = [...losses, "to do without that, pass --force"].join("; ");
@@ -128,7 +129,8 @@ export const undeleteTopic = changeOperation({
     const failures: string[] = [];
     const commits = concurrent(groups.map((one) => commitStep(undelete, one, failures)));
     const finish = async () => {
-      if (failures.length === 0) await forgetDeletedTopic(cluster, deleted, "finish");
+      const isWhole = failures.length === 0 && groups.length === all.length && hasAllShards(notes);
+      if (isWhole) await forgetDeletedTopic(cluster, deleted, "finish").catch(adviseRepeat);
       return [];
     };
     return {
@@ -223,30 +225,46 @@ function mustHaveRecords({ deleted, partitions }: Undelete): void {
   );
 }
 
+/** Whether the notes cover all partitions of the coordinators' topics. */
+function hasAllShards(notes: readonly BrokerNote[]): boolean {
+  return (["offsets", "queues"] as const).every((part) =>
+    new Set(notes.flatMap((note) => note[part].shards)).size >=
+      Math.max(...notes.map((note) => note[part].shardCount))
+  );
+}
+
 /** Describes what the running brokers cannot bring back. */
 function lossesOf({ notes, partitions }: Undelete): string[] {
-  const lacksShards = (part: "offsets" | "queues") =>
-    new Set(notes.flatMap((note) => note[part].shards)).size <
-      Math.max(...notes.map((note) => note[part].shardCount));
   const open = [...partitions.keys()].filter((index) => partitions[index]!.complete[0]!.hasOpenTransaction);
   return [
-    ...lacksShards("offsets") || lacksShards("queues")
-      ? ["the committed offsets of some groups are on a broker that is down, or was at the deletion"]
-      : [],
+    ...hasAllShards(notes) ? [] : [
+      "the committed offsets of some groups are on a broker that is down, or was at the deletion; " +
+      "start it, and repeat the undelete",
+    ],
     ...partitions.flatMap(({ complete: [best] }, index) =>
       best!.isShort
         ? `a power cut has taken the records of partition ${index} from offset ${best!.endOffset} on`
         : []
     ),
-    ...open.length > 0
-      ? [
-        `a transaction was open in partition ${
-          open.join(", ")
-        } at the deletion, and if it has ended since, its ` +
-        "records there come back as aborted, even if it has committed in other topics",
-      ]
-      : [],
+    ...open.length === 0 ? [] : [
+      `a transaction was open in partition ${
+        open.join(", ")
+      } at the deletion; its records there come back as ` +
+      "aborted, even if it commits in other topics",
+    ],
+    ...notes.flatMap(({ undecidedGroups }) => undecidedGroups).map((group) =>
+      `a transaction with offsets of group "${group}" was open at the deletion; the group gets its offsets from ` +
+      "before, even if the transaction has committed its results"
+    ),
   ];
+}
+
+/** Adds the advice to a failure that has no cause in the request. */
+function adviseRepeat(error: Error): never {
+  if (isConnectionError(error) || error instanceof BrokerError && error.retriable) {
+    error.message += "; repeat the undelete to finish it";
+  }
+  throw error;
 }
 
 // The topic and its records.
@@ -263,11 +281,11 @@ function topicStep(undelete: Undelete, losses: readonly string[]): Step {
     ],
     ...losses.length > 0 && { warning: losses.join("; "), risk: "data" },
   };
-  const open = () => openPartitions(undelete);
+  const open = () => openPartitions(undelete).catch(adviseRepeat);
   return {
     ...deleted.isBack
       ? step(change, open)
-      : step(change, [() => create(undelete, false), open], () => create(undelete, true)),
+      : step(change, [() => create(undelete, false).catch(adviseRepeat), open], () => create(undelete, true)),
     idInput: deleted.topicId,
   };
 }
@@ -278,6 +296,7 @@ async function create({ cluster, name, notes, partitions }: Undelete, validateOn
   const response = await callController(cluster, undeleteApi, {
     ...note,
     name,
+    leaderEpoch: partitions.reduce((most, { leaderEpoch }) => Math.max(most, leaderEpoch), 0),
     configs: Object.entries(note.configs).map(([name, value]) => ({ name, value })),
     partitions: partitions.map((one) => ({ ...one, complete: one.complete.map(({ brokerId }) => brokerId) })),
     validateOnly,
@@ -291,7 +310,7 @@ async function create({ cluster, name, notes, partitions }: Undelete, validateOn
   mustSucceed(`cannot undelete topic "${note.name}"`, response);
 }
 
-/** Waits until the leaders serve the records, and aborts the transactions whose markers had no topic to go to. */
+/** Waits until the leaders serve the records. */
 async function openPartitions({ cluster, name: topic, deleted, partitions }: Undelete): Promise<void> {
   const places = partitions.map((_, partition) => ({ topic, partition }));
   const kept = (partition: number) => partitions[partition]?.complete ?? [];
@@ -306,12 +325,6 @@ async function openPartitions({ cluster, name: topic, deleted, partitions }: Und
       "delete the topic, and restore it from a backup",
     );
   }
-  if (!places.some(({ partition }) => kept(partition).some((one) => one.hasOpenTransaction))) return;
-  for (const one of await findHanging(cluster, [topic], Infinity)) {
-    if (kept(one.partition).some(({ endOffset }) => one.startOffset < endOffset)) {
-      await abortHanging(cluster, one);
-    }
-  }
 }
 
 // The offsets of the groups.
@@ -321,11 +334,25 @@ function groupsOf({ cluster, name: topic, notes, deleted }: Undelete): Promise<K
   const byGroup = (type: SavedGroup["type"], entries: readonly (KeptOffset | KeptQueue)[]) =>
     Array.from(
       Map.groupBy(entries, ({ group }) => group),
-      ([group, offsets]) => ({ group, type, offsets: offsets.map((one) => ({ ...one, topic })) }),
+      ([group, all]) => {
+        // The newest entry of a partition comes first. An offset of -1 only says that the group has not read it.
+        const byPartition = Map.groupBy(all, ({ partition }) => partition).values();
+        const offsets = byPartition.map((same) => ({
+          ...same.find(({ offset }) => offset >= 0) ?? same[0]!,
+          topic,
+        }));
+        return { group, type, offsets: offsets.toArray() };
+      },
     );
   const groups = [
-    ...byGroup(CONSUMER_PROTOCOL, notes.flatMap(({ offsets }) => offsets.entries)),
-    ...byGroup(SHARE_PROTOCOL, notes.flatMap(({ queues }) => queues.entries)),
+    ...byGroup(CONSUMER_PROTOCOL, [
+      ...notes.flatMap(({ offsets }) => offsets.entries),
+      ...notes.flatMap(({ earlier }) => earlier.offsets),
+    ]),
+    ...byGroup(SHARE_PROTOCOL, [
+      ...notes.flatMap(({ queues }) => queues.entries),
+      ...notes.flatMap(({ earlier }) => earlier.queues),
+    ]),
   ].sort((a, b) => a.group < b.group ? -1 : 1);
   return mapConcurrently(groups, async (one) => {
     if ((await groupPermissions(cluster, one.group))(AclOperation.READ) === false) {

@@ -130,7 +130,7 @@ function ApplicationTopics({ id, rows, isOpen }: { id: string; rows: readonly Ro
 }
 
 function DeletedActions(
-  { name, topicId, onPurged }: { name: string; topicId: string; onPurged: () => void },
+  { name, topicId, onChanged }: { name: string; topicId: string; onChanged: () => void },
 ) {
   const given = { topic: name, topicId };
   return (
@@ -142,7 +142,7 @@ function DeletedActions(
         operation="undeleteTopic"
         given={given}
         main={["as"]}
-        onDone={({ as }) => goTo(["topics", as as string || name])}
+        onDone={onChanged}
       />
       <OperationButton
         label="Purge"
@@ -151,7 +151,7 @@ function DeletedActions(
         operation="purgeDeletedTopic"
         given={given}
         confirms={name}
-        onDone={onPurged}
+        onDone={onChanged}
         danger
       />
     </div>
@@ -159,9 +159,9 @@ function DeletedActions(
 }
 
 function DeletedTopics({ filter }: { filter: string }) {
-  const purges = useSignal(0);
+  const changes = useSignal(0);
   const { response } = useResponse<OutputOf<typeof listDeletedTopics>>("/deleted-topics", {
-    after: purges.value,
+    after: changes.value,
   });
   const rows = response?.topics.filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase())) ?? [];
   return rows.length === 0 ? null : (
@@ -177,7 +177,7 @@ function DeletedTopics({ filter }: { filter: string }) {
           { head: "Kept until", number: ({ expiresMs }) => expiresMs, format: timestamp },
           { head: "Partitions kept", cell: (one) => `${one.keptPartitions} of ${one.partitions}` },
           { head: "Size", number: ({ sizeBytes }) => sizeBytes, format: bytes },
-          { head: "Actions", cell: (one) => <DeletedActions {...one} onPurged={() => purges.value++} /> },
+          { head: "Actions", cell: (one) => <DeletedActions {...one} onChanged={() => changes.value++} /> },
         ]}
       />
     </Panel>
