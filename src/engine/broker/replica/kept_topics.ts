@@ -323,8 +323,9 @@ export class KeptTopics {
 
   #check(): void {
     const limitMs = this.#parts.replicas.retentionClock.limitMs(this.keepMs);
-    for (const { note, isFinished } of this.#topics.values()) {
+    for (const { note, isFinished, isOfThisRun } of this.#topics.values()) {
       const isDue = note.deletedMs <= limitMs || isFinished;
+      if (!isDue && isOfThisRun) continue;
       if (this.#isOutdated(note)) this.#forget(note);
       else if (isDue && this.isBack(note)) void this.finish(note);
       else if (isDue) this.purge(note, `it was deleted more than delete.topic.keep.ms=${this.keepMs} ago`);

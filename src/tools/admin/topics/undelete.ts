@@ -239,7 +239,7 @@ function lossesOf({ notes, partitions }: Undelete): string[] {
   return [
     ...hasAllShards(notes) ? [] : [
       "the committed offsets of some groups are on a broker that is down, or was at the deletion; " +
-      "start it, and repeat the undelete",
+      "if it is still down, start it, and repeat the undelete",
     ],
     ...partitions.flatMap(({ complete: [best] }, index) =>
       best!.isShort
