@@ -197,7 +197,9 @@ async function restoreOneTopic(
     (cluster) =>
       reading({ repository, topics: [saved] }, context, async (source, warn) => {
         await checkSchemas(source, { point, topic, cluster });
-        const groups = name !== topic || options.skipsGroups ? [] : await readGroups(source);
+        const configs = new Map(point.groups.map(({ name, configs }) => [name, configs]));
+        const groups = (name !== topic || options.skipsGroups ? [] : await readGroups(source))
+          .map((one) => ({ ...one, configs: configs.get(one.group) ?? {} }));
         const { partitions } = snapshotTopic(source, saved);
         return await restoreTopic({ ...saved, partitions, groups }, { cluster, name, dryRun, warn });
       }),

@@ -4,7 +4,9 @@
  */
 
 import { groupPermissions, topicPermissions } from "../../client/admin/access/permissions.ts";
+import { alterConfigs, ResourceType } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
+import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
 import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
@@ -13,13 +15,20 @@ import { CommandError } from "../../common/core/command_error.ts";
 import { isCoordinatorTopic } from "../../common/core/topic_names.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 import { AclOperation } from "../../common/security/acl/names.ts";
+import { ownConfigs } from "../../tools/admin/cluster_file/configs.ts";
+import { positionState } from "../../tools/admin/groups/redrive_position.ts";
 import { type SavedGroup, unmovedText } from "../../tools/admin/groups/saved_offsets.ts";
 import { readGroups } from "../restore/groups.ts";
-import type { SavedTopic } from "./point.ts";
+import type { Configs, SavedTopic } from "./point.ts";
 import { snapshotTopic } from "./point_snapshot.ts";
 import type { Source } from "./saved_batches.ts";
 
 export const NO_GROUPS_ADVICE = "To restore the topic without the offsets of its groups, pass --no-groups";
+
+export interface ConfiguredGroup extends SavedGroup {
+  /** They decide, for example, whether a queue waits for due times and skips aborted jobs. */
+  readonly configs: Configs;
+}
 
 /** Reads the groups of some topics, sorted by name. `topics` also has the coordinators' topics. Throws `StoreError`. */
 export async function readSavedGroups(
@@ -54,9 +63,9 @@ export async function readSavedGroups(
  */
 export async function idleGroups(
   cluster: Cluster,
-  groups: readonly SavedGroup[],
+  groups: readonly ConfiguredGroup[],
   warn: (text: string) => void,
-): Promise<SavedGroup[]> {
+): Promise<ConfiguredGroup[]> {
   const topics = groups.flatMap(({ offsets }) => offsets[0]!.topic);
   for (const [topic, allows] of topics.length === 0 ? [] : await topicPermissions(cluster, topics)) {
     if (allows(AclOperation.READ) !== false) continue;
@@ -74,7 +83,16 @@ export async function idleGroups(
       ]);
     }
     const { members, protocolType } = await new GroupAdmin(cluster, group).describe();
-    if (members.length === 0) return [saved];
+    if (members.length === 0) {
+      await restoreConfigs(cluster, saved, { validateOnly: true });
+      if (protocolType === SHARE_PROTOCOL && await positionState(cluster, group) !== "none") {
+        warn(
+          `the jobs of queue "${group}" that were redriven after the point are not in the topic; ` +
+            `"sluice group redrive ${group} --from" sends them again`,
+        );
+      }
+      return [saved];
+    }
     if (type === SHARE_PROTOCOL && protocolType === SHARE_PROTOCOL) {
       throw new CommandError([
         `queue "${group}" has workers, which would run its finished jobs again; stop them during the restore`,
@@ -85,4 +103,21 @@ export async function idleGroups(
     return [];
   });
   return idle.flat();
+}
+
+/** Gives a group its saved configs, unless it has any of its own. */
+export async function restoreConfigs(
+  cluster: Cluster,
+  { group, configs }: ConfiguredGroup,
+  { validateOnly = false } = {},
+): Promise<void> {
+  const resource = { type: ResourceType.GROUP, name: group };
+  const changes = Object.entries(configs).map(([name, value]) => ({ name, value }));
+  try {
+    if (changes.length === 0 || (await ownConfigs(cluster, resource)).length > 0) return;
+    const outcome = await alterConfigs(cluster, resource, changes, { validateOnly });
+    mustSucceed(`cannot restore the configs of group "${group}"`, outcome);
+  } catch (error) {
+    throw error instanceof BrokerError ? new CommandError([error.message, NO_GROUPS_ADVICE]) : error;
+  }
 }

@@ -7,7 +7,9 @@ import { alterConfigs, ResourceType, topicConfigsOn, topicConfigValue } from "..
 import { createTopics, defaultsOfNewTopic, deleteTopics, type NewTopic } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { mustSucceed } from "../../client/errors.ts";
+import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { askLeaders } from "../../client/leaders.ts";
+import { BrokerConfig } from "../../common/config/broker_config.ts";
 import { RestoreConfig } from "../../common/core/backups.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { messageOf } from "../../common/core/errors.ts";
@@ -18,18 +20,21 @@ import type { Encodable } from "../../common/protocol/schema.ts";
 import { BatchCursor } from "../../common/records/batch.ts";
 import { restoreGroup, type SavedGroup } from "../../tools/admin/groups/saved_offsets.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
+import { INHERITED_CONFIGS, topicDefaultsOf } from "../mirror/metadata/source_topics.ts";
 import { retireProducers, type SnapshotPartition } from "../restore/snapshot.ts";
 import type { SavedTopic } from "./point.ts";
 import { restoredConfigs } from "./restore.ts";
-import { idleGroups } from "./restore_groups.ts";
+import { type ConfiguredGroup, idleGroups, NO_GROUPS_ADVICE, restoreConfigs } from "./restore_groups.ts";
 
 const PROTECTION = "deletion.protection";
 const PARTITIONS = { atOnce: 3 };
 
+const isQueue = ({ type }: SavedGroup) => type === SHARE_PROTOCOL;
+
 export interface RestoredTopic extends Omit<SavedTopic, "id" | "partitions"> {
   readonly partitions: readonly Pick<SnapshotPartition, "startOffset" | "log">[];
   /** The groups that get their offsets in the topic back. */
-  readonly groups: readonly SavedGroup[];
+  readonly groups: readonly ConfiguredGroup[];
 }
 
 export interface TopicOptions {
@@ -59,8 +64,17 @@ export async function restoreTopic(saved: RestoredTopic, options: TopicOptions):
   let problems: (string | null)[];
   try {
     await cluster.topic(name);
+    await mapConcurrently(groups, (group) => restoreConfigs(cluster, group));
+    // Workers get no jobs during the copy, and one that has joined by its end would keep its queue from being set.
+    await mapConcurrently(groups.filter(isQueue), async (queue) => {
+      const problem = await restoreGroup(cluster, queue);
+      if (problem !== null) throw new CommandError([problem, NO_GROUPS_ADVICE]);
+    });
     await copyRecords(cluster, saved, { topic: name, topicId });
-    problems = await mapConcurrently(groups, (group) => restoreGroup(cluster, group));
+    problems = await mapConcurrently(
+      groups,
+      (group) => isQueue(group) ? Promise.resolve(null) : restoreGroup(cluster, group),
+    );
   } catch (error) {
     await deleteIncomplete(topicId, options);
     throw error;
@@ -122,13 +136,15 @@ async function planTopic(saved: RestoredTopic, { cluster, name, warn }: TopicOpt
   const configs = restoredConfigs(saved, { nowMs: cluster.options.clock.wallMs(), warn });
   // An incomplete topic must stay deletable, so its protection is set at the end.
   configs.delete(PROTECTION);
-  // The topic goes on following the brokers wherever they give it the value that it had inherited.
-  const { inherited = [] } = saved;
-  const defaults = inherited.length === 0 || holdsOwnState(name)
-    ? null
-    : await defaultsOfNewTopic(cluster, name);
-  for (const config of inherited) {
-    if (defaults?.configs.get(config) === configs.get(config)) configs.delete(config);
+  // The topic goes on following the brokers wherever they give it the value that it had inherited. A point leaves out
+  // the values that are built in, which these brokers may have changed.
+  const defaults = holdsOwnState(name) ? null : await defaultsOfNewTopic(cluster, name);
+  const builtIn = topicDefaultsOf(BrokerConfig.of({}));
+  for (const config of defaults === null ? [] : INHERITED_CONFIGS) {
+    if (config in saved.configs && !saved.inherited?.includes(config)) continue;
+    const value = configs.get(config) ?? builtIn.get(config)!;
+    if (defaults!.configs.get(config) === value) configs.delete(config);
+    else configs.set(config, value);
   }
   configs.set(RestoreConfig.isRunning, "true");
   const validate = async (replicationFactor: number) => {

@@ -1,12 +1,15 @@
 /** What a restore brings back besides records: configs, the offsets of groups, jobs, and running producers. */
 
 import assert from "node:assert/strict";
+import { setTimeout as delay } from "node:timers/promises";
 import { hexOfUuid } from "../../../src/common/core/bytes/uuid.ts";
+import { connect } from "../../../src/package/client/client.ts";
 import { filesIn, flipLastBit, offline, restoredBroker, type Target } from "../../harness/backups.ts";
 import { batch } from "../../harness/batches.ts";
-import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
+import { until } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { produceTo, setConfigs } from "../../harness/requests.ts";
 import {
@@ -193,6 +196,40 @@ Deno.test("a topic that is restored under its own name gets its offsets and the 
   }
 });
 
+Deno.test("a topic that is restored into another cluster keeps its policy, and its queue keeps its configs", async () => {
+  await using broker = await startBroker({ configs: SHARE_CONFIGS });
+  using client = await WireClient.connect(broker.address);
+  const url = temporaryDirectory();
+  const { topic, groupId } = await workedQueue(client);
+  await setConfigs(client, { group: groupId }, { "share.delivery.count.limit": "7" });
+  await commands(broker).succeed(`backup create ${url}`);
+  const defaults = { "log.cleanup.policy": "compact", "log.retention.bytes": 100 };
+  await using other = await startBroker({ configs: { ...SHARE_CONFIGS, ...defaults } });
+  await commands(other).succeed(`backup restore ${url} --topic ${topic}`);
+  assert.equal(await configOf(other, "cleanup.policy", `--topic ${topic}`), "delete from topic");
+  assert.equal(await configOf(other, "retention.bytes", `--topic ${topic}`), "-1 from topic");
+  assert.equal(await configOf(other, "retention.ms", `--topic ${topic}`), "604800000 from default");
+  assert.equal(await configOf(other, "share.delivery.count.limit", `--group ${groupId}`), "7 from group");
+});
+
+Deno.test("a worker gets no job from a topic that is being restored", async () => {
+  await using broker = await startBroker({ configs: SHARE_CONFIGS });
+  using client = await WireClient.connect(broker.address);
+  const queue = await workedQueue(client);
+  await setConfigs(client, { topic: queue.topic }, { "restore.running": "true" });
+  await using kafka = await connect(bootstrapOf(broker.address));
+  let runs = 0;
+  kafka.work(queue.topic, { group: queue.groupId }, () => void runs++);
+  await until(
+    async () => (await kafka.admin.describeGroup({ group: queue.groupId })).members.length > 0,
+    "the worker",
+  );
+  await delay(1_000);
+  assert.equal(runs, 0);
+  await commands(broker).succeed(`topic alter ${queue.topic} -d restore.running`);
+  await until(() => runs === 3, "the unfinished jobs");
+});
+
 Deno.test("a topic restore moves no group that has members, and is refused while workers would run its finished jobs", async () => {
   await using broker = await startBroker({ configs: SHARE_CONFIGS });
   const { succeed, run, output } = commands(broker);
@@ -290,6 +327,6 @@ Deno.test("list, show and restore count the records, and say when a name stood f
   assert.match(await output(`backup restore ${url} --topic t --as old --at ${time}`), /and 3 records .*\n$/);
   assert.match(
     await offline.output(`restore ${url} --data-dir ${temporaryDirectory()}`),
-    new RegExp(`^Restored 2 topics with 1 record .*\n${namesake}The backups`),
+    new RegExp(`^Restored 2 topics with 1 record [^]*--node-id 1\n${namesake}$`),
   );
 });

@@ -5,7 +5,7 @@ import { createTopics } from "../../../src/common/protocol/messages/19_create_to
 import { writeTxnMarkers } from "../../../src/common/protocol/messages/27_write_txn_markers.ts";
 import { batch } from "../../harness/batches.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { eventually, until } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { startNode } from "../../harness/node.ts";
@@ -194,6 +194,30 @@ Deno.test("recover: finished jobs stay finished, a running producer goes on, and
   while (taken.length < 2) taken.push(...await member.take());
   assert.deepEqual(taken.toSorted(), [`${offset}-${offset}#1`, "3-3#2"].toSorted());
   assert.equal(node.image().configs.get("4:")!.get("min.insync.replicas"), "2");
+});
+
+Deno.test("recover: a topic keeps the retention that it had inherited, unless the node's config file has one", async () => {
+  const folder = temporaryDirectory();
+  const settings = { ...tieredNode(folder), ...SETTINGS };
+  {
+    await using node = await startNode({ ...settings, "log.retention.hours": -1 });
+    using client = await WireClient.connect(node.address);
+    await createTiered(client, "orders");
+    await commands(node).succeed("topic alter orders -d retention.ms");
+    await fill(client, place, 3);
+    await until(() => storedFiles(folder, ".rsm-manifest").length >= 2, "the closed segments");
+    await untilBackedUp(client, folder);
+  }
+  const directories = [`${temporaryDirectory()}/bare`, `${temporaryDirectory()}/configured`];
+  for (const directory of directories) {
+    assert.equal((await runCommand(["cluster", "recover", directory, "--from", `file://${folder}`])).code, 0);
+  }
+  for (const [index, own] of [{}, { "log.retention.hours": 1_000_000 }].entries()) {
+    await using node = await startNode({ ...settings, ...own, "log.dirs": directories[index]! });
+    using client = await WireClient.connect(node.address);
+    await untilLed(client, "orders");
+    assert.equal(node.image().configs.get("2:orders")!.get("retention.ms"), index === 0 ? "-1" : undefined);
+  }
 });
 
 /** A node with a mistyped URL must not take an empty folder for the storage of its cluster. */

@@ -184,7 +184,10 @@ class RunningRequest extends Later<ShareFetchResponse> implements Receiver<void>
       const found = checkPlace(broker, partition, context) ||
         broker.replicas.leaderById(partition.topicId, partition.index);
       if (typeof found === "number") this.#add(partition, new Fetched(failure(found)), 0);
-      else if (limits.maxRecords > 0 && limits.maxBytes > 0) {
+      // The log lacks records that the group's state names, until its restore has finished.
+      else if (found.settings.isRestoring) {
+        this.#add(partition, new Fetched(failure(ErrorCode.NOT_LEADER_OR_FOLLOWER)), 0);
+      } else if (limits.maxRecords > 0 && limits.maxBytes > 0) {
         this.sources.push({ partition, share: session.group.use(found), fetched: null });
       }
     }

@@ -198,6 +198,9 @@ export class ShareSessions {
     partition: Partition,
     use: (share: LedShare) => T | Promise<T>,
   ): Promise<T | RequestError> {
+    if (partition.settings.isRestoring) {
+      return { errorCode: ErrorCode.POLICY_VIOLATION, errorMessage: "the topic is being restored" };
+    }
     const group = this.#group(groupId);
     group.visits++;
     try {

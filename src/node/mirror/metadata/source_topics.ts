@@ -25,7 +25,7 @@ const LOCAL_CONFIG =
  * These configs decide which records a topic keeps or accepts, so the source's defaults are copied too if they differ
  * from this cluster's.
  */
-const INHERITED_CONFIGS: ReadonlySet<string> = new Set([
+export const INHERITED_CONFIGS: ReadonlySet<string> = new Set([
   "cleanup.policy",
   "retention.ms",
   "retention.bytes",

@@ -12,19 +12,25 @@ import type { Broker } from "../../../engine/broker/broker.ts";
 import { replayLog } from "../../../engine/broker/coordination/log_replay.ts";
 import type { KeyValue } from "../../../engine/broker/coordination/shard_writer.ts";
 import type { GroupRunner } from "../../../engine/broker/groups/group_runner.ts";
-import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { isSensitiveBrokerConfig } from "../../../common/config/changes/describe.ts";
+import { STATE_TOPICS } from "../../../common/config/changes/state_topics.ts";
 import { ByteWriter } from "../../../common/core/bytes/bytes.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Logger } from "../../../common/core/logger.ts";
-import { SCHEMAS_TOPIC } from "../../../common/core/topic_names.ts";
+import { isInternalTopic, SCHEMAS_TOPIC } from "../../../common/core/topic_names.ts";
 import { type Loop, runSteps } from "../../../common/core/work/runner.ts";
 import { encodeCheckpoint } from "../../../engine/log/files/checkpoint_file.ts";
 import type { PartitionLog } from "../../../engine/log/partition_log.ts";
-import { aliveBrokerIds, ConfigResourceType, type MetadataImage } from "../../../common/metadata/image.ts";
+import {
+  aliveBrokerIds,
+  ConfigResourceType,
+  type MetadataImage,
+  topicConfigs,
+} from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import { snapshotRecords } from "../../../common/metadata/replay/image_snapshot.ts";
-import { holdsMarks } from "../../../common/metadata/replication_marks.ts";
+import { holdsMarks, markRecords } from "../../../common/metadata/replication_marks.ts";
 import type { Platform, Timer } from "../../../common/platform/platform.ts";
 import { every } from "../../../common/platform/time/repeater.ts";
 import { encodeSnapshot } from "../../../engine/quorum/snapshots/snapshot_image.ts";
@@ -43,6 +49,7 @@ import { type StoreWarning, storeWarning } from "../../../engine/tier/store/stor
 import { encodeGroupRecord } from "../../../engine/broker/groups/group_records.ts";
 import { encodeStateRecord } from "../../../engine/broker/shares/state_coordinator.ts";
 import { offsetCommitRecord } from "../../../engine/coordinator/group/records.ts";
+import { INHERITED_CONFIGS, topicDefaultsOf } from "../../mirror/metadata/source_topics.ts";
 import { encodeLog } from "../../restore/groups.ts";
 
 export interface StoreBackupParts {
@@ -115,10 +122,13 @@ export class StoreBackup {
   }
 
   async #copyMetadata(): Promise<void> {
-    const { nodeId, platform, broker: { image } } = this.#parts;
+    const { nodeId, platform, config, broker: { image } } = this.#parts;
     const [writer] = aliveBrokerIds(image);
     if (writer !== nodeId || !isChanged(this.#copied, image)) return;
-    const bytes = await encodeSnapshot(image, platform, { records: publicRecords(image), control: [] });
+    const bytes = await encodeSnapshot(image, platform, {
+      records: publicRecords(image, config),
+      control: [],
+    });
     await this.#metadata.put({ epoch: image.epoch, offset: image.offset + 1 }, bytes);
     this.#copied = image;
   }
@@ -198,8 +208,32 @@ function* committedOffsets({ shard }: Pick<GroupRunner, "shard">): Generator<Key
  * - Delegation tokens are omitted. They expire anyway.
  * - SCRAM credentials (salted hashes) are kept, so that clients can log in to a rebuilt cluster.
  */
-function* publicRecords(image: MetadataImage): Generator<MetadataRecordDraft> {
+function* publicRecords(image: MetadataImage, config: BrokerConfig): Generator<MetadataRecordDraft> {
   for (const record of snapshotRecords(image)) if (!isSecret(record)) yield record;
+  yield* inheritedRecords(image, config);
+}
+
+/**
+ * Gives each topic the defaults of this broker that decide which records stay, so that a rebuilt node without its config
+ * file deletes none. The first controller removes those for which it has a source.
+ */
+function* inheritedRecords(image: MetadataImage, config: BrokerConfig): Generator<MetadataRecordDraft> {
+  const builtIn = topicDefaultsOf(BrokerConfig.of({}));
+  const changed = [...topicDefaultsOf(config)]
+    .filter(([name, value]) => INHERITED_CONFIGS.has(name) && value !== builtIn.get(name));
+  for (const { id, name: resourceName } of changed.length === 0 ? [] : image.topics.byId.values()) {
+    if (isInternalTopic(resourceName) || STATE_TOPICS.includes(resourceName)) continue;
+    const own = topicConfigs(image, resourceName);
+    const inherited = changed.filter(([name]) => !own.has(name));
+    for (const [name, value] of inherited) {
+      yield {
+        type: "ConfigRecord",
+        data: { resourceType: ConfigResourceType.TOPIC, resourceName, name, value },
+      };
+    }
+    const names = inherited.map(([name]) => name).join();
+    if (names !== "") yield* markRecords(image, ["inheritedConfigs", id], names);
+  }
 }
 
 /**
