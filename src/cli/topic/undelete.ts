@@ -28,7 +28,7 @@ export const undeleteCommand = defineCommand({
     dryRun: dryRunFlag,
     force: option("--force", {
       description:
-        message`Go on without the offsets of groups that have members or that only a stopped broker keeps, and without records that a power cut has taken, or whose transaction was open at the deletion.`,
+        message`Go on without the jobs of queues that have workers, the offsets that only a stopped broker keeps, and without records that a power cut has taken, or whose transaction was open at the deletion.`,
     }),
   },
   sharedOptions: resultFlags,

@@ -3,10 +3,15 @@
 import { textOf } from "../../common/core/bytes/bytes.ts";
 import { sum } from "../../common/core/collections/lists.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import { deletedTopics } from "../../common/protocol/own/backups.ts";
+import {
+  deletedTopics,
+  restoreOffsets,
+  type RestoreOffsetsRequest,
+} from "../../common/protocol/own/backups.ts";
 import type { DeletedTopicNote } from "../../common/protocol/records/deleted_topic.ts";
 import type { Cluster } from "../cluster.ts";
 import { mustSucceed, NotServedError } from "../errors.ts";
+import { CoordinatorClient } from "../group/coordinator_client.ts";
 
 export interface DeletedTopic {
   readonly name: string;
@@ -67,6 +72,13 @@ export async function notesOf(
   // While the topic is back, a broker that was down may still have the note of an earlier deletion.
   const last = Math.max(...notes.map(({ undeletedEpoch }) => undeletedEpoch));
   return notes.filter(({ undeletedEpoch }) => undeletedEpoch === last);
+}
+
+/** Gives a consumer group its offsets in a deleted topic back. Once the topic is back, it gets only those that it lacks. */
+export async function restoreKeptOffsets(cluster: Cluster, request: RestoreOffsetsRequest): Promise<void> {
+  const coordinator = new CoordinatorClient(cluster, request.groupId, { shared: true });
+  const response = await coordinator.ask(restoreOffsets, request).finally(() => coordinator.close());
+  mustSucceed(`cannot restore the offsets of group "${request.groupId}"`, response);
 }
 
 /** Makes the running brokers forget a topic: "purge" frees its space, and "finish" ends its undelete. */

@@ -28,7 +28,7 @@ import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { exportCredentials } from "../../common/protocol/own/backups.ts";
 import { type Acl, representativeNames, UNNAMED_RESOURCE } from "../../common/security/acl/acl.ts";
 import { ResourceType as AclResource } from "../../common/security/acl/names.ts";
-import type { Chains } from "./chains.ts";
+import { type Chains, partitionKeyOf } from "./chains.ts";
 import { readSettings, readTopicSettings, type TopicSettings, unreadable } from "./cluster_settings.ts";
 import { EMPTY, PartitionCopy, type Run } from "./partition_copy.ts";
 import {
@@ -91,6 +91,29 @@ export interface Created {
   readonly unreadable: readonly string[];
   /** The producers with an open transaction that their coordinators may have committed already. */
   readonly undecided: readonly string[];
+}
+
+/** A topic that was undeleted may be missing from the last point, although earlier ones have its first records. */
+async function missedBy(
+  repository: Repository,
+  copies: readonly PartitionCopy[],
+  { point, former }: { readonly point: Point; readonly former: Pick<Point, "topics"> | null },
+): Promise<Created["missed"]> {
+  const missing = copies.filter(({ missed }) => missed.length > 0);
+  const formerIds = new Set(former?.topics.map(({ id }) => id));
+  const newIds = new Map(
+    point.topics.filter(({ name, id }) => !formerIds.has(id) && missing.some(({ topic }) => topic === name))
+      .map(({ name, id }) => [name, id]),
+  );
+  const pieces = newIds.size === 0 ? [] : (await repository.chains([...newIds.values()])).pieces;
+  const earlier = Map.groupBy(pieces.filter(({ run }) => run !== point.run), ({ partition }) => partition);
+  return missing.flatMap(({ topic, partition, key, missed }) => {
+    const id = newIds.get(topic);
+    const stored = id === undefined ? [] : earlier.get(partitionKeyOf(id, partition)) ?? [];
+    const copiedTo = stored.reduce((end, { to }) => Math.max(end, to), 0);
+    return missed.filter(({ to }) => to > copiedTo)
+      .map(({ from, to }) => ({ from: Math.max(from, copiedTo), to, partition: key }));
+  });
 }
 
 /** With `keepMs`, a run that the store refuses is repeated once, after the expired points have been removed. */
@@ -175,8 +198,10 @@ async function runOnce(
     };
     await repository.addPoint(point, marker);
     if (keepMs !== undefined) await marker.remove();
-    const missed = copier.copies.filter(({ topic }) => !isPurged(topic))
-      .flatMap(({ key, missed }) => missed.map((range) => ({ ...range, partition: key })));
+    const missed = await missedBy(repository, copier.copies.filter(({ topic }) => !isPurged(topic)), {
+      point,
+      former,
+    });
     const { incomplete, broken } = copier;
     return {
       point,

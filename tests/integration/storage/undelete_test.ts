@@ -245,15 +245,23 @@ Deno.test("an undeleted queue has each job in its former state, also after a res
   assert.equal(await jobsOf("late"), "0 ready,1 ready,2 ready,3 ready,4 ready,5 ready");
 });
 
-Deno.test("an undelete and its preview need --force while a group of the topic has members", async () => {
-  await using broker = await startBroker({ configs: KEPT });
+Deno.test("a consumer group with members gets its offsets back, and a queue with workers needs --force", async () => {
+  await using broker = await startBroker({
+    configs: { ...KEPT, ...SHARE_CONFIGS, "auto.create.topics.enable": false },
+  });
   const { succeed, run, output } = commands(broker);
   await fillOrders(broker);
+  await succeed("topic create other");
   await succeed("produce other", "a\n");
+  await succeed("group reset queue --share --topic orders --to start");
+  const before = await stateOf(broker, "orders");
   await using kafka = await connect(bootstrapOf(broker.address));
   await kafka.consume("other", { group: "billing", from: "start" })[Symbol.asyncIterator]().next();
+  let runs = 0;
+  kafka.work("other", { group: "queue" }, () => void runs++);
+  await until(() => runs > 0, "the worker");
   await succeed("topic delete orders");
-  const loss = /group "billing" is not moved, because it has members; its offsets were \d+ in partition/;
+  const loss = /group "queue" is not moved, because it has members; its offsets were \d+ in partition/;
   for (
     const [flags, expected] of [[["--dry-run"], 1], [[], 1], [["--force", "--dry-run"], 0], [
       ["--force"],
@@ -265,8 +273,28 @@ Deno.test("an undelete and its preview need --force while a group of the topic h
     assert.equal(code, expected);
     assert.match(stderr, loss);
   }
-  assert.match(await output("topic list"), /orders/);
+  assert.deepEqual(await stateOf(broker, "orders"), before);
   assert.equal(await output("topic list --deleted"), "");
+
+  // A repeated undelete looks for what is still missing, and moves no group that has gone on.
+  await kafka.close();
+  await succeed("group reset billing --topic orders --to 33");
+  await succeed("topic undelete ord*");
+  assert.deepEqual((await stateOf(broker, "orders")).offsets, [[0, 33], [1, 33], [2, 33]]);
+  assert.match(await output("group describe queue"), /orders/);
+});
+
+Deno.test("a backup reports no loss for the trimmed records of a topic that its last point lacks", async () => {
+  await using broker = await startBroker({ configs: KEPT });
+  const { succeed } = commands(broker);
+  const backUp = `backup create ${temporaryDirectory()}`;
+  await succeed("produce t", numbers(20));
+  await succeed(backUp);
+  await succeed("topic trim t --before 10");
+  await succeed("topic delete t");
+  await succeed(backUp);
+  await succeed("topic undelete t");
+  await succeed(backUp);
 });
 
 Deno.test("one can choose among deleted topics of the same name, and patterns match them", async () => {
@@ -307,15 +335,13 @@ Deno.test("an undelete that has failed to restore some offsets is finished by re
   const before = await stateOf(broker, "orders");
   await succeed("topic delete orders");
   await succeed("topic alter __consumer_offsets -c max.message.bytes=70 --force");
-  const failed = await run("topic undelete orders");
-  assert.equal(failed.code, 1);
-  assert.match(failed.stderr, /group "billing" is not moved.*repeat the undelete/);
+  // No consumer may find the topic without its offsets.
+  assert.match((await run("topic undelete orders")).stderr, /cannot restore the offsets of group "audit"/);
+  assert.doesNotMatch((await run("topic list")).stdout, /orders/);
   await succeed("topic alter __consumer_offsets -d max.message.bytes --force");
   await broker.restart();
-  await succeed("group reset audit --topic orders --to 33");
   await succeed("topic undelete ord*");
   assert.deepEqual(await stateOf(broker, "orders"), before);
-  assert.match((await run("group export audit")).stdout, /^(.*"offset":33\b.*\n){3}$/);
   assert.match((await run("topic undelete orders")).stderr, /no broker keeps/);
 });
 

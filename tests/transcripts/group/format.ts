@@ -61,6 +61,7 @@ export function formatResponse(request: GroupRequest, response: any & GroupRespo
     case "endTransaction":
     case "removeAllMembers":
     case "startRebalance":
+    case "restoreOffsets":
     case "shareHeartbeat":
     case "streamsHeartbeat":
     case "describeStreamsGroup":

@@ -12,6 +12,7 @@ import {
   int32,
   int64,
   int8,
+  long,
   message,
   string,
   uuid,
@@ -155,3 +156,28 @@ const undeleteTopicResponse = message("UndeleteTopicResponse", {
 export const undeleteTopic = api(1043, "UndeleteTopic", undeleteTopicRequest, undeleteTopicResponse);
 
 export type UndeleteTopicRequest = Decoded<typeof undeleteTopicRequest>;
+
+const restoreOffsetsRequest = message("RestoreOffsetsRequest", {
+  versions: "0",
+  flexible: "0+",
+  fields: {
+    groupId: string("0+"),
+    /** The name that the topic gets. */
+    topic: string("0+"),
+    topicId: uuid("0+"),
+    /** As in UndeleteTopic. */
+    undeletedEpoch: int32("0+"),
+    offsets: array("0+", { partition: int32("0+"), offset: long("0+"), metadata: string("0+") }),
+  },
+});
+
+const restoreOffsetsResponse = message("RestoreOffsetsResponse", {
+  versions: "0",
+  flexible: "0+",
+  fields: { errorCode: int16("0+") },
+});
+
+/** RestoreOffsets (1044) gives a group its offsets in a topic that is about to be undeleted. */
+export const restoreOffsets = api(1044, "RestoreOffsets", restoreOffsetsRequest, restoreOffsetsResponse);
+
+export type RestoreOffsetsRequest = Decoded<typeof restoreOffsetsRequest>;

@@ -71,6 +71,7 @@ import { restoreRecordsApi } from "./1040_restore_records.ts";
 import { exportCredentialsApi } from "./1041_export_credentials.ts";
 import { deletedTopicsApi } from "./1042_deleted_topics.ts";
 import { undeleteTopicApi } from "./1043_undelete_topic.ts";
+import { restoreOffsetsApi } from "./1044_restore_offsets.ts";
 import type { BrokerApi } from "./declaration.ts";
 
 export const BROKER_APIS: readonly BrokerApi[] = [
@@ -144,4 +145,5 @@ export const BROKER_APIS: readonly BrokerApi[] = [
   exportCredentialsApi,
   deletedTopicsApi,
   undeleteTopicApi,
+  restoreOffsetsApi,
 ];

@@ -81,7 +81,10 @@ export class UnfinishedJobs {
       : await shares.states.ask({ groupId, topicId, partition }, { type: "summary" }, () => false);
     if (state.errorCode !== ErrorCode.NONE) {
       // A coordinator that moves is no problem, and one that stays away is reported as an offline partition.
-      if (isUnavailable(state.errorCode)) return unknown;
+      // Nor is a topic that has just been deleted.
+      if (isUnavailable(state.errorCode) || state.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+        return unknown;
+      }
       shares.warn("retention and compaction wait, because the unfinished jobs of a group are unknown", {
         group: groupId,
         reason: state.errorMessage ?? errorInfo(state.errorCode).name,

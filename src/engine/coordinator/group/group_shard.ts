@@ -91,7 +91,12 @@ import { stepDescribeConsumerGroups } from "./consumer/describe.ts";
 import { removeMembers, stepConsumerHeartbeat } from "./consumer/heartbeat.ts";
 import { stepDescribeGroups, stepListGroups } from "./describe.ts";
 import { type Commit, type Group, isOfType } from "./group.ts";
-import { stepEndTransaction, stepOffsetCommit, validateCommit } from "./offsets/offset_commit.ts";
+import {
+  stepEndTransaction,
+  stepOffsetCommit,
+  stepRestoreOffsets,
+  validateCommit,
+} from "./offsets/offset_commit.ts";
 import {
   onRetentionDeadline,
   stepDeleteGroups,
@@ -271,6 +276,8 @@ function stepRequest(state: GroupShardState, event: GroupRequest): void {
     case "offsetCommit":
     case "txnOffsetCommit":
       return stepOffsetCommit(state, event);
+    case "restoreOffsets":
+      return stepRestoreOffsets(state, event);
     case "endTransaction":
       return stepEndTransaction(state, event);
     case "offsetFetch":

@@ -38,6 +38,7 @@ export function refuseGroupRequest(request: GroupRequest, errorCode: number): Gr
     case "endTransaction":
     case "removeAllMembers":
     case "startRebalance":
+    case "restoreOffsets":
       return { errorCode };
     case "offsetCommit":
     case "txnOffsetCommit":

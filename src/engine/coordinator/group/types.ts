@@ -52,6 +52,7 @@ import type {
   TxnOffsetCommitRequest,
   TxnOffsetCommitResponse,
 } from "../../../common/protocol/messages/28_txn_offset_commit.ts";
+import type { RestoreOffsetsRequest } from "../../../common/protocol/own/backups.ts";
 import type { SyncGroupRequest, SyncGroupResponse } from "../../../common/protocol/messages/14_sync_group.ts";
 import type {
   GroupMetadataKey,
@@ -180,6 +181,15 @@ export type GroupRequest =
     context: GroupRequestContext;
     request: TxnOffsetCommitRequest;
     transaction: ShardTransaction;
+  }
+  /** Commits offsets of a deleted topic, even if the group has members. The response has only an error code. */
+  | {
+    type: "restoreOffsets";
+    token: Token;
+    groupId: string;
+    topic: string;
+    topicId: Uuid;
+    offsets: RestoreOffsetsRequest["offsets"];
   }
   /** Commits or aborts a transaction. The transaction may have pending offset commits in this shard. */
   | { type: "endTransaction"; token: Token; marker: ShardMarker }

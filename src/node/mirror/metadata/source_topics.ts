@@ -4,9 +4,9 @@ import { holdsOwnState } from "../../../tools/admin/topics/own_state.ts";
 import type { MirrorBroker } from "../../../engine/broker/mirror_host.ts";
 import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
-import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { validateTopicSettings } from "../../../common/config/changes/alter.ts";
-import { ConfigSource, describeTopic } from "../../../common/config/changes/describe.ts";
+import { ConfigSource } from "../../../common/config/changes/describe.ts";
+import { INHERITED_CONFIGS, topicDefaultsOf } from "../../../common/config/changes/inherited.ts";
 import { isBackupState } from "../../../common/core/backups.ts";
 import { matchesWildcard } from "../../../common/core/text/wildcards.ts";
 import { ConfigResourceType } from "../../../common/metadata/image.ts";
@@ -20,22 +20,6 @@ import { topicNotice } from "./notices.ts";
 /** These configs depend on the brokers and disks of a cluster, so each side sets its own. */
 const LOCAL_CONFIG =
   /^(min\.insync\.replicas|unclean\.leader\.election\.enable|retention\.disk\.percent|(remote|local)\..*|.*\.throttled\.replicas)$/;
-
-/**
- * These configs decide which records a topic keeps or accepts, so the source's defaults are copied too if they differ
- * from this cluster's.
- */
-export const INHERITED_CONFIGS: ReadonlySet<string> = new Set([
-  "cleanup.policy",
-  "retention.ms",
-  "retention.bytes",
-  "delete.retention.ms",
-  "min.compaction.lag.ms",
-  "max.compaction.lag.ms",
-  "max.message.bytes",
-  "message.timestamp.type",
-  "compression.type",
-]);
 
 /** Each with the configs that replace it (KIP-724, KIP-937). */
 const REMOVED_CONFIGS: ReadonlyMap<string, readonly string[]> = new Map([
@@ -137,10 +121,6 @@ function withCurrentNames<Config extends { readonly name: string; readonly confi
     const successors = REMOVED_CONFIGS.get(config.name);
     return successors?.filter((name) => !isSet(name)).map((name) => ({ ...config, name })) ?? config;
   });
-}
-
-export function topicDefaultsOf(config: BrokerConfig): ReadonlyMap<string, string | null> {
-  return new Map(describeTopic(config, new Map()).map(({ name, value }) => [name, value]));
 }
 
 /** Selects the configs that a copy of a topic needs in a cluster with these `defaults`. */

@@ -14,6 +14,7 @@ import type { KeyValue } from "../../../engine/broker/coordination/shard_writer.
 import type { GroupRunner } from "../../../engine/broker/groups/group_runner.ts";
 import { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { isSensitiveBrokerConfig } from "../../../common/config/changes/describe.ts";
+import { INHERITED_CONFIGS, topicDefaultsOf } from "../../../common/config/changes/inherited.ts";
 import { STATE_TOPICS } from "../../../common/config/changes/state_topics.ts";
 import { ByteWriter } from "../../../common/core/bytes/bytes.ts";
 import { messageOf } from "../../../common/core/errors.ts";
@@ -49,7 +50,6 @@ import { type StoreWarning, storeWarning } from "../../../engine/tier/store/stor
 import { encodeGroupRecord } from "../../../engine/broker/groups/group_records.ts";
 import { encodeStateRecord } from "../../../engine/broker/shares/state_coordinator.ts";
 import { offsetCommitRecord } from "../../../engine/coordinator/group/records.ts";
-import { INHERITED_CONFIGS, topicDefaultsOf } from "../../mirror/metadata/source_topics.ts";
 import { encodeLog } from "../../restore/groups.ts";
 
 export interface StoreBackupParts {

@@ -112,7 +112,9 @@ export async function planDeletion(
       const details = [
         ...await uses(name),
         ...unreadDetails(unread.get(name) ?? []),
-        ...keepMs > 0 ? [`kept with its configs, offsets and jobs for ${inWords(keepMs)}`] : [],
+        ...keepMs > 0
+          ? [`kept with its configs, offsets and jobs for ${inWords(keepMs)}, unless a disk is low`]
+          : [],
       ];
       return { details, ...effects.length > 0 && { effects } };
     }));

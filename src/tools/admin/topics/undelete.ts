@@ -1,7 +1,8 @@
 /**
- * The operation that brings back a deleted topic in place. It joins the notes that the brokers have written at the
- * deletion, has the controller create the topic with its id, and restores the offsets of its groups. The notes stay until
- * all of that is done, so a repeated undelete goes on where one has failed.
+ * The operation that brings back a deleted topic in place, from the notes that the brokers have written at the deletion.
+ * It first restores the offsets of consumer groups, which count only once the controller has created the topic with its
+ * id. The state of jobs needs the topic, and follows. The notes stay until all of that is done, so a repeated undelete
+ * goes on where one has failed.
  */
 
 import { groupPermissions } from "../../../client/admin/access/permissions.ts";
@@ -12,6 +13,7 @@ import {
   forgetDeletedTopic,
   listDeletedTopics,
   notesOf,
+  restoreKeptOffsets,
 } from "../../../client/admin/deleted_topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { startingPoints } from "../../../client/consumer/positions.ts";
@@ -92,7 +94,7 @@ export const undeleteTopic = changeOperation({
     force: withDefault(
       boolean({
         description:
-          "Go on without the offsets of groups that have members or that only a stopped broker keeps, " +
+          "Go on without the jobs of queues that have workers, the offsets that only a stopped broker keeps, " +
           "and without records that a power cut has taken, or whose transaction was open at the deletion.",
       }),
       false,
@@ -114,37 +116,40 @@ export const undeleteTopic = changeOperation({
     mustFitName(undelete);
     if (!deleted.isBack) mustHaveRecords(undelete);
     const noted = await groupsOf(undelete);
-    const all = deleted.isBack ? await withoutPresent(undelete, noted) : noted;
+    const consumers = noted.filter(({ type }) => type === CONSUMER_PROTOCOL);
+    const queues = await queuesToRestore(undelete, noted);
+    const busy = queues.filter(({ hasMembers }) => hasMembers);
     const losses = [
       ...deleted.isBack ? [] : lossesOf(undelete),
-      ...all.filter(({ hasMembers }) => hasMembers).map((one) =>
-        `${unmovedText(one, "it has members")}; or stop them, and repeat the undelete`
-      ),
+      ...busy.map((one) => `${unmovedText(one, "it has members")}; or stop them, and repeat the undelete`),
     ];
     if (losses.length > 0 && !force) {
       const reasons = [...losses, "to do without that, pass --force"].join("; ");
       throw new OperationError("conflict", `cannot bring back all of topic "${topic}": ${reasons}`);
     }
-    const groups = all.filter(({ hasMembers }) => !hasMembers);
-    const failures: string[] = [];
-    const commits = concurrent(groups.map((one) => commitStep(undelete, one, failures)));
+    const failures = new Map<KeptGroup, string>();
+    const stepOf = (group: KeptGroup) => groupStep(undelete, group, { force, failures });
+    const idle = queues.filter(({ hasMembers }) => !hasMembers);
     const finish = async () => {
-      const isWhole = failures.length === 0 && groups.length === all.length && hasAllShards(notes);
+      const isWhole = failures.size + busy.length === 0 && hasAllShards(notes);
       if (isWhole) await forgetDeletedTopic(cluster, deleted, "finish").catch(adviseRepeat);
       return [];
     };
     return {
-      steps: [topicStep(undelete, losses), ...commits, { changes: [], run: finish }],
-      output(results) {
-        const isDone = (index: number) => results[1 + index]!.error === null;
-        return {
-          topic: name,
-          deletedMs: deleted.deletedMs,
-          partitions: undelete.partitions.length,
-          groups: groups.filter((one, index) => !one.isPosition && isDone(index)).map(({ group }) => group),
-          problems: failures,
-        };
-      },
+      steps: [
+        ...concurrent(consumers.map(stepOf)),
+        topicStep(undelete, losses),
+        ...concurrent(idle.map(stepOf)),
+        { changes: [], run: finish },
+      ],
+      output: () => ({
+        topic: name,
+        deletedMs: deleted.deletedMs,
+        partitions: undelete.partitions.length,
+        groups: [...consumers, ...idle].filter((one) => !one.isPosition && !failures.has(one))
+          .map(({ group }) => group).sort(),
+        problems: [...failures.values()],
+      }),
     };
   },
 });
@@ -287,6 +292,7 @@ function topicStep(undelete: Undelete, losses: readonly string[]): Step {
       ? step(change, open)
       : step(change, [() => create(undelete, false).catch(adviseRepeat), open], () => create(undelete, true)),
     idInput: deleted.topicId,
+    isCheckedFirst: true,
   };
 }
 
@@ -367,12 +373,14 @@ function groupsOf({ cluster, name: topic, notes, deleted }: Undelete): Promise<K
   });
 }
 
-/** Leaves out the offsets that a group has in the topic since it is back. */
-async function withoutPresent(
-  { cluster, name }: Undelete,
+/** Returns the share groups, without the state that they have in the topic since it is back. */
+async function queuesToRestore(
+  { cluster, name, deleted }: Undelete,
   groups: readonly KeptGroup[],
 ): Promise<KeptGroup[]> {
-  const missing = await mapConcurrently(groups, async (one) => {
+  const queues = groups.filter(({ type }) => type === SHARE_PROTOCOL);
+  if (!deleted.isBack) return queues;
+  const missing = await mapConcurrently(queues, async (one) => {
     const { committed } = await readGroup(cluster, one.group);
     const present = new Set(
       committed.filter(({ topic }) => topic === name).map(({ partition }) => partition),
@@ -382,23 +390,34 @@ async function withoutPresent(
   return missing.filter(({ offsets }) => offsets.length > 0);
 }
 
-/** The offset step can be planned only once the topic exists. A failure is also added to `failures`. */
-function commitStep({ cluster, name: topic }: Undelete, kept: KeptGroup, failures: string[]): Step {
-  const { group, isPosition } = kept;
+/** Restores the offsets of a consumer group, or the jobs of a queue. A failure is also added to `failures`. */
+function groupStep(
+  { cluster, name: topic, notes }: Undelete,
+  kept: KeptGroup,
+  { force, failures }: { readonly force: boolean; readonly failures: Map<KeptGroup, string> },
+): Step {
+  const { group, type, isPosition } = kept;
   const change: Change = {
     action: "create",
     kind: isPosition ? "redrive position" : "offset",
     name: `${group} ${topic}`,
     details: [`in ${counted(kept.offsets.length, "partition")}`],
   };
-  const commit = async () => {
-    const problem = await restoreGroup(cluster, kept).catch((error) => {
-      failures.push(messageOf(error));
-      throw error;
-    });
-    if (problem === null) return;
-    failures.push(problem);
-    throw new OperationError("conflict", `${problem}; or repeat the undelete`);
+  const restoreOffsets = () => {
+    const { topicId, undeletedEpoch } = notes[0]!;
+    const offsets = kept.offsets.map((one) => ({ ...one, metadata: one.metadata ?? "" }));
+    return restoreKeptOffsets(cluster, { groupId: group, topic, topicId, undeletedEpoch, offsets });
   };
-  return { ...needing([GroupPermission.READ, group], step(change, commit)), isIndependent: true };
+  const restoreJobs = async () => {
+    const problem = await restoreGroup(cluster, kept);
+    if (problem !== null) throw new OperationError("conflict", `${problem}; or repeat the undelete`);
+  };
+  const run = () =>
+    (type === SHARE_PROTOCOL ? restoreJobs() : restoreOffsets()).catch((error) => {
+      failures.set(kept, messageOf(error));
+      return adviseRepeat(error);
+    });
+  // Unless the user does without them, the topic comes back only with the offsets of all its consumer groups.
+  const isIndependent = type === SHARE_PROTOCOL || force;
+  return { ...needing([GroupPermission.READ, group], step(change, run)), isIndependent };
 }

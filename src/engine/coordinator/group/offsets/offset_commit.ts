@@ -62,6 +62,34 @@ export function stepOffsetCommit(shard: GroupShardState, commit: Commit): void {
   });
 }
 
+/** Once the topic is back, an offset that the group has in it is newer, and stays. */
+export function stepRestoreOffsets(shard: GroupShardState, event: RequestOf<"restoreOffsets">): void {
+  const { token, groupId, topic, topicId } = event;
+  if (shard.groupOf(groupId, "share") !== undefined) {
+    return shard.reply(token, { errorCode: ErrorCode.GROUP_ID_NOT_FOUND });
+  }
+  const latest = latestOffsets(shard, groupId);
+  const isBack = shard.topics?.byId.has(topicId) === true;
+  const records = event.offsets.filter(({ partition }) =>
+    !isBack || latest(topic, partition)?.topicId !== topicId
+  )
+    .map(({ partition, offset, metadata }) =>
+      offsetCommitRecord({ group: groupId, topic, partition }, {
+        offset,
+        leaderEpoch: -1,
+        metadata,
+        commitTimestamp: shard.now.wallMs,
+        expireTimestamp: -1,
+        topicId,
+        isLocal: false,
+      })
+    );
+  const onSettled = (errorCode: number) => shard.reply(token, { errorCode });
+  if (records.length === 0) return onSettled(ErrorCode.NONE);
+  if (!shard.groups.has(groupId)) shard.createGroup(groupId);
+  shard.append({ group: shard.groupOf(groupId, "classic") ?? null, records, onSettled });
+}
+
 /** Builds an OffsetCommit response with `errorCode` for every requested partition. */
 export function commitError(
   request: Pick<OffsetCommitRequest, "topics">,
