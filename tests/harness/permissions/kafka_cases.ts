@@ -450,6 +450,18 @@ export async function storageCases(nodes: SecuredNodes): Promise<Cases> {
       send: () => ask(nodes, "DeletedTopics", 0, { action: "describe", topicId }),
       refusal: DENIAL,
     },
+    "the offsets of a deleted topic": {
+      denied: [[GroupPermission.READ, "removed"]],
+      send: () =>
+        ask(nodes, "RestoreOffsets", 0, {
+          groupId: "removed",
+          topic: "removed",
+          topicId,
+          undeletedEpoch: 0,
+          offsets: [],
+        }),
+      refusal: DENIAL,
+    },
     "restored records": {
       denied: [[TopicPermission.WRITE]],
       send() {
