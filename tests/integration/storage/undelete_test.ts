@@ -416,6 +416,7 @@ Deno.test("the topics that an earlier release has kept come back", async () => {
   await broker.restart();
   assert.equal(await output("consume orders --from start --exit"), "2\n3\n4\n5\n6\n7\n");
   assert.equal(await output("consume orders -g billing --exit"), "5\n6\n7\n");
+  assert.match(await output("config get restore.time.ms --topic orders"), /^\d{13}$/m);
   await becomes(() => keptIn(dataDir).length, 0);
 });
 

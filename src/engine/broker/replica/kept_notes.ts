@@ -3,7 +3,7 @@
  * has the topic's configs and last state, the broker's replicas, and the committed offsets and jobs that it coordinates.
  */
 
-import { BackupConfig } from "../../../common/core/backups.ts";
+import { BackupConfig, RestoreConfig } from "../../../common/core/backups.ts";
 import { hexOfUuid, ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
 import { NO_NODE } from "../../../common/core/ids.ts";
@@ -192,6 +192,8 @@ function withAllFields(note: DeletedTopicNote): DeletedTopicNote {
   const unknown = { recoveryPoint: 0, firstDirtyOffset: 0, oldestMs: null, needsUpkeep: true };
   return {
     ...note,
+    // Those notes leave out when a topic was restored, from which time the retention of its older records counts.
+    configs: { ...note.configs, [RestoreConfig.timeMs]: String(note.deletedMs) },
     bootId: null,
     undeletedEpoch: 0,
     undecidedGroups: [],
