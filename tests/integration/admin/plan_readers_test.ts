@@ -77,7 +77,7 @@ Deno.test("apply --prune keeps a stream application's topics, and adding partiti
   );
   assert.match(
     (await sluice("topic delete shop-count-*-changelog --dry-run")).stdout,
-    /with all its records, part of the state of stream application "shop-count"\n/,
+    /with all its records, part of the state of stream application "shop-count", kept with its configs/,
   );
   assert.equal((await sluice("topic alter shop-out -p 4 --dry-run")).stderr, "");
   assert.equal(await warningForStranger({ topic: "shop-in", partitions: 4 }), undefined);
