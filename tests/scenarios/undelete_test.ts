@@ -205,6 +205,10 @@ async function runSeed(staged: StagedCluster, prng: Prng): Promise<void> {
   for (const model of live) await check(staged, model);
 }
 
+Deno.test("a deletion during the syncs of a split leaves the data directory online", async () => {
+  await runSeed(await started(1), new Prng(20260143));
+});
+
 Deno.test("a replica that is down during an undelete, or has lost its copy, rejoins as a follower", async () => {
   const staged = await started(3);
   const model = await create(staged, "t");

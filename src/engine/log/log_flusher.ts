@@ -433,8 +433,11 @@ export class LogFlusher implements JournalWriter {
     const { latency } = this.#context;
     for (const { segment } of sealed) {
       if (!this.#isSyncAwaited) await this.#drain(segment);
+      // The log may have been deleted meanwhile. Its closed segments would then look like a failing disk.
+      if (this.#isStopped) return;
       await latency.time(segment.sync());
     }
+    if (this.#isStopped) return;
     if (active !== null) await latency.time(active.sync());
   }
 
