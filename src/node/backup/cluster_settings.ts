@@ -35,7 +35,7 @@ const RESTORED_LOCAL_CONFIGS = [
 
 export interface TopicSettings
   extends Pick<SavedTopic, "configs" | "inherited" | "hasAutomaticFactor" | "replicationFactor"> {
-  /** Whether a restore or an undelete has created the topic, and whether that is complete. */
+  /** Whether a restore has created the topic, and whether that is complete. */
   readonly restore: "none" | "running" | "done";
 }
 

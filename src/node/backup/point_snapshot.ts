@@ -19,7 +19,7 @@ import type { MetadataRecordDraft } from "../../common/metadata/record_codec.ts"
 import { markRecords, MIN_ISR } from "../../common/metadata/replication_marks.ts";
 import { batches } from "../../common/records/batch.ts";
 import { newClusterRecords } from "../../engine/controller/bootstrap.ts";
-import { type ClusterSnapshot, type SnapshotTopic, withRecords } from "../restore/snapshot.ts";
+import { type ClusterSnapshot, configRecords, type SnapshotTopic, withRecords } from "../restore/snapshot.ts";
 import type { Point, SavedClusterConfigs, SavedTopic } from "./point.ts";
 import { restoredConfigs } from "./restore.ts";
 import { restoredLog, type Source } from "./saved_batches.ts";
@@ -114,17 +114,6 @@ function topicSettingRecords(
     ...markRecords(UNMARKED, ["formerFactor", id], replicationFactor > 1 && String(replicationFactor)),
     ...markRecords(UNMARKED, ["inheritedConfigs", id], yields && inherited.join()),
   ];
-}
-
-function configRecords(
-  resourceType: number,
-  resourceName: string,
-  configs: Iterable<readonly [string, string]>,
-): MetadataRecordDraft[] {
-  return Array.from(
-    configs,
-    ([name, value]) => ({ type: "ConfigRecord", data: { resourceType, resourceName, name, value } }),
-  );
 }
 
 function* settingRecords(

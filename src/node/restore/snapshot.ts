@@ -60,3 +60,15 @@ export function withRecords(image: MetadataImage, records: Iterable<MetadataReco
   for (const record of records) delta.replay(normalizeMetadataRecord(record, metadataVersionOf(image)));
   return delta.apply(image).image;
 }
+
+/** The records that set the configs of one resource. */
+export function configRecords(
+  resourceType: number,
+  resourceName: string,
+  configs: Iterable<readonly [string, string | null]>,
+): MetadataRecordDraft[] {
+  return Array.from(
+    configs,
+    ([name, value]) => ({ type: "ConfigRecord", data: { resourceType, resourceName, name, value } }),
+  );
+}

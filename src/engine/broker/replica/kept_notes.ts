@@ -26,6 +26,7 @@ import { decodeChecked, encodeChecked, isChecked } from "../../log/files/checked
 import { DELETED_TOPIC_PREFIX } from "../../log/files/file_names.ts";
 import { join } from "../../log/files/paths.ts";
 import { QUICK_SCAN_BYTES } from "../../log/manager/kept_logs.ts";
+import type { PartitionLog } from "../../log/partition_log.ts";
 import type { LedShards } from "../coordination/led_shards.ts";
 import type { GroupCoordinator } from "../groups/group_coordinator.ts";
 import type { GroupRunner } from "../groups/group_runner.ts";
@@ -112,8 +113,12 @@ function describeReplica({ index, log, tier, state }: Partition): KeptReplica {
       oldest?.firstTimestamp === UNREAD || active.sizeBytes > QUICK_SCAN_BYTES ||
       log.config.retentionBytes >= 0 && log.sizeBytes > log.config.retentionBytes,
     hasOpenTransaction: log.producers.ongoingTxns > 0,
-    segments: segments.list.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
+    segments: describeSegments(log),
   };
+}
+
+export function describeSegments({ segments }: PartitionLog): KeptReplica["segments"] {
+  return segments.list.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes }));
 }
 
 /** Collects entries from the shards of a coordinator that this broker has loaded. */

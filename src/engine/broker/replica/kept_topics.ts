@@ -28,7 +28,14 @@ import type { PartitionLog } from "../../log/partition_log.ts";
 import { enforceRetention, limitsInForce } from "../../log/retention/retention.ts";
 import type { DiskGuard, DiskSpace } from "../disks/disk_guard.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
-import { noteOfDeletion, notePath, type NoteSources, readNotes, writeNote } from "./kept_notes.ts";
+import {
+  describeSegments,
+  noteOfDeletion,
+  notePath,
+  type NoteSources,
+  readNotes,
+  writeNote,
+} from "./kept_notes.ts";
 import { logConfigOf } from "./log_configs.ts";
 
 const CHECK_MS = 500;
@@ -403,7 +410,7 @@ export class KeptTopics {
       const oldest = log.segments.list.find(({ sizeBytes }) => sizeBytes > 0);
       return {
         oldestMs: oldest === undefined ? null : Number(firstTimestampOf(oldest)),
-        segments: log.segments.list.map(({ baseOffset, sizeBytes }) => ({ baseOffset, sizeBytes })),
+        segments: describeSegments(log),
       };
     });
     if (left !== null) kept.replicas.set(partition, { ...replica, ...left, needsUpkeep: false });

@@ -51,6 +51,7 @@ import { encodeGroupRecord } from "../../../engine/broker/groups/group_records.t
 import { encodeStateRecord } from "../../../engine/broker/shares/state_coordinator.ts";
 import { offsetCommitRecord } from "../../../engine/coordinator/group/records.ts";
 import { encodeLog } from "../../restore/groups.ts";
+import { configRecords } from "../../restore/snapshot.ts";
 
 export interface StoreBackupParts {
   readonly nodeId: number;
@@ -225,12 +226,7 @@ function* inheritedRecords(image: MetadataImage, config: BrokerConfig): Generato
     if (isInternalTopic(resourceName) || STATE_TOPICS.includes(resourceName)) continue;
     const own = topicConfigs(image, resourceName);
     const inherited = changed.filter(([name]) => !own.has(name));
-    for (const [name, value] of inherited) {
-      yield {
-        type: "ConfigRecord",
-        data: { resourceType: ConfigResourceType.TOPIC, resourceName, name, value },
-      };
-    }
+    yield* configRecords(ConfigResourceType.TOPIC, resourceName, inherited);
     const names = inherited.map(([name]) => name).join();
     if (names !== "") yield* markRecords(image, ["inheritedConfigs", id], names);
   }

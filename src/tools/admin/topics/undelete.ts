@@ -22,6 +22,7 @@ import { CONSUMER_PROTOCOL } from "../../../client/group/consumer_protocol.ts";
 import { GroupAdmin } from "../../../client/group/group_admin.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { asksForTiering } from "../../../common/config/changes/tiered_topic.ts";
+import { compareTexts } from "../../../common/core/collections/lists.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { counted } from "../../../common/core/text/amounts.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
@@ -359,7 +360,7 @@ function groupsOf({ cluster, name: topic, notes, deleted }: Undelete): Promise<K
       ...notes.flatMap(({ queues }) => queues.entries),
       ...notes.flatMap(({ earlier }) => earlier.queues),
     ]),
-  ].sort((a, b) => a.group < b.group ? -1 : 1);
+  ].sort((a, b) => compareTexts(a.group, b.group));
   return mapConcurrently(groups, async (one) => {
     if ((await groupPermissions(cluster, one.group))(AclOperation.READ) === false) {
       throw new OperationError(
