@@ -23,6 +23,8 @@ interface Explained {
   readonly details?: Details;
   /** Complete command lines, each with its effect. */
   readonly examples: readonly (readonly [commandLine: string, effect: string])[];
+  /** Whether a complete command line may be followed by `--` and a user's command. `run` gets that as `words`. */
+  readonly takesCommand?: boolean;
 }
 
 interface CommandDefinition<Own extends Fields, More extends Fields, Shared extends Fields>

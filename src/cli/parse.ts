@@ -19,6 +19,18 @@ export function wantsHelp(words: readonly string[]): boolean {
  * {@link UsageError} with the first attempt's error if both fail.
  */
 export function parseOptions(command: Command, typed: readonly string[]): unknown {
+  const end = command.takesCommand ? typed.indexOf("--") : -1;
+  if (end < 0) return parseOwn(command, typed);
+  try {
+    return { ...parseOwn(command, typed.slice(0, end)) as object, words: typed.slice(end + 1) };
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    // The words after `--` are arguments that may begin with a dash, if the command lacks its arguments otherwise.
+    return parseOwn(command, typed);
+  }
+}
+
+function parseOwn(command: Command, typed: readonly string[]): unknown {
   const syntax = syntaxOf(command);
   const words = withSeparateValues(typed, syntax);
   const parse = (given: readonly string[]) => {

@@ -35,6 +35,10 @@ const details: Details = {
   "Output and outages": [
     message`On a terminal, control characters other than tab and newline are escaped. A pipe receives the exact bytes. With --format json but without --json-values, value is a string with the exact stored text. If all brokers become unreachable, the command retries for a minute before it exits with 3.`,
   ],
+  "Piping to a command": [
+    message`With --group, the words after -- are a command that gets the records on its standard input. The records are committed only if it reads all of them and exits with 0. Otherwise nothing is committed, and consume exits with 1. The command runs once, also without records, so an option such as --exit must end the input.`,
+    message`If consume fails or is interrupted, the command gets SIGTERM. If the group rebalances, the input ends early, and the other members wait until the command has exited, for up to a day.`,
+  ],
   "How the latest record per key is found": [
     message`--latest-per-key reads the topic twice, keeps only the keys in memory, and applies --filter to the newest records. If the keys exceed 384 MiB, which is about six million short keys, it reads the topic once more for each part that fits. The result takes another 16 bytes per key, so the process needs about 850 MiB for 20 million keys.`,
     message`Compaction may replace a record before the command has read it. On a compacted topic without --until, the command therefore also reads the records that have arrived during its first read. If compaction removes a record that the second read needs, the command says how many keys are missing, and exits with 1.`,
@@ -49,6 +53,10 @@ const groupFlags = {
     description:
       message`Read as a member of this consumer group: start at its committed offsets, and commit the printed records. A record that cannot be decoded or filtered stays uncommitted, and the command exits with 1. --from applies to partitions without a committed offset.`,
   })),
+  noCommit: toggle(
+    "--no-commit",
+    message`Start at the committed offsets of --group, but neither join the group nor commit.`,
+  ),
   assignor: withDefault(
     option("--assignor", choice(assignorNames, { metavar: "NAME" }), {
       description:
@@ -128,7 +136,7 @@ const flags = {
   uncommitted: toggle("--uncommitted", message`Also read the records of open and aborted transactions.`),
   format: optional(option("--format", template, {
     description:
-      message`The output format: json, raw (only the value bytes), or a template with %v value, %k key, %o offset, %p partition, %t topic, %h headers, %T timestamp, %% and escapes such as \\t. %v{hex} and %v{base64} encode the bytes; the same works for %k. A newline is added unless the template ends with \\n or \\0.`,
+      message`The output format: json, raw (only the value bytes), or a template with %v value, %k key, %o offset, %p partition, %t topic, %h headers, %T timestamp, %% and escapes such as \\t. %v{hex} and %v{base64} encode the bytes; the same works for %k. %T{iso} is the time in ISO 8601, and %h{NAME} the value of one header. A newline is added unless the template ends with \\n or \\0.`,
   })),
   short: multiple(option("-o", formatOrPosition, {
     description:
@@ -140,7 +148,7 @@ const flags = {
   ),
   nullMarker: withDefault(
     option("--null", string({ metavar: "TEXT" }), {
-      description: message`The text to print for a null key or value (default: empty).`,
+      description: message`The text to print for a null key or value, or a missing header (default: empty).`,
     }),
     "",
   ),
@@ -150,7 +158,7 @@ const flags = {
   ),
   keyAs: optional(option("--key-as", string({ metavar: "TYPE" }), {
     description:
-      message`Decode keys as long, int, short, double, uuid, hex or string, as Java's serializers write them, or with a schema file: .avsc, .proto or .json.`,
+      message`Decode keys as long, int, short, double, uuid, hex or string, as Java's serializers write them, or with a schema file: .avsc, .proto or .json. Avro may be in its single-object encoding.`,
   })),
   valueAs: optional(option("--value-as", string({ metavar: "TYPE" }), {
     description: message`Decode values; takes the same types as --key-as.`,
@@ -164,7 +172,10 @@ const flags = {
   registry: registryFlag,
 };
 
-type Parsed = ValuesOf<typeof flags & typeof groupFlags> & ConnectionOptions;
+type Parsed = ValuesOf<typeof flags & typeof groupFlags> & ConnectionOptions & {
+  /** The command after `--`, which gets the records. */
+  readonly words?: readonly string[];
+};
 
 export const consumeCommand = defineCommand({
   options: flags,
@@ -173,6 +184,7 @@ export const consumeCommand = defineCommand({
   description:
     message`Prints the records of topics as they arrive, one value per line, in order within each partition. Press Ctrl-C to stop.`,
   details,
+  takesCommand: true,
   examples: [
     ["sluice consume orders", "Only new output"],
     ["sluice consume orders --exit", "All existing records"],
@@ -189,12 +201,14 @@ export const consumeCommand = defineCommand({
       "sluice consume orders --group billing",
       "Resume from the group's offsets, and share partitions with its members",
     ],
+    ["sluice consume orders --group load --exit -- ./load.sh", "Commit only if a command succeeds"],
   ],
   run: async (parsed, context) => {
     const given = optionsOf(parsed, context.platform.clock.wallMs());
     const options = await (await import("./start.ts")).withConsumerConfigs(given, context);
-    if (options.group === undefined) return await (await import("./run.ts")).runConsume(options, context);
-    return await (await import("./group.ts")).runGroupConsume(options, options.group, context);
+    const { group, noCommit } = options;
+    if (group === undefined || noCommit) return await (await import("./run.ts")).runConsume(options, context);
+    return await (await import("./group.ts")).runGroupConsume(options, group, context);
   },
 });
 
@@ -216,6 +230,7 @@ function optionsOf({ short, ...given }: Parsed, startMs: number): ConsumeOptions
       `--uncommitted and ${given.committed ? "--committed" : "--latest-per-key"} cannot be used together`,
     );
   }
+  checkGroupOptions(given);
   // --exit stops at the records that exist at the start, which is before any time such as +5s.
   const exits = given.exit || given.latestPerKey;
   const until = exits && given.until?.at === "ago" && given.until.ms < 0 ? undefined : given.until;
@@ -226,6 +241,28 @@ function optionsOf({ short, ...given }: Parsed, startMs: number): ConsumeOptions
     format: given.format ?? "%v",
     startMs,
   };
+}
+
+function checkGroupOptions(given: Omit<Parsed, "short">): void {
+  const { group, noCommit, words } = given;
+  if (noCommit && group === undefined) throw new UsageError("--no-commit requires --group");
+  if (given.latestPerKey && group !== undefined) {
+    throw new UsageError(
+      "--latest-per-key and --group cannot be used together, because the state needs all records",
+    );
+  }
+  if (words === undefined) return;
+  if (words.length === 0) throw new UsageError('missing command after "--"');
+  if (group === undefined || noCommit) {
+    throw new UsageError(
+      `the command "${words[0]}" after -- requires --group without --no-commit; otherwise use a pipe`,
+    );
+  }
+  if (!given.exit && (given.count ?? given.idleTimeoutMs) === undefined) {
+    throw new UsageError(
+      `the command "${words[0]}" after -- requires --exit, --count or --idle-timeout to end its input`,
+    );
+  }
 }
 
 // Parses the ranges and times that `rpk topic consume -o` accepts, such as `:end`, `2:5` and `@-1h:-5m`.

@@ -2,6 +2,8 @@
  * Runs `sluice consume --group`: reads topics as a group member and prints the records. Offsets are marked for commit
  * only after the output is written, and include records that --filter skips. With --exit, each partition's end offset
  * is looked up when it is assigned, and the command exits when it has reached them all.
+ *
+ * With `-- COMMAND`, there is one commit, after that command has succeeded.
  */
 
 import { refuseMistakenTime } from "../../tools/admin/checked_points.ts";
@@ -24,9 +26,20 @@ import type { ConsumeOptions } from "./command.ts";
 import { recordPrinter } from "../shared/records/format.ts";
 import { defaultPosition, isolationOf, pollPeriodically, resetPosition, unlessIdle } from "./start.ts";
 import { RecordOutput, tellReset } from "./output.ts";
+import type { RecordPipe } from "./pipe.ts";
+import { CommandError } from "../../common/core/command_error.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
 
 const MAX_HEARTBEAT_INTERVAL_MS = 3_000;
+/** How long a user's command may work on its input before this member loses its partitions. */
+const COMMAND_TIMEOUT_MS = 86_400_000;
+
+interface Membership {
+  readonly options: ConsumeOptions;
+  readonly groupId: string;
+  readonly topics: readonly string[];
+  readonly pipe: RecordPipe | undefined;
+}
 
 export async function runGroupConsume(
   options: ConsumeOptions,
@@ -43,13 +56,10 @@ export async function runGroupConsume(
       "--until and --group cannot be used together; use --exit, --count or --idle-timeout to stop",
     );
   }
-  if (options.latestPerKey) {
-    throw new UsageError(
-      "--latest-per-key and --group cannot be used together, because the state needs all records",
-    );
-  }
+  const pipe = options.words && new (await import("./pipe.ts")).RecordPipe(options.words);
+  const to = pipe ?? context.process.stdout;
   // Creates the printer first, so that an invalid format throws before any connection is opened.
-  const print = recordPrinter({ ...options, isTerminal: context.process.stdout.isTerminal });
+  const print = recordPrinter({ ...options, isTerminal: to.isTerminal });
   return await withInterrupts(context, async (interrupts) => {
     return await withCluster(options, context, async (cluster) => {
       // Without --exit, a pattern may match no topic yet. A missing topic that is given by name is always an error.
@@ -62,8 +72,8 @@ export async function runGroupConsume(
         await interrupts.unlessInterrupted(refuseMistakenTime(cluster, places, options.from));
       }
       if (interrupts.asked) return ExitCode.INTERRUPTED;
-      const output = new RecordOutput(cluster, print, options, context);
-      const reader = new GroupReader(cluster, { options, groupId, topics }, context, output);
+      const output = new RecordOutput(cluster, { print, to }, options, context);
+      const reader = new GroupReader(cluster, { options, groupId, topics, pipe }, context, output);
       return await reader.run(interrupts);
     });
   });
@@ -75,8 +85,13 @@ class GroupReader {
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #output: RecordOutput;
+  readonly #pipe: RecordPipe | undefined;
+  /** The end of the user's command and the commit, once they have begun. */
+  #settling: Promise<void> | null = null;
   /** For --exit: the end offset of each assigned partition. A partition is removed when reading reaches that offset. */
   readonly #ends = new Map<string, number>();
+  /** Ends the wait for records when none is left to read. */
+  #stopWaiting = () => {};
   #topics: readonly string[];
   /** For --exit only: whether this member has received an assignment that counts as final. It may be empty. */
   #hasJoined = false;
@@ -85,7 +100,7 @@ class GroupReader {
 
   constructor(
     cluster: Cluster,
-    what: { readonly options: ConsumeOptions; readonly groupId: string; readonly topics: readonly string[] },
+    what: Membership,
     context: CliContext,
     output: RecordOutput,
   ) {
@@ -95,6 +110,8 @@ class GroupReader {
     this.#options = options;
     this.#context = context;
     this.#output = output;
+    this.#pipe = what.pipe;
+    if (what.pipe !== undefined) what.pipe.onFailure = () => this.#stopWaiting();
     const nowMs = context.platform.clock.wallMs();
     this.#consumer = new GroupConsumer(cluster, {
       groupId: what.groupId,
@@ -103,6 +120,7 @@ class GroupReader {
       sessionTimeoutMs: options.sessionTimeoutMs,
       heartbeatIntervalMs: Math.min(MAX_HEARTBEAT_INTERVAL_MS, options.sessionTimeoutMs / 3),
       startAt: absolutePosition(options.from ?? defaultPosition(options), nowMs),
+      ...what.pipe && { autoCommitIntervalMs: null, rebalanceTimeoutMs: COMMAND_TIMEOUT_MS },
       // The positions tell which partitions have records left.
       requiresPositions: options.exit || options.idleTimeoutMs !== undefined,
       fetcher: {
@@ -111,15 +129,21 @@ class GroupReader {
         mayVanish: (topic) => !options.exit && !options.topics.includes(topic),
         onReset: (place, from, to) => {
           tellReset(context, place, { from, to });
-          // Closes the consumer if the offset reset has skipped all the records that were left to read. An open
-          // consumer could wait forever for another record.
-          if (this.#finishIfAtEnd(place, to) && this.#isDone) void this.#consumer.close();
+          // The offset reset may have skipped all the records that were left to read.
+          if (this.#finishIfAtEnd(place, to) && this.#isDone) this.#stopWaiting();
         },
       },
       listener: {
+        onJoining: () => this.#onJoining(),
         onAssigned: (partitions) => this.#onAssigned(partitions),
         onRevoked: (partitions) => this.#onGone("gave up", partitions),
-        onLost: (partitions) => this.#onGone("lost", partitions),
+        onLost: (partitions) => {
+          this.#onGone("lost", partitions);
+          if (!this.#pipe?.isStarted) return;
+          throw new CommandError(
+            `lost ${shortPartitions(partitions)} to the group while the command ran; nothing was committed`,
+          );
+        },
       },
     });
   }
@@ -133,23 +157,52 @@ class GroupReader {
     try {
       await this.#output.open();
       while (!this.#isDone) {
-        const fetched = await interrupts.unlessInterrupted(unlessIdle(this.#consumer.next(), reading));
+        const fetched = await interrupts.unlessInterrupted(unlessIdle(this.#next(), reading));
         if (fetched === undefined) return ExitCode.INTERRUPTED;
         if (fetched === null) break;
         const upTo = await interrupts.unlessInterrupted(this.#printRecords(fetched));
         // `upTo` is undefined if the user interrupted the command. In that case, closes the output, which drops the
         // unprinted records instead of spending time on decoding them. Dropped records do not count as processed.
         if (upTo === undefined) this.#output.close();
-        await this.#output.flush();
+        // The pipe to a user's command may be full, and an interrupt must reach that command.
+        await (this.#pipe ? interrupts.unlessInterrupted(this.#output.flush()) : this.#output.flush());
         this.#consumer.processed(fetched, upTo ?? this.#output.printedUpTo);
-        if (upTo === undefined) return ExitCode.INTERRUPTED;
+        if (upTo === undefined || (this.#pipe && interrupts.asked)) return ExitCode.INTERRUPTED;
+      }
+      if (this.#pipe !== undefined) {
+        if (!interrupts.asked) await interrupts.unlessInterrupted(this.#settle(this.#pipe));
+        if (interrupts.asked) return ExitCode.INTERRUPTED;
       }
       return await this.#output.finish();
     } finally {
       stopLooking();
       this.#output.close();
+      await this.#pipe?.abort();
       await this.#consumer.close();
     }
+  }
+
+  /** Resolves with null if {@link #stopWaiting} is called first. The member then stays in its group for the commit. */
+  #next(): Promise<FetchedRecords | null> {
+    return new Promise((resolve, reject) => {
+      this.#stopWaiting = () => resolve(null);
+      this.#consumer.next().then(resolve, reject);
+    });
+  }
+
+  /** Ends the input of the user's command, and commits it if the command succeeds. Throws otherwise. */
+  #settle(pipe: RecordPipe): Promise<void> {
+    return this.#settling ??= pipe.finish().then(() => this.#consumer.commit());
+  }
+
+  /** Other members would repeat the records that a user's command has got, so it must finish before a rebalance. */
+  async #onJoining(): Promise<void> {
+    if (!this.#pipe?.isStarted) return;
+    if (this.#settling === null) {
+      await sayLine(this.#context, "the group is rebalancing, so the input of the command ends here");
+    }
+    await this.#settle(this.#pipe);
+    void this.#consumer.close();
   }
 
   /** Updates the subscription: adds new topics that match the patterns, and drops deleted topics. */
@@ -169,7 +222,8 @@ class GroupReader {
   }
 
   get #isDone(): boolean {
-    return (this.#options.exit && this.#hasJoined && this.#ends.size === 0) || this.#output.isFull;
+    return (this.#options.exit && this.#hasJoined && this.#ends.size === 0) || this.#output.isFull ||
+      this.#pipe?.hasFailed === true;
   }
 
   /** Prints records and returns the offset up to which they were printed. */
@@ -197,8 +251,7 @@ class GroupReader {
       await sayLine(this.#context, "all partitions are assigned to other members of the group");
     }
     this.#hasJoined = true;
-    // Closes the consumer if nothing is left to read. An open consumer could wait forever for another record.
-    if (this.#isDone) void this.#consumer.close();
+    if (this.#isDone) this.#stopWaiting();
   }
 
   /**

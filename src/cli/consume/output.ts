@@ -61,6 +61,11 @@ function decodedPartsOf({ format, keyAs, valueAs }: ConsumeOptions): RecordPart[
   ];
 }
 
+interface Destination {
+  readonly print: RecordPrinter;
+  readonly to: { write(bytes: Uint8Array): Promise<void> };
+}
+
 export class RecordOutput {
   /** The offset after the last record that the latest {@link take} has buffered or skipped because of --filter. */
   printedUpTo = 0;
@@ -71,6 +76,7 @@ export class RecordOutput {
   /** For --latest-per-key: the only records to print. */
   selection: LatestSelection | null = null;
   readonly #print: RecordPrinter;
+  readonly #to: Destination["to"];
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #schemas: ReturnType<typeof openSchemasLazily>;
@@ -89,14 +95,15 @@ export class RecordOutput {
   readonly #cluster: Cluster;
   readonly #keyHashers = new Map<string, KeyHasher>();
 
-  constructor(cluster: Cluster, print: RecordPrinter, options: ConsumeOptions, context: CliContext) {
+  constructor(cluster: Cluster, { print, to }: Destination, options: ConsumeOptions, context: CliContext) {
     this.#cluster = cluster;
     this.#print = print;
+    this.#to = to;
     this.#options = options;
     this.#context = context;
     this.#schemas = openSchemasLazily(cluster, options, context);
     this.#left = options.count ?? Infinity;
-    this.#decodedParts = options.group === undefined ? [] : decodedPartsOf(options);
+    this.#decodedParts = options.group === undefined || options.noCommit ? [] : decodedPartsOf(options);
     const isUndecoded = options.undecoded || (options.format === "raw" && options.filter === undefined);
     this.#readable = isUndecoded ? null : readableRecordsOf(this.#schemas, context);
   }
@@ -235,7 +242,7 @@ export class RecordOutput {
     place: TopicPartition,
     { isFiltered }: { readonly isFiltered: boolean },
   ): boolean {
-    if (this.#options.group === undefined) return false;
+    if (this.#options.group === undefined || this.#options.noCommit) return false;
     const decodedOf = (part: RecordPart) => part === "key" ? record.decodedKey : record.decodedValue;
     const part = this.#decodedParts.find((one) => decodedOf(one)?.json === null);
     if (part === undefined && isFiltered) return false;
@@ -277,7 +284,7 @@ export class RecordOutput {
     const full = this.#buffer;
     this.#buffer = this.#spare ?? new ByteWriter(OUTPUT_BYTES);
     this.#spare = null;
-    await this.#context.process.stdout.write(full.written);
+    await this.#to.write(full.written);
     full.reset();
     this.#spare = full;
   }

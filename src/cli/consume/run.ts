@@ -1,5 +1,5 @@
 /**
- * Runs `sluice consume` without a group: fetches the partitions directly, prints their records, and commits nothing.
+ * Runs `sluice consume` without joining a group: fetches the partitions directly, prints their records, and commits nothing.
  * With --exit or --until, each partition has a stop offset. Otherwise the command also picks up new topics and
  * partitions, and runs until --count or --idle-timeout is reached, or it is interrupted.
  */
@@ -28,6 +28,7 @@ import {
   hasStopOffsets,
   isolationOf,
   pollPeriodically,
+  resetPosition,
   unlessIdle,
 } from "./start.ts";
 import { LatestOffsetFinder, LatestRanges, LatestSelection, type RangeOutcome } from "./latest_per_key.ts";
@@ -52,7 +53,7 @@ export async function runConsume(options: ConsumeOptions, context: CliContext): 
       const ranges = new LatestRanges(cluster, points);
       const read = (sink: Sink, part: readonly StartingPoint[]) =>
         new Reader(cluster, sink, options, context).run(part, interrupts);
-      const output = new RecordOutput(cluster, print, options, context);
+      const output = new RecordOutput(cluster, { print, to: context.process.stdout }, options, context);
       const finder = new LatestOffsetFinder(cluster);
       const findIn = async (part: readonly StartingPoint[]): Promise<RangeOutcome> => {
         finder.hasGaps = false;
@@ -104,6 +105,7 @@ async function offsetRangesOf(
   const isolation = options.latestPerKey ? "read_uncommitted" : isolationOf(options);
   const points = await checkedPoints(cluster, places, from, isolation);
   refuseMissingOffset(points);
+  const starts = await startOffsetsOf(cluster, points, options);
   if (options.exit && !options.uncommitted) {
     const held = await withOpenTransactions(cluster, places);
     const effect = options.latestPerKey ? "waiting for" : "reading ends early, at";
@@ -115,11 +117,32 @@ async function offsetRangesOf(
     : (await checkedPoints(cluster, places, options.until)).map((one) => isAwaited ? Infinity : one.offset);
   return points.map((one, index) => ({
     ...one,
-    offset: Math.min(Math.max(one.offset, one.startOffset), one.endOffset),
+    offset: Math.min(Math.max(starts[index]!, one.startOffset), one.endOffset),
     // With --exit, reading stops at the --until position or at the current log end, whichever comes first. Without
     // --exit, the command waits for new records until it reaches the --until position.
     endOffset: options.exit ? Math.min(stops[index]!, one.endOffset) : stops[index]!,
   }));
+}
+
+/** With --no-commit, returns the offsets at which a member of the group would start; otherwise those of `points`. */
+async function startOffsetsOf(
+  cluster: Cluster,
+  points: readonly StartingPoint[],
+  options: ConsumeOptions,
+): Promise<number[]> {
+  const { group, startMs } = options;
+  if (group === undefined || points.length === 0) return points.map(({ offset }) => offset);
+  const { CoordinatorClient } = await import("../../client/group/coordinator_client.ts");
+  const { fetchOffsets } = await import("../../client/group/group_offsets.ts");
+  const coordinator = new CoordinatorClient(cluster, group);
+  const found = await fetchOffsets(cluster, coordinator, group, points).finally(() => coordinator.close());
+  const committed = new Map(found.map((one) => [keyOf(one), Number(one.offset)]));
+  const resets = await startingPoints(cluster, points, resetPosition(options, startMs), "read_uncommitted");
+  return resets.map((reset, index) => {
+    const offset = committed.get(keyOf(reset));
+    if (offset === undefined) return points[index]!.offset;
+    return offset >= reset.startOffset && offset <= reset.endOffset ? offset : reset.offset;
+  });
 }
 
 /** Returns the names of the partitions that have an open transaction. */

@@ -86,6 +86,8 @@ export interface Schema<Model = unknown> {
   readonly normalized: string;
   /** For Avro: the canonical text with all referenced types inlined (`format=resolved`). */
   readonly resolved?: string;
+  /** For Avro: the fingerprint in the single-object encoding, in hexadecimal. */
+  readonly fingerprint?: string;
   /** For Protobuf: the schema's binary descriptor in base64 (`format=serialized`). */
   readonly serialized?: string;
   /** For Protobuf: the canonical text without custom options and their declarations (`format=ignore_extensions`). */

@@ -12,6 +12,7 @@ import { encodeValue } from "./data/encode.ts";
 import { printerOf, readerOf, readTyped, TypedReader } from "./data/typed.ts";
 import { readableBytes, readableNumber } from "./data/logical.ts";
 import { resolve } from "./data/resolve.ts";
+import { fingerprintOf } from "./fingerprint.ts";
 import { Parser } from "./parse.ts";
 import { printJson, printNormalized, printType } from "./print.ts";
 import { type AvroType, isNamed, nameOf, partsOf } from "./types.ts";
@@ -39,6 +40,9 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     },
     get resolved() {
       return printType(root, []);
+    },
+    get fingerprint() {
+      return fingerprintOf(root);
     },
     withTags: (edit) => editTags(canonical, edit),
     isSameInFull: (other) => printNormalized(root, []) === printNormalized(other.model, []),

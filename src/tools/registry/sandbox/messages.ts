@@ -23,7 +23,7 @@ export interface JobLimits {
   readonly maxMemoryBytes: number;
 }
 
-export type Form = "normalized" | "resolved" | "serialized" | "withoutExtensions";
+export type Form = "normalized" | "resolved" | "serialized" | "withoutExtensions" | "fingerprint";
 
 /** The fields of a parsed schema that are plain data, so that the helper process can send them as JSON. */
 export type SchemaFacts = Pick<
