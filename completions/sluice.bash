@@ -456,7 +456,7 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="--from --until -p --partition --filter -n --count -e --exit --idle-timeout --latest-per-key --committed --uncommitted --format -o --json-values --null --no-decode --key-as --value-as --message --key-message --registry -g --group --assignor --session-timeout --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          -*) words="--from --until -p --partition --filter -n --count -e --exit --idle-timeout --latest-per-key --committed --uncommitted --format -o --json-values --null --no-decode --key-as --value-as --message --key-message --registry -g --group --no-commit --assignor --session-timeout --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
           *) names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;

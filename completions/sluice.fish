@@ -483,6 +483,7 @@ complete -c sluice -n '__sluice_in consume' -l message -x -d 'The Protobuf messa
 complete -c sluice -n '__sluice_in consume' -l key-message -x -d 'The Protobuf message type of the keys'
 complete -c sluice -n '__sluice_in consume' -l registry -x -d 'The URL of the schema registry'
 complete -c sluice -n '__sluice_in consume' -s g -l group -x -a '(__sluice_names group)' -d 'Read as a member of this consumer group'
+complete -c sluice -n '__sluice_in consume' -l no-commit -d 'Start at the committed offsets of --group'
 complete -c sluice -n '__sluice_in consume' -l assignor -x -a 'range roundrobin cooperative-sticky' -d 'The partition assignment strategy'
 complete -c sluice -n '__sluice_in consume' -l session-timeout -x -d 'The session timeout'
 complete -c sluice -n '__sluice_in consume' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'

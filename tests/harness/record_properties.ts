@@ -6,7 +6,7 @@ import { encodeUtf8 } from "../../src/common/core/bytes/utf8.ts";
 import { parseExact, printExact } from "../../src/common/core/text/exact_json.ts";
 import { exportFormats } from "../../src/tools/http/dashboard/client/records/export_text.ts";
 import type { RecordJson } from "../../src/tools/http/rest/records/record_json.ts";
-import { valueFormats } from "../../src/tools/http/rest/records/write/json_values.ts";
+import { valueFormats } from "../../src/tools/admin/records/json_printer.ts";
 import type { Address } from "../../src/common/platform/network/network.ts";
 import { batch, recordsIn, type TestRecord } from "./batches.ts";
 import { commands } from "./command.ts";

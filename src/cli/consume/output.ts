@@ -1,5 +1,5 @@
 /**
- * Decodes, filters, counts and formats the records of `sluice consume`, with or without a group. A key or value with a
+ * Counts and formats the records of `sluice consume`, with or without a group. A key or value with a
  * schema is decoded to JSON, unless the user asks for raw bytes. Output is buffered until `flush`.
  */
 
@@ -12,14 +12,9 @@ import { ByteWriter } from "../../common/core/bytes/bytes.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { counted } from "../../common/core/text/amounts.ts";
 import { PLAIN_TYPES } from "../../tools/registry/reading/plain_types.ts";
-import type {
-  Decoded,
-  ReadableRecord,
-  ReadableRecords,
-  ReadAs,
-} from "../../tools/registry/reading/readable_records.ts";
+import type { Decoded, ReadableRecord, ReadAs } from "../../tools/registry/reading/readable_records.ts";
 import { SchemaError } from "../../common/schemas/schema.ts";
-import type { RecordPart } from "../../common/schemas/wire_format.ts";
+import { RECORD_PARTS, type RecordPart } from "../../common/schemas/wire_format.ts";
 import { type CliContext, complain, ExitCode, sayLine } from "../context.ts";
 import { openSchemasLazily } from "../../tools/access/schemas/later_sources.ts";
 import { readableRecordsOf } from "../shared/schemas/readable.ts";
@@ -28,12 +23,12 @@ import type { LatestSelection } from "./latest_per_key.ts";
 import type { RecordPrinter } from "../shared/records/format.ts";
 import {
   addUnreadable,
-  unreadableOf,
   type UnreadableRecords,
   unreadableText,
 } from "../../tools/admin/records/unreadable.ts";
-import { statesOf } from "../../tools/admin/records/fetch_with_states.ts";
-import { consumerKeyHasherOf, type KeyHasher } from "../../tools/admin/records/key_hash.ts";
+import { TopicReader } from "../../tools/admin/records/topic_reader.ts";
+import { isolationOf } from "./start.ts";
+import { consumerKeyHasherOf } from "../../tools/admin/records/key_hash.ts";
 
 const OUTPUT_BYTES = 256 * 1024;
 /** The maximum number of different record problems to report. */
@@ -69,10 +64,6 @@ interface Destination {
 export class RecordOutput {
   /** The offset after the last record that the latest {@link take} has buffered or skipped because of --filter. */
   printedUpTo = 0;
-  /** With --group: the error for the record at which {@link take} has stopped, because it could not be read. */
-  #stoppedAt: string | null = null;
-  /** With --group: the parts that must be decoded before their record is committed. */
-  readonly #decodedParts: readonly RecordPart[];
   /** For --latest-per-key: the only records to print. */
   selection: LatestSelection | null = null;
   readonly #print: RecordPrinter;
@@ -80,20 +71,21 @@ export class RecordOutput {
   readonly #options: ConsumeOptions;
   readonly #context: CliContext;
   readonly #schemas: ReturnType<typeof openSchemasLazily>;
-  /** Decodes records with their schemas; null if the raw bytes are printed. */
-  readonly #readable: ReadableRecords | null;
-  #readAs: Partial<Record<RecordPart, ReadAs | undefined>> = {};
+  /** Whether records are decoded with their schemas, instead of being printed as bytes. */
+  readonly #decodes: boolean;
+  /** Filled by {@link open}. */
+  readonly #readAs: Partial<Record<RecordPart, ReadAs | undefined>> = {};
+  readonly #reader: TopicReader;
   #buffer = new ByteWriter(OUTPUT_BYTES);
   #spare: ByteWriter | null = null;
   readonly #warnedKinds = new Set<string>();
   /** How many records may still be printed. */
   #left: number;
   #isClosed = false;
-  #filter: Filter | null = null;
+  #filter: Filter | undefined;
   /** The records that --filter could not evaluate. They are not printed, and {@link close} warns of them. */
   #unreadable: UnreadableRecords | undefined;
   readonly #cluster: Cluster;
-  readonly #keyHashers = new Map<string, KeyHasher>();
 
   constructor(cluster: Cluster, { print, to }: Destination, options: ConsumeOptions, context: CliContext) {
     this.#cluster = cluster;
@@ -103,9 +95,23 @@ export class RecordOutput {
     this.#context = context;
     this.#schemas = openSchemasLazily(cluster, options, context);
     this.#left = options.count ?? Infinity;
-    this.#decodedParts = options.group === undefined || options.noCommit ? [] : decodedPartsOf(options);
-    const isUndecoded = options.undecoded || (options.format === "raw" && options.filter === undefined);
-    this.#readable = isUndecoded ? null : readableRecordsOf(this.#schemas, context);
+    const { format, group, noCommit } = options;
+    this.#decodes = !options.undecoded && (format !== "raw" || options.filter !== undefined);
+    this.#reader = new TopicReader({
+      readable: this.#decodes ? readableRecordsOf(this.#schemas, context) : null,
+      isolation: isolationOf(options),
+      readAs: this.#readAs,
+      keyHasherOf: format === "json"
+        ? (topic) => consumerKeyHasherOf(cluster, topic, () => !this.#isClosed)
+        : undefined,
+      requiredParts: group === undefined || noCommit ? undefined : decodedPartsOf(options),
+      onProgress: () => this.flush(),
+      onRead: ({ offset, decodedKey, decodedValue }, place) => {
+        this.printedUpTo = offset + 1;
+        if (decodedKey?.problem) this.#warnOnce(decodedKey, "key", { ...place, offset });
+        if (decodedValue?.problem) this.#warnOnce(decodedValue, "value", { ...place, offset });
+      },
+    });
   }
 
   /** Reads the schema files of --key-as and --value-as, and parses --filter. */
@@ -114,7 +120,7 @@ export class RecordOutput {
     if (filter !== undefined) {
       this.#filter = await (await import("../../tools/admin/records/filter.ts")).parseFilter(filter);
     }
-    this.#readAs = { key: await this.#readAsOf("key"), value: await this.#readAsOf("value") };
+    for (const part of RECORD_PARTS) this.#readAs[part] = await this.#readAsOf(part);
   }
 
   async #readAsOf(part: RecordPart): Promise<ReadAs | undefined> {
@@ -125,7 +131,7 @@ export class RecordOutput {
     const needsProtobuf = () => new UsageError(`${flag} requires --${part}-as with a .proto file`);
     if (text === undefined && message !== undefined) throw needsProtobuf();
     if (text === undefined) return undefined;
-    if (this.#readable === null) {
+    if (!this.#decodes) {
       throw new UsageError(`--${part}-as has no effect with --no-decode or --format raw`);
     }
     const type = PLAIN_TYPES.find((one) => one === text.toLowerCase());
@@ -141,7 +147,9 @@ export class RecordOutput {
     const { schema } = await schemaOfFile(text, this.#schemas.sandbox, this.#context);
     if (message === undefined) {
       // Protobuf data do not name their type, and usually parse as any other.
-      if (!(await schema.facts()).hasSeveralMessages) return { schema };
+      if (!(await schema.facts()).hasSeveralMessages) {
+        return { schema, fingerprint: await schema.textIn("fingerprint") };
+      }
       throw new UsageError(`--${part}-as: ${text} has several messages; name one with ${flag}`);
     }
     if (schema.source.type !== "PROTOBUF") throw needsProtobuf();
@@ -153,15 +161,15 @@ export class RecordOutput {
 
   /** Whether no further record will be printed: --count is reached, or a record could not be read for a group. */
   get isFull(): boolean {
-    return this.#left <= 0 || this.#stoppedAt !== null;
+    return this.#left <= 0 || this.#reader.stoppedAt !== null;
   }
 
   /** Reports missing records after reading has stopped by itself, and resolves with the exit code. */
   async finish(): Promise<number> {
-    if (this.#stoppedAt !== null) {
+    if (this.#reader.stoppedAt !== null) {
       return await complain(
         this.#context,
-        this.#stoppedAt,
+        this.#reader.stoppedAt,
         'the record was not committed; change --key-as or --value-as, pass --no-decode, or skip it with "sluice group reset"',
       );
     }
@@ -185,72 +193,19 @@ export class RecordOutput {
    * `isWanted` returns false. Resolves with the offset of the first record that it has not handled.
    */
   async take(fetched: FetchedRecords, isWanted: (record: ReadableRecord) => boolean): Promise<number> {
-    let upTo = fetched.nextOffset;
     this.printedUpTo = fetched.fromOffset;
-    // JSON output marks the records of open and aborted transactions, because `sluice produce` may import it.
-    const { format, committed } = this.#options;
-    const stateAt = format === "json" && !committed
-      ? await statesOf(this.#cluster.forSlowRequests, fetched)
-      : null;
-    const { topic, partition } = fetched;
-    if (format === "json" && !this.#keyHashers.has(topic)) {
-      this.#keyHashers.set(topic, await consumerKeyHasherOf(this.#cluster, topic, () => !this.#isClosed));
-    }
-    const place = { topic, partition, keyHashOf: this.#keyHashers.get(topic) };
     const isSelected = this.selection?.selectorFor(fetched);
-    const visit = (record: ReadableRecord) => {
-      if (this.isFull || this.#isClosed || !isWanted(record)) {
-        upTo = record.offset;
-        return false;
-      }
-      if (isSelected?.(record.offset) === false) return true;
-      const isMatch = this.#filter === null || this.#filter.matches(record, fetched.partition);
-      if (isMatch !== false && this.#stopsAt(record, fetched, { isFiltered: isMatch !== null })) {
-        upTo = record.offset;
-        return false;
-      }
-      if (isMatch) {
-        const transaction = stateAt?.(record.offset);
+    return await this.#reader.read(fetched, {
+      cluster: this.#cluster.forSlowRequests,
+      filter: this.#filter,
+      wants: (record) => !this.isFull && !this.#isClosed && isWanted(record),
+      skips: isSelected && ((offset) => !isSelected(offset)),
+      take: (record, origin) => {
         this.#left--;
-        this.#print(this.#buffer, record, transaction ? { ...place, transaction } : place);
-      } else if (isMatch === null) {
-        this.#unreadable = addUnreadable(this.#unreadable, unreadableOf(record, fetched.partition));
-      }
-      this.printedUpTo = record.offset + 1;
-      if (record.decodedKey?.problem) {
-        this.#warnOnce(record.decodedKey, "key", { ...fetched, offset: record.offset });
-      }
-      if (record.decodedValue?.problem) {
-        this.#warnOnce(record.decodedValue, "value", { ...fetched, offset: record.offset });
-      }
-      return true;
-    };
-    if (this.#readable === null) fetched.forEach(visit);
-    else {
-      await this.#readable.forEach(fetched, visit, {
-        readAs: this.#readAs,
-        isFiltered: this.#filter !== null,
-        onProgress: () => this.flush(),
-      });
-    }
-    return upTo;
-  }
-
-  /** A member of a group stops at a record that it cannot read, because a commit would skip that record for good. */
-  #stopsAt(
-    record: ReadableRecord,
-    place: TopicPartition,
-    { isFiltered }: { readonly isFiltered: boolean },
-  ): boolean {
-    if (this.#options.group === undefined || this.#options.noCommit) return false;
-    const decodedOf = (part: RecordPart) => part === "key" ? record.decodedKey : record.decodedValue;
-    const part = this.#decodedParts.find((one) => decodedOf(one)?.json === null);
-    if (part === undefined && isFiltered) return false;
-    const reason = part === undefined
-      ? `cannot evaluate --filter: ${unreadableOf(record, place.partition).problem}`
-      : `cannot decode the ${part}: ${decodedOf(part)!.problem}`;
-    this.#stoppedAt = `${keyOf(place)} offset ${record.offset}: ${reason}`;
-    return true;
+        this.#print(this.#buffer, record, origin);
+      },
+      onUnreadable: (one) => this.#unreadable = addUnreadable(this.#unreadable, one),
+    });
   }
 
   /**

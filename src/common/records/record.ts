@@ -1,6 +1,6 @@
 /** The records of a batch (KIP-98), read without copying. */
 
-import { ByteReader } from "../core/bytes/bytes.ts";
+import { decodeUtf8 } from "../core/bytes/bytes.ts";
 import { addLongs, type Long } from "../core/bytes/long.ts";
 import { isSameList } from "../core/collections/lists.ts";
 import { DecodeError } from "../core/errors.ts";
@@ -196,12 +196,17 @@ export class RecordCursor {
 
   get headers(): readonly RecordHeader[] {
     if (this.#headersCount === 0) return NO_HEADERS;
-    const reader = new ByteReader(this.payload, this.#headersAt, this.endAt);
+    const { payload, endAt } = this;
+    const reader = this.#reader;
     const headers: RecordHeader[] = [];
+    reader.position = this.#headersAt;
     for (let left = this.#headersCount; left > 0; left--) {
-      const key = reader.readUtf8(reader.readVarint());
+      const key = decodeUtf8(payload, reader.skip(reader.readVarint(), endAt), reader.position);
       const length = reader.readVarint();
-      headers.push({ key, value: length < 0 ? null : reader.readView(length) });
+      headers.push({
+        key,
+        value: length < 0 ? null : payload.subarray(reader.skip(length, endAt), reader.position),
+      });
     }
     return headers;
   }
@@ -211,22 +216,35 @@ export class RecordCursor {
    * headers.
    */
   lastHeader(name: Uint8Array): Uint8Array | null {
+    const reader = this.#reader;
+    const lengthAt = this.#findHeader(name);
+    if (lengthAt < 0) return null;
+    reader.position = lengthAt;
+    const length = reader.readVarint();
+    const value = length < 0 ? null : this.payload.subarray(reader.position, reader.position + length);
+    reader.position = this.endAt;
+    return value;
+  }
+
+  hasHeader(name: Uint8Array): boolean {
+    return this.endAt - this.#headersAt > name.length && this.#findHeader(name) >= 0;
+  }
+
+  /** Returns the position of the value's length in the last header called `name`; -1 if there is none. */
+  #findHeader(name: Uint8Array): number {
     const { payload } = this;
     const reader = this.#reader;
-    let value: Uint8Array | null = null;
+    let found = -1;
     reader.position = this.#headersAt;
     for (let left = this.#headersCount; left > 0; left--) {
       const keyLength = reader.readVarint();
       const keyAt = reader.skip(keyLength, this.endAt);
-      const length = reader.readVarint();
-      const at = reader.skip(Math.max(0, length), this.endAt);
       let same = 0;
       while (same < keyLength && payload[keyAt + same] === name[same]) same++;
-      if (same === keyLength && same === name.length) {
-        value = length < 0 ? null : payload.subarray(at, at + length);
-      }
+      if (same === keyLength && same === name.length) found = reader.position;
+      reader.skip(Math.max(0, reader.readVarint()), this.endAt);
     }
-    return value;
+    return found;
   }
 
   /** The current record as an object whose bytes are views of the payload. */

@@ -89,18 +89,19 @@ export function mayNameSchema(firstByte: number | undefined): boolean {
 }
 
 /** Returns the schema id whose {@link ID_BYTES} bytes begin at `at`, or -1 if they are no id. */
-export function idAt(bytes: Uint8Array, at: number): number {
+function idAt(bytes: Uint8Array, at: number): number {
   if (bytes[at] !== ID) return -1;
   return ((bytes[at + 1]! << 24) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 8) | bytes[at + 4]!) >>> 0;
 }
 
-function splitSchemaId(bytes: Uint8Array): SchemaData | null {
-  if (bytes[0] === ID && bytes.length >= ID_BYTES) {
-    return { schema: idAt(bytes, 0), data: bytes.subarray(ID_BYTES), isInHeader: false };
+/** Like {@link schemaDataOf} without headers, for the key or value between `from` and `to`. */
+export function splitSchemaId(bytes: Uint8Array, from = 0, to = bytes.length): SchemaData | null {
+  if (bytes[from] === ID && to - from >= ID_BYTES) {
+    return { schema: idAt(bytes, from), data: bytes.subarray(from + ID_BYTES, to), isInHeader: false };
   }
-  if (bytes[0] !== GUID || bytes.length < GUID_BYTES) return null;
-  const schema = javaUuid(bytes.subarray(1, GUID_BYTES));
-  return { schema, data: bytes.subarray(GUID_BYTES), isInHeader: false };
+  if (bytes[from] !== GUID || to - from < GUID_BYTES) return null;
+  const schema = javaUuid(bytes.subarray(from + 1, from + GUID_BYTES));
+  return { schema, data: bytes.subarray(from + GUID_BYTES, to), isInHeader: false };
 }
 
 /** Encodes the JSON text of a key or value. Throws {@link SchemaError} when it does not match the schema. */

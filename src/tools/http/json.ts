@@ -4,9 +4,10 @@
  */
 
 import { Buffer } from "node:buffer";
-import { membersOf, printExact, WrittenJson } from "../../common/core/text/exact_json.ts";
+import { membersOf, printExact } from "../../common/core/text/exact_json.ts";
 import { LongString } from "../../common/core/text/long_string.ts";
-import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import { ByteWriter } from "../../common/core/bytes/byte_writer.ts";
+import { decodeUncached, encodeUtf8 } from "../../common/core/bytes/utf8.ts";
 import type { PlainSteps } from "../../common/core/work/steps.ts";
 import { type HttpResponse, TextResponse } from "../../common/platform/http_messages.ts";
 
@@ -20,7 +21,55 @@ const LEVELS = 4;
 export const CHUNK_BYTES = 65_536;
 
 /** A part of a response: JSON text, JSON encoded as UTF-8, or a long string. */
-export type Piece = string | Uint8Array | LongString;
+export type Piece = string | Uint8Array<ArrayBuffer> | LongString;
+
+/** Collects the pieces of a response that is written as bytes. */
+export class PieceWriter extends ByteWriter {
+  readonly #pieces: Piece[] = [];
+
+  get isEmpty(): boolean {
+    return this.position === 0 && this.#pieces.length === 0;
+  }
+
+  add(text: LongString): void {
+    this.#cut();
+    this.#pieces.push(text);
+  }
+
+  /** Moves the full chunks out of the buffer. A growing buffer would be copied again and again. */
+  cutChunks(): void {
+    let at = 0;
+    for (; at + CHUNK_BYTES <= this.position; at += CHUNK_BYTES) {
+      this.#pieces.push(this.buffer.slice(at, at + CHUNK_BYTES));
+    }
+    if (at === 0) return;
+    this.buffer.copyWithin(0, at, this.position);
+    this.position -= at;
+  }
+
+  /** Returns a short output as a text, so that it is sent in one chunk with its neighbours. */
+  takePieces(): Piece[] {
+    this.#cut();
+    const pieces = this.#pieces.splice(0);
+    const [first] = pieces;
+    return pieces.length === 1 && first instanceof Uint8Array ? [decodeUncached(first)] : pieces;
+  }
+
+  #cut(): void {
+    this.cutChunks();
+    if (this.position > 0) this.#pieces.push(this.toBytes());
+    this.reset();
+  }
+}
+
+/** A value that is already serialized. */
+export class WrittenJson {
+  readonly pieces: readonly Piece[];
+
+  constructor(pieces: readonly Piece[]) {
+    this.pieces = pieces;
+  }
+}
 
 /** Returns the approximate size in bytes of one part of a JSON response. */
 export function sizeOf(piece: Piece): number {
@@ -36,7 +85,7 @@ export function* chunksOf(pieces: Iterable<Piece>): Generator<Uint8Array<ArrayBu
       if (typeof part === "string" && text.length < CHUNK_BYTES) continue;
       for (const bytes of typeof part === "string" ? [encodeUtf8(text)] : [encodeUtf8(text), part]) {
         for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
-          yield bytes.slice(at, at + CHUNK_BYTES);
+          yield bytes.subarray(at, at + CHUNK_BYTES);
         }
       }
       text = "";
@@ -61,8 +110,7 @@ export function* jsonTextSteps(value: object): PlainSteps<string> {
 }
 
 /**
- * Serializes plain data to JSON pieces, yielding between list items. The data may also contain {@link LongString} and
- * `WrittenJson` values.
+ * Serializes plain data to JSON pieces, yielding between list items. The data may also contain {@link WrittenJson}.
  */
 export function* jsonPieceSteps(value: object): PlainSteps<Piece[]> {
   const pieces: Piece[] = [];
@@ -80,11 +128,9 @@ function* write(value: unknown, levels: number, pieces: Piece[]): PlainSteps<voi
       yield;
     }
     pieces.push("]");
-  } else if (value instanceof LongString) {
-    pieces.push(value);
   } else if (value instanceof WrittenJson) {
-    pieces.push(value.utf8.length > CHUNK_BYTES ? value.utf8 : value.text);
-  } else if (isPlain(value) && (levels > 0 || hasLongString(value))) {
+    for (const piece of value.pieces) pieces.push(piece);
+  } else if (isPlain(value) && levels > 0) {
     let separator = "{";
     for (const [name, field] of membersOf(value)) {
       if (field === undefined) continue;
@@ -96,11 +142,6 @@ function* write(value: unknown, levels: number, pieces: Piece[]): PlainSteps<voi
   } else {
     pieces.push(printExact(value) ?? "null");
   }
-}
-
-function hasLongString(fields: object): boolean {
-  for (const name in fields) if ((fields as Record<string, unknown>)[name] instanceof LongString) return true;
-  return false;
 }
 
 /** Returns whether `value` is a plain object. Class instances, such as exact numbers, have their own serialization. */

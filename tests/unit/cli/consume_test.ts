@@ -48,7 +48,21 @@ Deno.test("a --format template that ends with \\n or \\0 gets no additional line
 Deno.test("--format prints keys and values as raw bytes, or as hex or base64 with {hex} or {base64}", () => {
   assert.equal(printed("raw"), "v\u00e9");
   assert.equal(printed("%k{hex} %v{base64}"), "6b dsOp\n");
-  assert.equal(printed("%v{x}"), "v\u00e9{x}\n");
+});
+
+Deno.test("a --format template prints the time in ISO 8601, and the last value of one header", () => {
+  assert.equal(printed("%T{iso} %h{a} %h{b} %h{c}"), "2026-01-01T00:00:00.000Z 1 NIL NIL\n");
+  const headers = ["1", "2"].map((text) => ({ key: "x-%v", value: encodeUtf8(text) }));
+  assert.equal(printed("%h{x-%v}", { headers }), "2\n");
+  assert.equal(printed("%T{iso}", { timestamp: -1 }), "NIL\n");
+  assert.equal(printed("%T{iso}", { timestamp: 9e15 }), "9000000000000000\n", "no date has this time");
+});
+
+Deno.test("a --format template refuses unknown braces after a placeholder, and prints other braces", () => {
+  for (const format of ["%v{x}", "%v{base-64}", "%v{hex", "%o{hex}", "%T{}", "%h{}", "%h{a", "%k{iso}"]) {
+    assert.throws(() => printed(format), /unknown placeholder .* literal brace/, format);
+  }
+  assert.equal(printed('{"o":%o} %k\\x7bx} %%{x} %k{hex}{'), '{"o":42} k{x} %{x} 6b{\n');
 });
 
 Deno.test("a null key or value is printed as the configured null marker string", () => {

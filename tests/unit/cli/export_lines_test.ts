@@ -1,16 +1,17 @@
-/** The fast paths for exported lines give the same results as the general ones. */
+/** Exported lines: the printer beside a plain model, and the fast reader beside the JSON parser. */
 
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { BINARY_PLACEHOLDERS } from "../../../src/tools/admin/records/binary_placeholders.ts";
 import type { KeyHasher } from "../../../src/tools/admin/records/key_hash.ts";
-import { recordFields } from "../../../src/tools/admin/records/record_fields.ts";
 import { ExportReader } from "../../../src/cli/shared/records/export_reader.ts";
 import { recordPrinter } from "../../../src/cli/shared/records/format.ts";
 import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { ByteWriter, encodeUtf8, textOf } from "../../../src/common/core/bytes/bytes.ts";
 import { printExact } from "../../../src/common/core/text/exact_json.ts";
+import { crc32c } from "../../../src/common/records/checksums/crc32c.ts";
+import { schemaDataOf } from "../../../src/common/schemas/wire_format.ts";
 import { visible } from "../../../src/common/core/text/visible.ts";
 import type { ReadableRecord } from "../../../src/tools/registry/reading/readable_records.ts";
 
@@ -38,11 +39,32 @@ function lineOf(record: ReadableRecord): Uint8Array {
   return output.written.slice(0, -1);
 }
 
+function shown(part: "key" | "value", bytes: Uint8Array | null): object {
+  const text = bytes && textOf(bytes);
+  const isText = text !== null && !Object.values(BINARY_PLACEHOLDERS).some((one) => text.includes(one));
+  if (bytes === null || isText) return { [part]: text };
+  return { [part]: BINARY_PLACEHOLDERS[part], [`${part}Base64`]: bytes.toBase64() };
+}
+
+function fieldsOf(record: ReadableRecord): object {
+  const { offset, timestamp, key, headers } = record;
+  const stored = (part: "key" | "value") => ({
+    ...shown(part, record[part]),
+    ...schemaDataOf(part, record[part], headers) &&
+      { [`${part}Checksum`]: `${crc32c(record[part]!).toString(16)}-none` },
+  });
+  return {
+    ...{ topic: "t", partition: 1, offset, timestamp, ...stored("key"), ...stored("value") },
+    headers: headers.map(({ key, value }) => ({ key, ...shown("value", value) })),
+    keyHash: (key && keyHashOf(key, 1)) ?? undefined,
+  };
+}
+
 Deno.test("an exported line has the fields of its record, and parses back to the same bytes", async () => {
   await fc.assert(
     fc.property(records, (record) => {
       const line = textOf(lineOf(record))!;
-      assert.equal(line, visible(printExact(recordFields(record, place))));
+      assert.equal(line, visible(printExact(fieldsOf(record))));
       assert.equal((JSON.parse(line).value ?? null) === null, record.value === null);
       const { key, value, headers } = jsonRecord(line);
       assert.deepEqual([key, value, headers], [record.key, record.value, record.headers]);

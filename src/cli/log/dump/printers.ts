@@ -1,6 +1,5 @@
 /** The output formats of `sluice log dump`. */
 
-import { jsonBytes } from "../../../tools/admin/records/record_fields.ts";
 import { textOf } from "../../../common/core/bytes/bytes.ts";
 import type { Long } from "../../../common/core/bytes/long.ts";
 import { withCommas } from "../../../common/core/text/amounts.ts";
@@ -225,4 +224,11 @@ function plainValue(_name: string, value: unknown): unknown {
   if (typeof value !== "bigint") return value;
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : String(value);
+}
+
+/** Returns the bytes as text in the field `name` if they are UTF-8, and otherwise in the field `nameBase64`. */
+function jsonBytes(name: string, bytes: Uint8Array | null): Record<string, string | null> {
+  if (bytes === null) return { [name]: null };
+  const text = textOf(bytes);
+  return text === null ? { [`${name}Base64`]: bytes.toBase64() } : { [name]: text };
 }

@@ -285,7 +285,7 @@ export class ByteWriter {
 
   writeString(text: string): void {
     const at = this.reserve(2);
-    const length = this.#writeUtf8(text);
+    const length = this.writeUtf8(text);
     if (length > MAX_STRING_BYTES) this.#refuse(text, length);
     this.#view.setInt16(at, length);
   }
@@ -307,7 +307,7 @@ export class ByteWriter {
     if (text.length <= 42) {
       // 42 UTF-16 code units need at most 126 bytes in UTF-8, so the length prefix fits into one byte.
       const at = this.reserve(1);
-      const length = this.#writeUtf8(text); // may replace #bytes, so nothing may look at it before
+      const length = this.writeUtf8(text); // may replace #bytes, so nothing may look at it before
       this.#bytes[at] = length + 1;
       return;
     }
@@ -322,7 +322,19 @@ export class ByteWriter {
     else this.writeCompactString(text);
   }
 
-  #writeUtf8(text: string): number {
+  /** Appends an integer as decimal digits. */
+  writeDecimal(value: Long): void {
+    if (typeof value !== "number" || value < 0 || value > 0x7fffffff) return void this.writeUtf8(`${value}`);
+    let length = 1;
+    for (let limit = 10; limit <= value; limit *= 10) length++;
+    const start = this.reserve(length);
+    for (let at = start + length - 1, rest = value | 0; at >= start; at--, rest = (rest / 10) | 0) {
+      this.#bytes[at] = 0x30 + rest % 10;
+    }
+  }
+
+  /** Appends a text without its length, and returns its size in bytes. */
+  writeUtf8(text: string): number {
     this.ensure(text.length * 3);
     const at = this.position;
     const bytes = this.#bytes;

@@ -4,7 +4,6 @@
  */
 
 import { type Long, parseLong } from "../bytes/long.ts";
-import { decodeUtf8 } from "../bytes/utf8.ts";
 
 /**
  * Matches every JSON number whose text could change if JavaScript parsed and printed it. Examples are negative zero,
@@ -34,25 +33,12 @@ export class WrittenNumber {
   }
 }
 
-/** Valid JSON that {@link printExact} writes unchanged, so that it does not have to be parsed. */
-export class WrittenJson {
-  readonly utf8: Uint8Array;
-
-  constructor(utf8: Uint8Array) {
-    this.utf8 = utf8;
-  }
-
-  get text(): string {
-    return decodeUtf8(this.utf8, 0, this.utf8.length);
-  }
-
-  toJSON(): never {
-    throw NEEDS_PRINTING;
-  }
-}
-
 /** Thrown by `toJSON` to abort JSON.stringify, so that {@link printExact} falls back to its own printer. */
 const NEEDS_PRINTING = new TypeError("raw JSON must be written with printExact");
+
+function refuseStringify(): never {
+  throw NEEDS_PRINTING;
+}
 
 /** Converts a {@link WrittenNumber} to the nearest JavaScript number. Returns any other value unchanged. */
 export function plainNumber(value: unknown): unknown {
@@ -143,7 +129,7 @@ export function objectOf(members: readonly Member[]): object {
   const names = Object.keys(fields);
   if (members.every(([name], at) => name === names[at])) return fields;
   givenMembers.set(fields, members);
-  return Object.defineProperty(fields, "toJSON", { value: WrittenJson.prototype.toJSON });
+  return Object.defineProperty(fields, "toJSON", { value: refuseStringify });
 }
 
 /** Parses a text that is known to be JSON. */
@@ -232,7 +218,7 @@ export function printExact(value: unknown, indent = 0): string {
  */
 function printed(value: unknown, layout: { readonly margin: string; readonly indent: string }): string {
   if (typeof value === "bigint") return String(value);
-  if (value instanceof WrittenNumber || value instanceof WrittenJson) return value.text;
+  if (value instanceof WrittenNumber) return value.text;
   if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
   const inner = { ...layout, margin: layout.margin + layout.indent };
   const colon = layout.margin === "" ? ":" : ": ";

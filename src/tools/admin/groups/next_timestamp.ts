@@ -3,11 +3,11 @@
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
-import { BRIEF_RETRY_MS } from "../../../client/consumer/range_reader.ts";
+import { BRIEF_RETRY_MS, RangeReader } from "../../../client/consumer/range_reader.ts";
 import { BrokerError, UnreachableError } from "../../../client/errors.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
-import { fetchWithStates } from "../records/fetch_with_states.ts";
+import { statesOf } from "../records/transaction_states.ts";
 
 /** The sizes of the fetches. Each is needed only if those before it found nothing but markers and aborted records. */
 const FETCH_BYTES = [4_096, 16_384, 65_536, 262_144, 1_048_576];
@@ -43,9 +43,9 @@ export async function nextTimestamp(
         isolation: "read_uncommitted",
         emptyRetryMs: BRIEF_RETRY_MS,
       } as const;
-      const piece = await fetchWithStates(cluster, place, options);
-      if (piece === null) return { timestamp: null, isFinal: false };
-      const { fetched, stateAt } = piece;
+      const fetched = await new RangeReader(cluster, place, options).next();
+      if (fetched === null) return { timestamp: null, isFinal: false };
+      const stateAt = await statesOf(cluster, fetched);
       for (const record of fetched.records()) {
         if (record.offset >= endOffset) break;
         const state = stateAt(record.offset);

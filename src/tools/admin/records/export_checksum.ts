@@ -5,43 +5,53 @@
  * header has a checksum too, because an edit must drop that header.
  */
 
-import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { crc32c } from "../../../common/records/checksums/crc32c.ts";
-import type { RecordPart } from "../../../common/schemas/wire_format.ts";
-import { normalizedJson } from "./same_json.ts";
+import { JsonNormalizer } from "./normalized_json.ts";
 
 /** Larger JSON gets no checksum, because parsing it would block the broker's thread. */
 const MAX_JSON_BYTES = 65_536;
 
 const UNDECODED = "-none";
 
-const checksumOf = (bytes: Uint8Array) => crc32c(bytes).toString(16);
+/** Saves a buffer for each record. Only bounded JSON may use it, because its buffer never shrinks. */
+const shared = new JsonNormalizer();
+
+/** The digits of each byte. `toString` would take longer than computing the checksum. */
+const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
+function crcOf(bytes: Uint8Array, length = bytes.length): string {
+  const crc = crc32c(bytes, 0, length);
+  const digits = HEX[crc >>> 24]! + HEX[(crc >>> 16) & 255] + HEX[(crc >>> 8) & 255] + HEX[crc & 255];
+  return crc >>> 28 === 0 ? digits.replace(/^0+(?=.)/, "") : digits;
+}
 
 /** Returns null for JSON that is nested too deeply. */
-function jsonChecksumOf(json: string): string | null {
+function jsonChecksumOf(json: Uint8Array): string | null {
   try {
-    return checksumOf(encodeUtf8(normalizedJson(json)));
+    const { buffer, position } = (json.length <= MAX_JSON_BYTES ? shared : new JsonNormalizer()).normalize(
+      json,
+    );
+    return crcOf(buffer, position);
   } catch (error) {
     if (error instanceof RangeError) return null;
     throw error;
   }
 }
 
-/** Returns the field for stored bytes, and for the JSON that they were decoded to. */
-export function checksumField(part: RecordPart, bytes: Uint8Array, json?: Uint8Array | null): object {
-  const ofJson = json && json.length <= MAX_JSON_BYTES && jsonChecksumOf(decodeUtf8(json, 0, json.length));
-  return { [`${part}Checksum`]: ofJson ? `${checksumOf(bytes)}-${ofJson}` : checksumOf(bytes) };
+/** Returns the checksum of stored bytes, and of the JSON that they were decoded to. */
+export function checksumOf(bytes: Uint8Array, json?: Uint8Array | null): string {
+  const ofJson = json && json.length <= MAX_JSON_BYTES && jsonChecksumOf(json);
+  return ofJson ? `${crcOf(bytes)}-${ofJson}` : crcOf(bytes);
 }
 
-/** Returns the field for stored bytes that name a schema, but were not decoded. */
-export function undecodedChecksumField(part: RecordPart, bytes: Uint8Array): object {
-  return { [`${part}Checksum`]: checksumOf(bytes) + UNDECODED };
-}
+/** Returns the checksum of stored bytes that name a schema, but were not decoded. */
+export const undecodedChecksumOf = (bytes: Uint8Array) => crcOf(bytes) + UNDECODED;
 
 export const isUndecoded = (checksum: string | undefined) => checksum?.endsWith(UNDECODED) === true;
 
 export function hasEditedBytes(checksum: string, bytes: Uint8Array | null): boolean {
-  return bytes === null || checksum.split("-", 1)[0] !== checksumOf(bytes);
+  return bytes === null || checksum.split("-", 1)[0] !== crcOf(bytes);
 }
 
 export const coversJson = (checksum: string | undefined) =>
@@ -49,5 +59,5 @@ export const coversJson = (checksum: string | undefined) =>
 
 /** Returns false if the checksum does not cover the JSON. */
 export function hasEditedJson(checksum: string | undefined, json: string): boolean {
-  return coversJson(checksum) && checksum!.split("-", 2)[1] !== jsonChecksumOf(json);
+  return coversJson(checksum) && checksum!.split("-", 2)[1] !== jsonChecksumOf(encodeUtf8(json));
 }

@@ -55,6 +55,8 @@ export interface Filter {
   matches(record: ReadableRecord, partition: number): boolean | null;
   /** If the filter requires `key == "..."`, this is the required key. Otherwise it is null. */
   readonly exactKey: string | null;
+  /** Whether the filter evaluates an expression, which needs the 64-bit integers of Protobuf as numbers. */
+  readonly hasExpression: boolean;
 }
 
 type Node = jsep.Expression;
@@ -112,6 +114,7 @@ export async function parseFilter(text: string): Promise<Filter> {
       return scope.undecoded === "unused" || (isMatch && scope.undecoded === "read") ? isMatch : null;
     },
     exactKey: exactKeyOf(root),
+    hasExpression: true,
   };
 }
 

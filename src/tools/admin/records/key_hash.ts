@@ -26,8 +26,8 @@ export async function keyHasherOf(cluster: Cluster, topic: string, client = clus
   const { hashes } = await prevailingPartitioningOf(client, topic);
   return (key, partition) => {
     const count = (cluster.known(topic) ?? client.known(topic))?.partitions.length ?? 0;
-    const name = hashes.find((one) => PARTITIONERS[one](key, count) === partition);
-    return name && { name, partition };
+    for (const name of hashes) if (PARTITIONERS[name](key, count) === partition) return { name, partition };
+    return undefined;
   };
 }
 

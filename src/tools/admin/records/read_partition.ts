@@ -9,10 +9,9 @@ import type { TopicPartition } from "../../../client/leaders.ts";
 import type { Isolation } from "../../../client/offsets.ts";
 import { nearestLong } from "../../../common/core/bytes/long.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { refuseMistakenTime } from "../checked_points.ts";
-import { statesOf, type TransactionState } from "./fetch_with_states.ts";
-import { FETCH_BYTES, type SearchOptions } from "./search.ts";
+import { FETCH_BYTES } from "./search.ts";
+import type { RecordPage } from "./topic_reader.ts";
 import { OperationError } from "../errors.ts";
 
 /** The maximum bytes of records that one read fetches. */
@@ -74,14 +73,13 @@ async function isServed(cluster: Cluster, place: TopicPartition, offset: number)
   }
 }
 
-interface ReadOptions extends Pick<SearchOptions, "forEach"> {
+interface ReadOptions {
   /** The id of the topic that `offset` belongs to. */
   readonly topicId: string;
   readonly offset: number;
-  readonly isolation: Isolation;
-  onRecord(record: ReadableRecord, transaction: TransactionState | undefined): void;
-  /** Whether the caller takes no more records. */
-  isFull(): boolean;
+  /** The maximum number of records. */
+  readonly limit: number;
+  readonly page: RecordPage;
 }
 
 export class PartitionRead {
@@ -91,7 +89,7 @@ export class PartitionRead {
   topicId: string;
   readonly #place: TopicPartition;
   readonly #options: ReadOptions;
-  #hasRecords = false;
+  #count = 0;
 
   constructor(place: TopicPartition, options: ReadOptions) {
     this.#place = place;
@@ -109,7 +107,7 @@ export class PartitionRead {
       await this.#take(cluster, piece);
       bytes += piece.sizeBytes;
       onFetched(bytes);
-      if (bytes >= MAX_READ_BYTES || this.#options.isFull()) return;
+      if (bytes >= MAX_READ_BYTES || this.#isFull) return;
     }
   }
 
@@ -117,14 +115,18 @@ export class PartitionRead {
   async waitForRecords(cluster: Cluster, timeoutMs: number): Promise<void> {
     const { clock } = cluster.options;
     const endMs = clock.monotonicMs() + timeoutMs;
-    for (let leftMs = timeoutMs; leftMs > 0 && !this.#hasRecords; leftMs = endMs - clock.monotonicMs()) {
+    for (let leftMs = timeoutMs; leftMs > 0 && this.#count === 0; leftMs = endMs - clock.monotonicMs()) {
       const piece = await this.#reader(cluster, { maxWaitMs: Math.ceil(leftMs) }).next();
       if (piece !== null) await this.#take(cluster, piece);
     }
   }
 
+  get #isFull(): boolean {
+    return this.#count >= this.#options.limit || this.#options.page.isFull;
+  }
+
   #reader(cluster: Cluster, limits: Pick<RangeOptions, "to" | "maxWaitMs">): RangeReader {
-    const { isolation } = this.#options;
+    const { isolation } = this.#options.page.reader;
     return new RangeReader(cluster, this.#place, {
       from: this.nextOffset,
       maxBytes: FETCH_BYTES,
@@ -134,22 +136,19 @@ export class PartitionRead {
   }
 
   async #take(cluster: Cluster, fetched: FetchedRecords): Promise<void> {
-    const { isolation, forEach, onRecord, isFull } = this.#options;
+    const { page } = this.#options;
     // A read from offset 0 skips nothing of a topic that was recreated meanwhile.
     if (fetched.topicId !== this.topicId && this.nextOffset > 0) {
       throw recreated(fetched.topic, { topicId: fetched.topicId, expected: this.topicId });
     }
     this.topicId = fetched.topicId;
-    const stateAt = isolation === "read_uncommitted" ? await statesOf(cluster, fetched) : null;
-    this.nextOffset = fetched.nextOffset;
-    await forEach(fetched, (record) => {
-      if (isFull()) {
-        this.nextOffset = record.offset;
-        return false;
-      }
-      this.#hasRecords = true;
-      onRecord(record, stateAt?.(record.offset));
-      return true;
+    this.nextOffset = await page.reader.read(fetched, {
+      cluster,
+      wants: () => !this.#isFull,
+      take: (record, origin) => {
+        this.#count++;
+        page.take(record, origin);
+      },
     });
   }
 }

@@ -3,10 +3,12 @@
  * spelling of numbers are no edits, because JSON tools change both. A number that such a tool has rounded is refused.
  */
 
-import { decodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { isSameList } from "../../../common/core/collections/lists.ts";
 import { parseDigits, parseGiven, plainNumber, printExact } from "../../../common/core/text/exact_json.ts";
 import { PLAIN_TYPES, readPlain } from "../../registry/reading/plain_types.ts";
 import { printTree } from "../../../common/schemas/json/text.ts";
+import { JsonNormalizer } from "./normalized_json.ts";
 import { InvalidValue, type Json } from "../schema.ts";
 
 /** Returns `text`, the stored JSON text, if the parsed `value` is still equivalent to it. Otherwise returns `value`. */
@@ -29,8 +31,7 @@ export function isPlainReading(decoded: unknown, bytes: Uint8Array | null): bool
   });
 }
 
-/** Sorts the fields and rounds the numbers to doubles. The checksums in exports depend on this exact text. */
-export const normalizedJson = (json: string) => printTree(JSON.parse(json), true, JSON.stringify);
+const normalizedJson = (json: string) => new JsonNormalizer().normalize(encodeUtf8(json)).written;
 
 /** Compares two JSON texts. Throws `InvalidValue` if `sent` has a number of `stored` in its rounded form. */
 export function isUnedited(stored: string, sent: string): boolean {
@@ -49,7 +50,7 @@ export function isUnedited(stored: string, sent: string): boolean {
         "digits, such as jq 1.7, or send the JSON without the other fields of the export",
     );
   }
-  if (normalizedJson(stored) !== normalizedJson(sent)) return false;
+  if (!isSameList(normalizedJson(stored), normalizedJson(sent))) return false;
   // JSON tools drop duplicate names. A text that still has some was not rewritten, and is compared exactly.
   const given = printExact(parseGiven(sent));
   if (given.length > printExact(parseDigits(sent)).length) return given === printExact(parseGiven(stored));

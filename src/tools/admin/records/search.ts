@@ -6,19 +6,19 @@
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
-import type { FetchedRecords } from "../../../client/consumer/fetched.ts";
 import { type Position, startingPoints } from "../../../client/consumer/positions.ts";
+import { RangeReader } from "../../../client/consumer/range_reader.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import type { Isolation } from "../../../client/offsets.ts";
 import { partitionOfKey } from "../../../client/partitioner.ts";
 import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import type { Long } from "../../../common/core/bytes/long.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { ReadableRecord } from "../../registry/reading/readable_records.ts";
+import { BufferedRecord, type ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { checkedPoints } from "../checked_points.ts";
-import { type FetchedWithStates, fetchWithStates, type TransactionState } from "./fetch_with_states.ts";
 import type { Filter } from "./filter.ts";
-import { addUnreadable, unreadableOf, type UnreadableRecords } from "./unreadable.ts";
+import type { RecordOrigin, RecordPage, RecordSink } from "./topic_reader.ts";
+import { addUnreadable, type UnreadableRecords } from "./unreadable.ts";
 
 /** The maximum size of one fetch. It is small so that the node's other clients do not wait long. */
 export const FETCH_BYTES = 262_144;
@@ -49,19 +49,13 @@ export interface ScanRange {
 export const SEARCH_ORDERS = ["partition", "oldest", "newest"] as const;
 
 export interface SearchOptions {
+  readonly page: RecordPage;
   readonly topic: string;
   readonly filter: Filter;
   readonly order: (typeof SEARCH_ORDERS)[number];
-  readonly isolation: Isolation;
   /** A search step ends after `limit` matches, or after it has read `scan` records. */
   readonly limit: number;
   readonly scan: number;
-  /** Decodes the records and calls `visit` for each one. Stops when `visit` returns false. */
-  forEach(fetched: FetchedRecords, visit: (record: ReadableRecord) => boolean): Promise<void>;
-  /** Called for each matching record. The record object is valid only during the call. */
-  onMatch(record: ReadableRecord, partition: number, transaction: TransactionState | undefined): void;
-  /** Returns true if the caller cannot accept more matches. */
-  isFull(): boolean;
 }
 
 /**
@@ -85,8 +79,7 @@ export async function searchRanges(
   }));
 }
 
-/** A callback that receives a record. It returns true to receive further records. */
-type Visit = (record: ReadableRecord, source: FetchedWithStates) => boolean;
+type RangeSink = Pick<RecordSink, "wants" | "take" | "onUnreadable">;
 
 const hasUnread = ({ next, end }: ScanRange) => next < end;
 
@@ -140,31 +133,31 @@ export class SearchStep {
   }
 
   get #isOver(): boolean {
-    const { limit, scan, isFull } = this.#options;
-    return this.#matches >= limit || this.scanned >= scan || this.#bytes >= MAX_STEP_BYTES || isFull() ||
+    const { limit, scan, page } = this.#options;
+    return this.#matches >= limit || this.scanned >= scan || this.#bytes >= MAX_STEP_BYTES || page.isFull ||
       this.#cluster.options.clock.monotonicMs() >= this.#deadlineMs;
   }
 
   async #readForward(range: ScanRange, wanted: number): Promise<void> {
-    const { filter, scan, isFull, onMatch } = this.#options;
+    const { scan, page } = this.#options;
     const enough = this.#matches + wanted;
-    await this.#readOnce(range, (record, source) => {
-      if (this.#matches >= enough || this.scanned >= scan || isFull()) return false;
-      this.scanned++;
-      const isMatch = filter.matches(record, range.partition);
-      if (isMatch === null) {
-        this.unreadable = addUnreadable(this.unreadable, unreadableOf(record, range.partition));
-      }
-      if (!isMatch) return true;
-      this.#matches++;
-      onMatch(record, range.partition, source.stateAt(record.offset));
-      return true;
+    await this.#readOnce(range, {
+      wants: () => {
+        if (this.#matches >= enough || this.scanned >= scan || page.isFull) return false;
+        this.scanned++;
+        return true;
+      },
+      take: (record, origin) => {
+        this.#matches++;
+        page.take(record, origin);
+      },
+      onUnreadable: (one) => this.unreadable = addUnreadable(this.unreadable, one),
     });
   }
 
   /** Reads a window of offsets at the end of `range`, and reports up to `wanted` matches, newest first. */
   async #readBackward(range: ScanRange, wanted: number): Promise<void> {
-    const { filter, scan, isFull, onMatch } = this.#options;
+    const { scan, page } = this.#options;
     const { partition, end } = range;
     const start = Math.max(range.next, end - Math.min(this.#window, scan - this.scanned));
     const window = { partition, next: start, end };
@@ -172,26 +165,23 @@ export class SearchStep {
     const last: {
       readonly record: ReadableRecord;
       readonly ordinal: number;
-      readonly state: TransactionState | undefined;
+      readonly origin: RecordOrigin;
     }[] = [];
     let count = 0;
     let hasMore = false;
     let firstTimestamp: Long | undefined;
     const unreadable: UnreadableRecords[] = [];
-    const visit: Visit = (record, source) => {
-      count++;
-      firstTimestamp ??= record.timestamp;
-      const isMatch = filter.matches(record, partition);
-      if (isMatch === null) unreadable.push(unreadableOf(record, partition));
-      if (!isMatch) return true;
-      const { offset, timestamp, key, value, headers, decodedKey, decodedValue } = record;
-      last.push({
-        record: { offset, timestamp, key, value, headers, decodedKey, decodedValue },
-        ordinal: count,
-        state: source.stateAt(offset),
-      });
-      if (last.length > wanted) hasMore = last.shift() !== undefined;
-      return true;
+    const sink: RangeSink = {
+      wants: (record) => {
+        count++;
+        firstTimestamp ??= record.timestamp;
+        return true;
+      },
+      take: (record, origin) => {
+        last.push({ record: new BufferedRecord(record), ordinal: count, origin });
+        if (last.length > wanted) hasMore = last.shift() !== undefined;
+      },
+      onUnreadable: (one) => unreadable.push(one),
     };
     while (hasUnread(window)) {
       if (this.#bytes - bytesBefore > MAX_STEP_BYTES / 4 && end - start > 1) {
@@ -202,14 +192,14 @@ export class SearchStep {
         this.#bytes = bytesBefore;
         return await this.#readBackward(range, wanted);
       }
-      if (!await this.#readOnce(window, visit)) return;
+      if (!await this.#readOnce(window, sink)) return;
       await this.#cluster.options.timers.yield();
     }
     let unread = 0;
-    while (last.length > 0 && (range.end === end || !isFull())) {
-      const { record, ordinal, state } = last.pop()!;
+    while (last.length > 0 && (range.end === end || !page.isFull)) {
+      const { record, ordinal, origin } = last.pop()!;
       this.#matches++;
-      onMatch(record, partition, state);
+      page.take(record, origin);
       range.end = record.offset;
       this.reached.set(partition, record.timestamp);
       unread = ordinal - 1;
@@ -229,39 +219,34 @@ export class SearchStep {
   }
 
   /**
-   * Fetches once, and moves `range.next` past the records that `visit` accepts, or past offsets that no longer exist.
+   * Fetches once, and moves `range.next` past the records that `sink` wants, or past offsets that no longer exist.
    * Returns false if the log has changed in between, so that the fetch must be repeated.
    */
-  async #readOnce(range: ScanRange, visit: Visit): Promise<boolean> {
-    const { topic, isolation, forEach } = this.#options;
+  async #readOnce(range: ScanRange, sink: RangeSink): Promise<boolean> {
+    const { topic, filter, page: { reader } } = this.#options;
+    const { isolation } = reader;
+    const cluster = this.#cluster;
     const place = { topic, partition: range.partition };
-    const source = await fetchWithStates(this.#cluster, place, {
+    const fetched = await new RangeReader(cluster, place, {
       from: range.next,
       maxBytes: FETCH_BYTES,
       isolation,
-    })
+    }).next()
       .catch((error) => {
         if (error instanceof BrokerError && error.code === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
         throw error;
       });
-    if (source === null) {
-      const [bounds] = await startingPoints(this.#cluster, [place], { at: "start" }, isolation);
+    if (fetched === null) {
+      const [bounds] = await startingPoints(cluster, [place], { at: "start" }, isolation);
       const { startOffset, endOffset } = bounds!;
       if (range.next >= startOffset && range.next < endOffset) return false;
       this.hasMissed ||= range.next < startOffset;
       range.next = range.next < startOffset ? Math.min(startOffset, range.end) : range.end;
       return true;
     }
-    const { fetched } = source;
-    let next = Math.min(fetched.nextOffset, range.end);
-    await forEach(fetched, (record) => {
-      if (record.offset >= range.end) return false;
-      if (visit(record, source)) return true;
-      next = record.offset;
-      return false;
-    });
+    fetched.endAt(range.end);
+    range.next = await reader.read(fetched, { ...sink, cluster, filter });
     this.#bytes += fetched.sizeBytes;
-    range.next = next;
     return true;
   }
 }

@@ -1,10 +1,10 @@
 /** Builds a record filter from search terms for the key, the value and the headers, and from a filter expression. */
 
 import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
-import { RecordCursor } from "../../../common/records/record.ts";
+import type { RecordPart } from "../../../common/schemas/wire_format.ts";
 import type { Filter } from "./filter.ts";
 import { boolean, optional, string, withDefault } from "../schema.ts";
-import { type Decoded } from "../../registry/reading/readable_records.ts";
+import { Span } from "../../registry/reading/span.ts";
 
 const MAX_TERM_LENGTH = 1_000;
 const BACKSLASH = 0x5c;
@@ -58,11 +58,18 @@ type RecordTest = Filter["matches"];
  */
 type Finder = (bytes: Uint8Array, from: number, to: number) => boolean;
 
-const isInAny = (contains: Finder, ...parts: (Uint8Array | null | undefined)[]) =>
-  parts.some((bytes) => !!bytes && contains(bytes, 0, bytes.length));
+const isIn = (contains: Finder, bytes: Uint8Array) => contains(bytes, 0, bytes.length);
 
-/** The result of a test that has found nothing: unknown if the key or value could not be decoded. */
-const missIn = (decoded: Decoded | undefined) => decoded?.json === null ? null : false;
+/** Searches the stored and the decoded form. A miss is unknown if the key or value could not be decoded. */
+function hasText(part: RecordPart, contains: Finder): RecordTest {
+  const reused = new Span();
+  return (record) => {
+    const span = reused.select(record, part);
+    if (span !== null && contains(span.bytes, span.from, span.to)) return true;
+    const decoded = part === "key" ? record.decodedKey : record.decodedValue;
+    return decoded !== undefined && decoded.json && isIn(contains, decoded.json);
+  };
+}
 
 /**
  * Builds a filter that matches a record only if all given search terms match. Throws `UsageError` for an invalid filter
@@ -72,22 +79,8 @@ export async function recordFilter(
   { key, value, header, filter, ignoreCase = false }: SearchTerms,
 ): Promise<Filter> {
   const tests: RecordTest[] = [];
-  if (key !== undefined) {
-    const contains = textFinder(key, ignoreCase);
-    tests.push((record) =>
-      record instanceof RecordCursor
-        ? record.hasKey && contains(record.payload, record.keyAt, record.keyEnd)
-        : isInAny(contains, record.key, record.decodedKey?.json) || missIn(record.decodedKey)
-    );
-  }
-  if (value !== undefined) {
-    const contains = textFinder(value, ignoreCase);
-    tests.push((record) =>
-      record instanceof RecordCursor
-        ? record.hasValue && contains(record.payload, record.valueAt, record.valueEnd)
-        : isInAny(contains, record.value, record.decodedValue?.json) || missIn(record.decodedValue)
-    );
-  }
+  if (key !== undefined) tests.push(hasText("key", textFinder(key, ignoreCase)));
+  if (value !== undefined) tests.push(hasText("value", textFinder(value, ignoreCase)));
   if (header !== undefined) tests.push(hasHeader(header));
   const expression = filter === undefined ? null : await (await import("./filter.ts")).parseFilter(filter);
   if (expression !== null) tests.push(expression.matches);
@@ -102,6 +95,7 @@ export async function recordFilter(
       return result;
     },
     exactKey: expression?.exactKey ?? null,
+    hasExpression: expression !== null,
   };
 }
 
@@ -112,7 +106,7 @@ function textFinder(term: string, ignoreCase: boolean): Finder {
   return (bytes, from, to) => {
     if (contains(bytes, from, to)) return true;
     const part = bytes.subarray(from, to);
-    return part.includes(BACKSLASH) && isInAny(contains, unescaped(part));
+    return part.includes(BACKSLASH) && isIn(contains, unescaped(part));
   };
 }
 

@@ -20,7 +20,8 @@ import {
   withDefault,
 } from "../schema.ts";
 import { freshTopic } from "../topics/partitions.ts";
-import { type ScanRange, SEARCH_ORDERS, type SearchOptions, searchRanges, SearchStep } from "./search.ts";
+import { type ScanRange, SEARCH_ORDERS, searchRanges, SearchStep } from "./search.ts";
+import type { RecordPage } from "./topic_reader.ts";
 import { recordFilter, searchParams } from "./search_terms.ts";
 
 export const searchInput = {
@@ -81,21 +82,20 @@ export const searchProgress = {
   continuation: optional(string()),
 };
 
-/** The part of a search that depends on who asks: the schemas that they may see, and the form of the matches. */
-type Reader = Pick<SearchOptions, "forEach" | "onMatch" | "isFull">;
-
 export async function searchTopic(
   cluster: Cluster,
-  input: ShapeOf<typeof searchInput> & Pick<SearchOptions, "topic" | "isolation"> & {
+  input: ShapeOf<typeof searchInput> & {
+    readonly topic: string;
     readonly partitions: readonly number[] | undefined;
   },
-  reader: Reader,
+  page: RecordPage,
 ): Promise<ShapeOf<typeof searchProgress>> {
-  const { topic, partitions, isolation, continuation } = input;
+  const { topic, partitions, continuation } = input;
+  const { isolation } = page.reader;
   const [since, until] = [input.since, input.until].map((time) =>
     time?.at === "ago" ? cluster.options.clock.wallMs() - time.ms : time?.timestampMs
   );
-  const { matches, exactKey } = await recordFilter(input);
+  const filter = await recordFilter(input);
   const from = since === undefined || input.from.at !== "start"
     ? input.from
     : { at: "time" as const, timestampMs: since };
@@ -125,13 +125,13 @@ export async function searchTopic(
   const total = offsetsIn(ranges);
   const step = new SearchStep(cluster, {
     ...input,
-    ...reader,
+    page,
     filter: {
-      exactKey,
+      ...filter,
       matches: (record, partition) =>
         (since === undefined || record.timestamp >= since) &&
         (until === undefined || record.timestamp < until) &&
-        matches(record, partition),
+        filter.matches(record, partition),
     },
   });
   const left = await step.run(ranges);

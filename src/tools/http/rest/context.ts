@@ -7,6 +7,7 @@
 
 import { Cluster } from "../../../client/cluster.ts";
 import type { ReadableRecords } from "../../registry/reading/readable_records.ts";
+import type { ReaderOptions } from "../../admin/records/topic_reader.ts";
 import type { RouteContext } from "../context.ts";
 import type { Call } from "../router.ts";
 import type { Sender } from "../sender.ts";
@@ -89,13 +90,20 @@ export class RestContext {
     return this.#grouping ??= this.#open();
   }
 
-  /** Creates the converter that formats records for one user's request. */
+  /** Creates the converter that formats records for one user's request. `what` names the work in metrics. */
   viewFor(
     sender: Sender,
-    { format, keyAs, valueAs, filter }: ViewChoice,
-    keyHasherOf = this.partitioners.keyHasherOf,
+    choice: ViewChoice,
+    { what, keyHasherOf = this.partitioners.keyHasherOf }: Pick<ReaderOptions, "keyHasherOf"> & {
+      readonly what: string;
+    },
   ): RecordView {
-    return new RecordView({ readable: this.readable, keyHasherOf, sender, format, keyAs, valueAs, filter });
+    return new RecordView(choice, {
+      readable: this.readable,
+      keyHasherOf,
+      sender,
+      work: { loop: this.http, what },
+    });
   }
 
   /**

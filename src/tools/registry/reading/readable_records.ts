@@ -8,34 +8,24 @@
  */
 
 import type { FetchedRecord, FetchedRecords } from "../../../client/consumer/fetched.ts";
-import { ByteReader } from "../../../common/core/bytes/byte_reader.ts";
 import { concatenate } from "../../../common/core/bytes/byte_writer.ts";
-import { decodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { BoundedMap } from "../../../common/core/collections/bounded_map.ts";
-import { WrittenJson } from "../../../common/core/text/exact_json.ts";
-import type { WorkMeter } from "../../../common/core/work/meter.ts";
+import { charged, type WorkMeter } from "../../../common/core/work/meter.ts";
 import { RecordCursor } from "../../../common/records/record.ts";
 import { Pairs } from "../../../common/schemas/pairs.ts";
 import { SchemaError } from "../../../common/schemas/schema.ts";
 import {
   ID_BYTES,
-  idAt,
   mayNameSchema,
   RECORD_PARTS,
   type RecordPart,
   SCHEMA_HEADERS,
   type SchemaData,
   schemaDataOf,
-  type SchemaName,
+  splitSchemaId,
 } from "../../../common/schemas/wire_format.ts";
-import {
-  CheapWork,
-  type Item,
-  type ItemTask,
-  JOB_BYTES,
-  type Outcome,
-  outcomesOf,
-} from "../sandbox/record_jobs.ts";
+import { type Item, JOB_BYTES, type Outcome, outcomesOf } from "../sandbox/record_jobs.ts";
 import { NEWLINE } from "../sandbox/record_work.ts";
 import { HelperError } from "../sandbox/helper.ts";
 import type { SandboxedSchema } from "../sandbox/sandboxed_schema.ts";
@@ -47,6 +37,7 @@ import {
   NUMBER_BYTES,
   type Use,
 } from "./found_schemas.ts";
+import { HeldRecord } from "./span.ts";
 import { type PlainType, readPlain } from "./plain_types.ts";
 
 /** The minimum size of a group whose latest key or value may be a plain number. */
@@ -58,6 +49,10 @@ const NUMBER_SAMPLE_RECORDS = 64;
 const GROUP_RECORDS = 512;
 /** The Protobuf message-index prefix that selects the first message of a schema. */
 const FIRST_MESSAGE = Uint8Array.of(0);
+/** Avro's single-object encoding begins with two marker bytes and the fingerprint of the schema. */
+const SINGLE_OBJECT = { marker: [0xc3, 0x01], prefixBytes: 10 } as const;
+const KEY_HEADER = encodeUtf8(SCHEMA_HEADERS.key);
+const VALUE_HEADER = encodeUtf8(SCHEMA_HEADERS.value);
 /**
  * How many keys and values are remembered after their decoding exceeded a time or memory limit. Another attempt would
  * be slow, and dashboards request the same records again and again.
@@ -88,25 +83,13 @@ export type ReadableRecord<Found extends FoundSchema = FoundSchema> = FetchedRec
   readonly decodedValue?: Decoded<Found> | undefined;
 };
 
-/**
- * Returns the fields to add to a record's JSON output for a decoded key or value, such as `decodedKey` and
- * `keyProblem`.
- */
-export function decodedFields(part: RecordPart, decoded: Decoded | undefined): object | undefined {
-  if (decoded === undefined) return undefined;
-  const { json, problem } = decoded;
-  return {
-    ...json &&
-      { [part === "key" ? "decodedKey" : "decodedValue"]: new WrittenJson(json) },
-    ...problem !== null && { [`${part}Problem`]: problem },
-  };
-}
-
 /** A schema that the reader supplies. */
 interface GivenSchema {
   readonly schema: SandboxedSchema;
   /** For Protobuf: the indexes of the message type of data without a schema id. By default, those of the first. */
   readonly indexes?: Uint8Array;
+  /** For Avro: the fingerprint that data in the single-object encoding must have. */
+  readonly fingerprint?: string | null;
 }
 
 /** How to read a key or value: as a plain type, or with a schema. */
@@ -131,24 +114,21 @@ export interface Reading<Found extends FoundSchema> {
   readonly readAs?: { readonly [part in RecordPart]?: ReadAs | undefined };
 }
 
-interface GroupReading<Found extends FoundSchema> extends Reading<Found> {
-  /**
-   * Collects the topic's own schemas for the fast path. Null with `readAs` or `namesMessages`, which the fast path does
-   * not support.
-   */
-  readonly known: KnownSchemas<Found> | null;
-}
-
 export interface ReadableOptions<Found extends FoundSchema> extends FindOptions<Found> {
   /** The maximum size of the JSON text that one key or value is decoded to, in bytes. */
   readonly maxJsonBytes: number;
 }
 
-type DecodeTask = Extract<ItemTask, { readonly kind: "decode" }>;
+export class BufferedRecord<Found extends FoundSchema = FoundSchema> extends HeldRecord {
+  decodedKey: Decoded<Found> | undefined;
+  decodedValue: Decoded<Found> | undefined;
 
-type BufferedRecord<Found extends FoundSchema> = {
-  -readonly [K in keyof ReadableRecord<Found>]: ReadableRecord<Found>[K];
-};
+  constructor(record: ReadableRecord<Found>) {
+    super(record);
+    this.decodedKey = record.decodedKey;
+    this.decodedValue = record.decodedValue;
+  }
+}
 
 /** A key or value that is waiting to be decoded in a helper process. */
 interface Pending<Found extends FoundSchema> extends Item {
@@ -158,6 +138,8 @@ interface Pending<Found extends FoundSchema> extends Item {
   readonly use: Use<Found> | null;
   /** The registry schema that the record names, if it differs from the schema that the user supplied. */
   writer?: Found | undefined;
+  /** The fingerprint with which the data seem to begin, if it is not that of the schema that the user supplied. */
+  readonly otherFingerprint?: string | undefined;
   /** The name of the Protobuf message type, if the reader wants it. */
   typeName?: string;
 }
@@ -184,9 +166,6 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   ): Promise<void> {
     const { walk = (visitEach) => fetched.forEachWaiting(visitEach), readAs } = reading;
     const hasReadAs = readAs?.key !== undefined || readAs?.value !== undefined;
-    const known = new KnownSchemas<Found>(this.#taskOf(reading));
-    const grouped = { ...reading, known: hasReadAs || reading.namesMessages ? null : known };
-    const pause = async () => (await reading.onProgress?.(), true);
     let group = [] as BufferedRecord<Found>[];
     let bytes = 0;
     // The number of records to decode at once. It starts small and grows, so that a caller that needs only a few
@@ -197,14 +176,13 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
       group = [];
       bytes = 0;
       size = Math.min(GROUP_RECORDS, size * 8);
-      return this.#decodeAndVisit(records, fetched, visit, grouped);
+      return this.#decodeAndVisit(records, fetched, visit, reading);
     };
     await walk((record) => {
-      const decoded = group.length === 0 && record instanceof RecordCursor ? known.decode(record) : null;
-      if (decoded !== null) return visit(decoded) && (!known.takePause() || pause());
-      if (group.length === 0 && !hasReadAs && hasNoSchemaId(record)) return visit(record);
-      const { offset, timestamp, key, value, headers } = record;
-      group.push({ offset, timestamp, key, value, headers, decodedKey: undefined, decodedValue: undefined });
+      if (group.length === 0 && !hasReadAs && !mayHaveSchema(record)) return visit(record);
+      const held = new BufferedRecord<Found>(record);
+      const { keySpan: key, valueSpan: value } = held;
+      group.push(held);
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
       // An eight-byte key or value may be a plain number whose first bytes only look like a schema id. That is easier
       // to detect across many records, so more records are collected before decoding starts.
@@ -215,16 +193,12 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     if (group.length > 0) await flushGroup();
   }
 
-  #taskOf({ isFiltered = false }: Reading<Found>): DecodeTask {
-    return { kind: "decode", maxJsonBytes: this.#maxJsonBytes, withNumbers: isFiltered };
-  }
-
   /** Decodes a group of records and passes each to `visit`. Resolves to false if `visit` stopped the iteration. */
   async #decodeAndVisit(
     records: readonly BufferedRecord<Found>[],
     { topic, partition }: Pick<FetchedRecords, "topic" | "partition">,
     visit: (record: ReadableRecord<Found>) => boolean,
-    reading: GroupReading<Found>,
+    reading: Reading<Found>,
   ): Promise<boolean> {
     const cacheKeyOf = ({ record, part, bytes }: Pending<Found>) =>
       `${topic} ${partition} ${records[record]!.offset} ${
@@ -237,19 +211,21 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     });
     let done = 0;
     let visited = 0;
-    const visitReady = () => {
-      for (const end = pending[done]?.record ?? records.length; visited < end; visited++) {
-        const record = records[visited]!;
-        if (!visit(record)) return false;
-        record.decodedKey = record.decodedValue = undefined;
-      }
-      return true;
-    };
+    const visitReady = () =>
+      charged(reading.meter, () => {
+        for (const end = pending[done]?.record ?? records.length; visited < end; visited++) {
+          const record = records[visited]!;
+          if (!visit(record)) return false;
+          record.decodedKey = record.decodedValue = undefined;
+        }
+        return true;
+      });
     if (!visitReady()) return false;
     if (reading.namesMessages) await nameMessages(pending, `reading ${topic}`);
-    const task = this.#taskOf(reading);
+    const { meter, isFiltered: withNumbers = false } = reading;
+    const task = { kind: "decode", maxJsonBytes: this.#maxJsonBytes, withNumbers } as const;
     for await (
-      const outcomes of outcomesOf(pending, { task, party: `reading ${topic}`, meter: reading.meter })
+      const outcomes of outcomesOf(pending, { task, party: `reading ${topic}`, meter })
     ) {
       outcomes.forEach(({ problem }, index) => {
         const ambiguity = problem && pending[done + index]!.use?.ambiguity;
@@ -273,11 +249,9 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
   async #prepare(
     records: readonly BufferedRecord<Found>[],
     topic: string,
-    { readAs = {}, maySee = () => true, known }: GroupReading<Found>,
+    { readAs = {}, maySee = () => true }: Reading<Found>,
   ): Promise<Pending<Found>[]> {
-    const named = RECORD_PARTS.map((part) =>
-      records.map((one) => schemaDataOf(part, one[part], one.headers))
-    );
+    const named = RECORD_PARTS.map((part) => records.map((one) => schemaDataIn(one, part)));
     const [keys, values] = await Promise.all(
       RECORD_PARTS.map((part, at) =>
         this.#schemas.find(typeof readAs[part] === "string" ? [] : named[at]!, { topic, part, maySee })
@@ -287,15 +261,21 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     records.forEach((held, record) => {
       for (let at = 0; at < RECORD_PARTS.length; at++) {
         const part = RECORD_PARTS[at]!;
-        const bytes = held[part];
-        if (bytes === null) continue;
+        const span = part === "key" ? held.keySpan : held.valueSpan;
+        if (span === null) continue;
         const chosen = readAs[part];
         const data = named[at]![record] ?? null;
-        if (typeof chosen === "string") put(held, part, { schema: null, ...readPlain(chosen, bytes) });
+        if (typeof chosen === "string") put(held, part, { schema: null, ...readPlain(chosen, span.view) });
         else if (chosen !== undefined) {
+          const bytes = span.view;
           const use = data && (part === "key" ? keys : values)!(data, bytes.length);
           const writer = use === null || typeof use === "string" ? undefined : use.found;
-          for (const [index, one] of readingsOf(chosen, bytes, data).entries()) {
+          const fingerprint = chosen.fingerprint && data === null ? fingerprintIn(bytes) : undefined;
+          const isSingleObject = fingerprint !== undefined && fingerprint === chosen.fingerprint;
+          const readings = isSingleObject
+            ? [bytes.subarray(SINGLE_OBJECT.prefixBytes)]
+            : readingsOf(chosen, bytes, data);
+          for (const [index, one] of readings.entries()) {
             pending.push({
               record,
               part,
@@ -303,16 +283,16 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
               bytes: one,
               use: null,
               writer: index === 0 ? writer : undefined,
+              otherFingerprint: isSingleObject ? undefined : fingerprint,
             });
           }
         } else if (data !== null) {
-          const use = (part === "key" ? keys : values)!(data, bytes.length);
+          const use = (part === "key" ? keys : values)!(data, span.length);
           if (typeof use === "string") {
             // Id 0 is not reported as a problem: schema ids start at 1, and every small long looks like id 0.
             const isNumber = data.schema === 0 && !data.isInHeader;
             if (!isNumber) put(held, part, { json: null, schema: null, problem: use });
           } else {
-            if (!use.isForeign && !data.isInHeader) known?.add(part, data.schema, use.found);
             pending.push({
               record,
               part,
@@ -352,17 +332,26 @@ async function nameMessages(pending: readonly Pending<FoundSchema>[], party: str
   }
 }
 
-/** Returns true if neither the key nor the value of a record refers to a schema. */
-function hasNoSchemaId(record: FetchedRecord): boolean {
-  const { headers } = record;
-  // Fast path: the first byte of a key or value usually shows that it has no schema id. Reading that byte directly
-  // avoids creating a view of each key and value, which would be the slowest part of a topic search.
-  if (record instanceof RecordCursor && headers.length === 0) {
-    const { payload, keyAt, valueAt } = record;
-    if (!mayNameSchema(payload[keyAt]) && !mayNameSchema(payload[valueAt])) return true;
-  }
-  return schemaDataOf("key", record.key, headers) === null &&
-    schemaDataOf("value", record.value, headers) === null;
+/** Returns false if a record has nothing to decode. It reads single bytes, because most records of most topics end here. */
+function mayHaveSchema(record: FetchedRecord): boolean {
+  if (!(record instanceof RecordCursor)) return true;
+  const { payload, keyAt, valueAt } = record;
+  return (record.keyEnd - keyAt >= ID_BYTES && mayNameSchema(payload[keyAt])) ||
+    (record.valueEnd - valueAt >= ID_BYTES && mayNameSchema(payload[valueAt])) ||
+    record.hasHeader(KEY_HEADER) || record.hasHeader(VALUE_HEADER);
+}
+
+function schemaDataIn(record: HeldRecord, part: RecordPart): SchemaData | null {
+  if (record.headers.length > 0) return schemaDataOf(part, record[part], record.headers);
+  const span = part === "key" ? record.keySpan : record.valueSpan;
+  return span && splitSchemaId(span.bytes, span.from, span.to);
+}
+
+/** Returns the fingerprint in hexadecimal if the bytes begin like Avro's single-object encoding. */
+function fingerprintIn(bytes: Uint8Array): string | undefined {
+  const { marker, prefixBytes } = SINGLE_OBJECT;
+  const hasPrefix = bytes.length >= prefixBytes && marker.every((byte, at) => bytes[at] === byte);
+  return hasPrefix ? bytes.subarray(marker.length, prefixBytes).toHex() : undefined;
 }
 
 /**
@@ -410,7 +399,7 @@ function betterOf<Found extends FoundSchema>(first: Decoded<Found>, second: Deco
 }
 
 function decodedOf<Found extends FoundSchema>(
-  { use, schema, writer }: Pending<Found>,
+  { use, schema, writer, otherFingerprint }: Pending<Found>,
   { bytes, problem }: Outcome,
 ): Decoded<Found> {
   const found = use?.found ?? null;
@@ -420,6 +409,11 @@ function decodedOf<Found extends FoundSchema>(
     return other === undefined
       ? { json: bytes, schema: found, problem }
       : { json: bytes, schema: found, problem: `${other}, so the JSON may be wrong`, isOtherSchema: true };
+  }
+  // Data without a prefix may begin with the marker too, so the fingerprint counts only if they are not valid as a whole.
+  if (otherFingerprint !== undefined) {
+    const problem = `it is a single object of another Avro schema, with the fingerprint ${otherFingerprint}`;
+    return { json: null, schema: null, problem };
   }
   // Discards JSON that was decoded with errors if the schema belongs to another topic. Unrelated bytes can often be
   // decoded in part as Avro or Protobuf by accident. Bytes do not parse as JSON by accident, so the result of a JSON
@@ -451,94 +445,4 @@ function put<Found extends FoundSchema>(
 ): void {
   if (part === "key") record.decodedKey = record.decodedKey ? betterOf(record.decodedKey, decoded) : decoded;
   else record.decodedValue = record.decodedValue ? betterOf(record.decodedValue, decoded) : decoded;
-}
-
-// The fast path of `ReadableRecords`: decodes a record to JSON synchronously, in this process and directly from its
-// batch. The record must be valid, small enough to need no sandbox, and prefixed with the id of a schema that was
-// passed to `add`. The caller decodes all other records in groups.
-
-/** The caller may apply back-pressure after this many bytes of JSON. */
-const PAUSE_BYTES = 256 * 1024;
-
-/** Like its cursor, it is valid only until the next record. It makes no views of bytes that nobody reads. */
-class DecodedCursor<Found extends FoundSchema> implements ReadableRecord<Found> {
-  decodedKey: Decoded<Found> | undefined = undefined;
-  decodedValue: Decoded<Found> | undefined = undefined;
-  readonly offset: number;
-  readonly timestamp: RecordCursor["timestamp"];
-  readonly headers: RecordCursor["headers"];
-  readonly #cursor: RecordCursor;
-
-  constructor(cursor: RecordCursor) {
-    this.#cursor = cursor;
-    this.offset = cursor.offset;
-    this.timestamp = cursor.timestamp;
-    this.headers = cursor.headers;
-  }
-
-  get key(): Uint8Array | null {
-    return this.#cursor.key;
-  }
-
-  get value(): Uint8Array | null {
-    return this.#cursor.value;
-  }
-}
-
-class KnownSchemas<Found extends FoundSchema> {
-  readonly #keys = new Map<SchemaName, Found>();
-  readonly #values = new Map<SchemaName, Found>();
-  readonly #work: CheapWork;
-  readonly #data = new ByteReader(new Uint8Array(0));
-  #pauseAt = PAUSE_BYTES;
-
-  constructor(task: DecodeTask) {
-    this.#work = new CheapWork(task);
-  }
-
-  add(part: RecordPart, name: SchemaName, found: Found): void {
-    (part === "key" ? this.#keys : this.#values).set(name, found);
-  }
-
-  /** Returns null if the record must take the slow path. */
-  decode(cursor: RecordCursor): ReadableRecord<Found> | null {
-    if (this.#keys.size + this.#values.size === 0) return null;
-    const record = new DecodedCursor<Found>(cursor);
-    if (record.headers.length > 0 && record.headers.some(namesSchema)) return null;
-    const key = this.#decoded(this.#keys, cursor.payload, cursor.keyAt, cursor.keyEnd);
-    if (key === null) return null;
-    const value = this.#decoded(this.#values, cursor.payload, cursor.valueAt, cursor.valueEnd);
-    if (value === null) return null;
-    record.decodedKey = key;
-    record.decodedValue = value;
-    return record;
-  }
-
-  /** Returns true, and restarts the count, once `PAUSE_BYTES` of JSON have been decoded. */
-  takePause(): boolean {
-    if (this.#work.resultBytes < this.#pauseAt) return false;
-    this.#pauseAt = this.#work.resultBytes + PAUSE_BYTES;
-    return true;
-  }
-
-  /** Returns undefined for a key or value without a schema id, and null if it must take the slow path. */
-  #decoded(
-    schemas: ReadonlyMap<SchemaName, Found>,
-    bytes: Uint8Array,
-    at: number,
-    end: number,
-  ): Decoded<Found> | undefined | null {
-    if (end - at < ID_BYTES || !mayNameSchema(bytes[at])) return undefined;
-    const found = schemas.get(idAt(bytes, at));
-    if (found === undefined) return null;
-    this.#data.restart(bytes, at + ID_BYTES, end);
-    const outcome = this.#work.run(found.schema, this.#data);
-    return outcome?.problem === null
-      ? split({ json: outcome.bytes, schema: found, problem: null }, found.schema)
-      : null;
-  }
-}
-
-function namesSchema({ key }: { readonly key: string }): boolean {
-  return key === SCHEMA_HEADERS.key || key === SCHEMA_HEADERS.value;
 }

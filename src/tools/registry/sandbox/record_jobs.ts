@@ -200,7 +200,7 @@ export interface Outcome {
   readonly problem: Problem | null;
 }
 
-export class CheapWork {
+class CheapWork {
   /** The size of all results so far. */
   resultBytes = 0;
   readonly #task: RecordTask;

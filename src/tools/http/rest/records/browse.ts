@@ -5,7 +5,7 @@ import { type Infer, list, optional, string, struct } from "../../../admin/schem
 import { route } from "../route.ts";
 import { isolationParam, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";
-import { type RecordJson, storedRecord } from "./record_json.ts";
+import { storedRecord } from "./record_json.ts";
 import { browseRecords } from "../../../admin/records/operations.ts";
 import { declaredBy } from "../mount.ts";
 import { TopicPermission } from "../../../../common/security/acl/permissions.ts";
@@ -31,17 +31,14 @@ export const browseRoute = route({
   success: { status: 200, description: "The matching records.", schema: searchResult },
   problems: [404, 422],
   async handle({ params: { topic }, query, sender }, rest) {
-    const view = rest.viewFor(sender, query);
-    const records: RecordJson[] = [];
-    const progress = await browseRecords.run(rest.reading, { ...query, topic, partitions: query.partition }, {
-      forEach: (fetched, visit) =>
-        view.forEach(fetched, visit, { loop: rest.http, what: "GET /topics/{topic}/records" }),
-      onMatch: (record, partition, transaction) =>
-        records.push(view.jsonOf(record, { topic, partition }, transaction)),
-      isFull: () => view.isFull,
-    });
+    const view = rest.viewFor(sender, query, { what: browseRecords.route });
+    const progress = await browseRecords.run(
+      rest.reading,
+      { ...query, topic, partitions: query.partition },
+      view,
+    );
     // With nothing to read, no Fetch request was sent that a broker could have refused.
     if (progress.total === 0) sender.demand(TopicPermission.READ, topic);
-    return { body: { topic, records, ...progress } };
+    return { body: { topic, records: view.takeList(), ...progress } };
   },
 });

@@ -8,8 +8,8 @@ import { partitionIndex, positionOr, topicName } from "../../../admin/fields.ts"
 import { route } from "../route.ts";
 import { integer, list, oneOf, optional, string, struct, withDefault } from "../../../admin/schema.ts";
 import { PLAIN_TYPES } from "../../../registry/reading/plain_types.ts";
-import { valueFormats } from "./write/json_values.ts";
-import { type RecordJson, storedRecord } from "./record_json.ts";
+import { valueFormats } from "../../../admin/records/json_printer.ts";
+import { storedRecord } from "./record_json.ts";
 import { consumePartition } from "../../../admin/records/operations.ts";
 import { declaredBy } from "../mount.ts";
 import { TopicPermission } from "../../../../common/security/acl/permissions.ts";
@@ -88,7 +88,7 @@ export const consumeRoute = route({
     },
     rest,
   ) {
-    const view = rest.viewFor(sender, choice);
+    const view = rest.viewFor(sender, { ...choice, isolation }, { what: consumePartition.route });
     const place = { topic: params.topic, partition: params.partition };
     const topicId = await consumePartition.identify(rest.reading, place.topic, expected);
     /** The recreation of the topic during the request explains an offset that is out of range. */
@@ -104,16 +104,7 @@ export const consumeRoute = route({
       offset,
       isolation,
     ).catch(explain);
-    const records: RecordJson[] = [];
-    const work = { loop: rest.http, what: "GET /topics/{topic}/partitions/{partition}/consume" };
-    const read = consumePartition.open(place, {
-      topicId,
-      offset: point.offset,
-      isolation,
-      forEach: (fetched, visit) => view.forEach(fetched, visit, work),
-      onRecord: (record, transaction) => records.push(view.jsonOf(record, place, transaction)),
-      isFull: () => records.length >= limit || view.isFull,
-    });
+    const read = consumePartition.open(place, { topicId, offset: point.offset, limit, page: view });
     if (point.offset < endOffset) {
       await read.takeUpTo(
         rest.reading,
@@ -129,7 +120,14 @@ export const consumeRoute = route({
       sender.demand(TopicPermission.READ, place.topic);
     }
     return {
-      body: { ...place, topicId: read.topicId, records, nextOffset: read.nextOffset, startOffset, endOffset },
+      body: {
+        ...place,
+        topicId: read.topicId,
+        records: view.takeList(),
+        nextOffset: read.nextOffset,
+        startOffset,
+        endOffset,
+      },
     };
   },
 });

@@ -1,9 +1,7 @@
 /** The JSON form of records in the REST interface. */
 
 import { type Draft, type InputRecord, NO_SCHEMAS } from "../../../admin/records/input_record.ts";
-import type { FetchedRecord } from "../../../../client/consumer/fetched.ts";
-import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
-import { type ExportedPartition, recordFields } from "../../../admin/records/record_fields.ts";
+import { TRANSACTION_STATES } from "../../../admin/records/transaction_states.ts";
 import {
   base64,
   checksum,
@@ -29,7 +27,6 @@ import {
   string,
   struct,
 } from "../../../admin/schema.ts";
-import { shownBytes, type ValueFormat } from "./write/json_values.ts";
 
 /** A record that an HTTP client has sent to be produced, with its timestamp. */
 export type SentRecord = InputRecord & { readonly timestamp: Long };
@@ -106,15 +103,3 @@ export const storedRecord = named(
 
 /** A stored record as JSON. */
 export type RecordJson = Infer<typeof storedRecord>;
-
-/**
- * Converts a record to a JSON value, without the fields that need decoding with a schema. Long keys and values are not
- * copied, so the result must be serialized with `jsonPieceSteps`.
- */
-export function recordJson(record: FetchedRecord, place: ExportedPartition, format: ValueFormat): RecordJson {
-  const { offset, timestamp, key, value, headers } = record;
-  return recordFields({ offset, timestamp, key, value, headers }, place, {
-    show: (name, bytes) => shownBytes(name, bytes, format),
-    showHeader: (name, bytes) => shownBytes(name, bytes, format === "json" ? "text" : format),
-  });
-}

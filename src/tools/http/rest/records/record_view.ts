@@ -4,28 +4,30 @@
  * the size of the response; callers must stop when `isFull` is set.
  */
 
-import type { TransactionState } from "../../../admin/records/fetch_with_states.ts";
-import type { FetchedRecords } from "../../../../client/consumer/fetched.ts";
-import type { TopicPartition } from "../../../../client/leaders.ts";
-import { charged } from "../../../../common/core/work/meter.ts";
-import type { Loop } from "../../../../common/core/work/runner.ts";
+import type { Isolation } from "../../../../client/offsets.ts";
 import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import type { PlainType } from "../../../registry/reading/plain_types.ts";
 import {
-  decodedFields,
+  type Decoded,
   type ReadableRecord,
   ReadableRecords,
 } from "../../../registry/reading/readable_records.ts";
+import { Span } from "../../../registry/reading/span.ts";
 import { findNamed, foundSchema, type SchemaFinder } from "../../../registry/schema_finder.ts";
 import { parseSubject } from "../../../registry/subjects.ts";
 import type { RecordPart } from "../../../../common/schemas/wire_format.ts";
 import { maySee, maySeeSchema } from "../../registry/permissions.ts";
 import type { RouteContext } from "../../context.ts";
 import type { Sender } from "../../sender.ts";
-import type { ValueFormat } from "./write/json_values.ts";
-import { type RecordJson, recordJson } from "./record_json.ts";
-import type { KeyHasher } from "../../../admin/records/key_hash.ts";
-import { checksumField } from "../../../admin/records/export_checksum.ts";
+import { JsonPrinter, type ValueFormat } from "../../../admin/records/json_printer.ts";
+import {
+  type ReaderOptions,
+  type RecordOrigin,
+  type RecordPage,
+  TopicReader,
+} from "../../../admin/records/topic_reader.ts";
+import { type Piece, PieceWriter, WrittenJson } from "../../json.ts";
+import type { RecordJson } from "./record_json.ts";
 
 /** The timeout for looking up the schema of a record, in milliseconds. */
 const TIMEOUT_MS = 2_000;
@@ -65,23 +67,45 @@ export interface ViewChoice {
   readonly format: ValueFormat;
   readonly keyAs?: PlainType | undefined;
   readonly valueAs?: PlainType | undefined;
-  readonly filter?: string | undefined;
+  readonly isolation: Isolation;
 }
 
-export interface ViewOptions extends ViewChoice {
-  readonly readable: ReadableRecords;
+type ViewOptions = Required<Pick<ReaderOptions, "readable" | "keyHasherOf" | "work">> & {
   readonly sender: Sender;
-  readonly keyHasherOf: (topic: string) => KeyHasher | Promise<KeyHasher>;
-}
+};
 
-export class RecordView {
-  readonly #options: ViewOptions;
+export class RecordView implements RecordPage {
+  readonly reader: TopicReader;
+  readonly output = new PieceWriter();
+  readonly #sender: Sender;
+  readonly #printer: JsonPrinter;
+  /** The last `keySchema` and `valueSchema` of this response. Most records have the same as the one before. */
+  #schemas: { [part in RecordPart]?: { readonly decoded: Decoded; readonly json: string } } = {};
+  readonly #span = new Span();
   #decodedLength = 0;
   #storedBytes = 0;
-  readonly #keyHashers = new Map<string, KeyHasher>();
 
-  constructor(options: ViewOptions) {
-    this.#options = options;
+  constructor(
+    { format, keyAs, valueAs, isolation }: ViewChoice,
+    { sender, readable, ...options }: ViewOptions,
+  ) {
+    this.#sender = sender;
+    this.#printer = new JsonPrinter(format, {
+      defer: (text) => this.output.add(text),
+      schemaJsonOf: (decoded, topic, part) => this.#schemaJsonOf(decoded, topic, part),
+    });
+    this.reader = new TopicReader({
+      ...options,
+      readable: format === "base64" && (keyAs ?? valueAs) === undefined ? null : readable,
+      isolation,
+      maySee: (schema) => maySeeSchema(sender, schema),
+      namesMessages: true,
+      readAs: { key: keyAs, value: valueAs },
+      // If the decoder hit its limit, the next record may be equally slow, so it is left for the next response.
+      onRead: ({ decodedKey, decodedValue }) => {
+        if (decodedKey?.isAtLimit || decodedValue?.isAtLimit) this.#decodedLength = Infinity;
+      },
+    });
   }
 
   /** Whether the response has reached a size limit. Remaining records must go into the next response. */
@@ -89,81 +113,38 @@ export class RecordView {
     return this.#decodedLength >= MAX_DECODED_LENGTH || this.#storedBytes >= MAX_STORED_BYTES;
   }
 
-  /** Resets the size counters for the next response. */
-  restart(): void {
+  /** Writes a record after the text `before`. By default, the record becomes the next item of a list. */
+  take(record: ReadableRecord, origin: RecordOrigin, before = this.output.isEmpty ? "[" : ","): void {
+    const { decodedKey, decodedValue } = record;
+    this.#storedBytes += (this.#span.select(record, "key")?.length ?? 0) +
+      (this.#span.select(record, "value")?.length ?? 0);
+    this.#decodedLength += (decodedKey?.json?.length ?? 0) + (decodedValue?.json?.length ?? 0);
+    this.output.writeUtf8(before);
+    this.#printer.print(this.output, record, origin);
+    this.output.cutChunks();
+  }
+
+  /** Returns the output so far, and starts the next response. */
+  takePieces(): Piece[] {
     this.#decodedLength = this.#storedBytes = 0;
+    this.#schemas = {};
+    return this.output.takePieces();
   }
 
-  /** Calls `visit` for each record until `visit` returns false. `what` is the name of the work in metrics. */
-  async forEach(
-    fetched: FetchedRecords,
-    visit: (record: ReadableRecord) => boolean,
-    work: { readonly loop: Loop; readonly what: string },
-  ): Promise<void> {
-    const { format, readable, keyAs, valueAs, keyHasherOf } = this.#options;
-    const { topic } = fetched;
-    // The field `keyHash` needs the topic's partitioner, which is looked up at the first record with a key.
-    const walk = (visitEach: Parameters<FetchedRecords["forEachInSlices"]>[0]) =>
-      fetched.forEachInSlices((record) => {
-        if (record.key === null || this.#keyHashers.has(topic)) return visitEach(record);
-        return Promise.resolve(keyHasherOf(topic)).then((hasher) => {
-          this.#keyHashers.set(topic, hasher);
-          return visitEach(record);
-        });
-      }, work);
-    if (format === "base64" && (keyAs ?? valueAs) === undefined) {
-      return await walk(visit);
-    }
-    await readable.forEach(fetched, (record) => {
-      // A record with a schema is visited after its decoding, outside the slices of `walk`.
-      const goesOn = charged(work.loop.meter, () => visit(record));
-      // Marks the response as full if the decoder hit its limit on this record. The next record may be equally slow to
-      // decode, so it is left for the next response.
-      if (record.decodedKey?.isAtLimit || record.decodedValue?.isAtLimit) this.#decodedLength = Infinity;
-      return goesOn;
-    }, {
-      walk,
-      meter: work.loop.meter,
-      maySee: (schema) => maySeeSchema(this.#options.sender, schema),
-      namesMessages: true,
-      isFiltered: this.#options.filter !== undefined,
-      readAs: { key: keyAs, value: valueAs },
-    });
+  /** Returns the list of records for the body of a response. It is already JSON, and has this type only for a client. */
+  takeList(): RecordJson[] {
+    this.output.writeUtf8(this.output.isEmpty ? "[]" : "]");
+    return new WrittenJson(this.takePieces()) as unknown as RecordJson[];
   }
 
-  /** Converts a record to the JSON value that `jsonPieceSteps` serializes, and counts its size. */
-  jsonOf(
-    record: ReadableRecord,
-    place: TopicPartition,
-    transaction: TransactionState | undefined,
-  ): RecordJson {
-    this.#storedBytes += (record.key?.length ?? 0) + (record.value?.length ?? 0);
-    const { topic, partition } = place;
-    return {
-      ...recordJson(
-        record,
-        { topic, partition, keyHashOf: this.#keyHashers.get(topic) },
-        this.#options.format,
-      ),
-      ...this.#decodedFields(record, place.topic, "key"),
-      ...this.#decodedFields(record, place.topic, "value"),
-      ...transaction && { transaction },
-    };
-  }
-
-  #decodedFields(record: ReadableRecord, topic: string, part: RecordPart): object | undefined {
-    const decoded = part === "key" ? record.decodedKey : record.decodedValue;
-    this.#decodedLength += decoded?.json?.length ?? 0;
-    if (!decoded?.json) return decodedFields(part, decoded);
-    const fields = { ...checksumField(part, record[part]!, decoded.json), ...decodedFields(part, decoded) };
-    if (decoded.schema === null) return fields;
-    return {
-      ...fields,
-      [`${part}Schema`]: {
-        ...this.#schemaJson(decoded.schema, topic, part),
-        ...decoded.message && { message: decoded.message },
-      },
-    };
+  #schemaJsonOf(decoded: Decoded, topic: string, part: RecordPart): string | null {
+    const { schema, message } = decoded;
+    if (schema === null) return null;
+    const last = this.#schemas[part];
+    if (last?.decoded.schema === schema && last.decoded.message === message) return last.json;
+    const json = JSON.stringify({ ...this.#schemaJson(schema, topic, part), ...message && { message } });
+    this.#schemas[part] = { decoded, json };
+    return json;
   }
 
   /**
@@ -180,6 +161,6 @@ export class RecordView {
   #versionsOf(schema: FoundSchema): readonly { readonly subject: string; readonly version?: number }[] {
     const all = schema.versions?.().map(({ subject, version }) => ({ subject, version })) ??
       schema.subjects().map((subject) => ({ subject }));
-    return all.filter(({ subject }) => maySee(this.#options.sender, subject));
+    return all.filter(({ subject }) => maySee(this.#sender, subject));
   }
 }

@@ -10,11 +10,9 @@
 import type { Cluster } from "../../../../client/cluster.ts";
 import type { FetchedRecords } from "../../../../client/consumer/fetched.ts";
 import { Fetcher } from "../../../../client/consumer/fetcher.ts";
-import type { Isolation } from "../../../../client/offsets.ts";
 import { encodeUtf8 } from "../../../../common/core/bytes/bytes.ts";
 import { messageOf } from "../../../../common/core/errors.ts";
-import { finish } from "../../../../common/core/work/steps.ts";
-import { CHUNK_BYTES, chunksOf, jsonPieceSteps, type Piece } from "../../json.ts";
+import { CHUNK_BYTES, chunksOf, type Piece } from "../../json.ts";
 import type { Timer } from "../../../../common/platform/platform.ts";
 import { TopicPermission } from "../../../../common/security/acl/permissions.ts";
 import type { RestContext } from "../context.ts";
@@ -22,13 +20,12 @@ import { positionOr, topicName } from "../../../admin/fields.ts";
 import { problemBody, problemOf } from "../../../admin/problem.ts";
 import { route } from "../route.ts";
 import { integer, optional, string } from "../../../admin/schema.ts";
-import { type FetchedWithStates, statesOf } from "../../../admin/records/fetch_with_states.ts";
 import type { Filter } from "../../../admin/records/filter.ts";
 import { isolationParam, viewParams } from "./consume.ts";
 import { partitionList } from "./partition_list.ts";
 import type { RecordView } from "./record_view.ts";
 import { recordFilter, searchParams } from "../../../admin/records/search_terms.ts";
-import { addUnreadable, unreadableOf, type UnreadableRecords } from "../../../admin/records/unreadable.ts";
+import { addUnreadable, type UnreadableRecords } from "../../../admin/records/unreadable.ts";
 import { idLines, isKnownId, resetEvent, type StreamStart, streamStart } from "./stream_position.ts";
 import { consumerKeyHasherOf } from "../../../admin/records/key_hash.ts";
 
@@ -75,15 +72,17 @@ export const streamRoute = route({
         ...start,
         tellsTopicId: request.headers.get("accept")?.includes("text/event-stream") ?? false,
         isWhole: query.partition === undefined,
-        accepts: (await recordFilter(query)).matches,
+        filter: await recordFilter(query),
         // A stream may outlive the clients of `rest`.
         view: rest.viewFor(
           sender,
           query,
-          (name) => consumerKeyHasherOf(cluster, name, () => !cluster.isClosed),
+          {
+            what: "GET /topics/{topic}/stream",
+            keyHasherOf: (name) => consumerKeyHasherOf(cluster, name, () => !cluster.isClosed),
+          },
         ),
         limit: query.limit ?? Infinity,
-        isolation: query.isolation,
         onEnd: release,
       });
       return new Response(stream.readable(), {
@@ -107,10 +106,9 @@ export interface StreamOptions extends StreamStart {
   readonly tellsTopicId: boolean;
   /** Whether the stream follows all partitions of the topic, including partitions that are added later. */
   readonly isWhole: boolean;
-  readonly accepts: Filter["matches"];
+  readonly filter?: Filter;
   readonly view: RecordView;
   readonly limit: number;
-  readonly isolation: Isolation;
   readonly onEnd: () => void;
 }
 
@@ -140,7 +138,7 @@ export class RecordStream {
     this.#remainingRecords = options.limit;
     this.#topicId = options.topicId;
     this.#fetcher = new Fetcher(cluster, {
-      isolation: options.isolation,
+      isolation: options.view.reader.isolation,
       maxBytes: FETCH_BYTES,
       partitionMaxBytes: FETCH_BYTES,
       maxBufferedBytes: MAX_BUFFERED_BYTES,
@@ -204,33 +202,30 @@ export class RecordStream {
   }
 
   async #eventsOf(fetched: FetchedRecords): Promise<Piece[]> {
-    const { accepts, view, offsets } = this.#options;
-    const from = this.#unsent === null ? 0 : offsets.get(fetched.partition)!;
-    this.#unsent = null;
-    const stateAt = await this.#statesOf(fetched);
-    view.restart();
-    const pieces: Piece[] = [];
-    let last = fetched.nextOffset;
+    const { filter, view, offsets } = this.#options;
+    const eventStart = (name: string) => `${view.output.isEmpty ? "" : "\n\n"}event: ${name}\ndata: `;
+    const isOpen = () => this.#remainingRecords > 0 && !view.isFull;
     let unreadable: UnreadableRecords | undefined;
-    await view.forEach(fetched, (record) => {
-      const isMatch = record.offset >= from && accepts(record, fetched.partition);
-      if (isMatch === null) unreadable = addUnreadable(unreadable, unreadableOf(record, fetched.partition));
-      if (!isMatch) return true;
-      pieces.push(`${pieces.length === 0 ? "" : "\n\n"}event: record\ndata: `);
-      const json = view.jsonOf(record, fetched, stateAt(record.offset));
-      for (const piece of finish(jsonPieceSteps(json))) pieces.push(piece);
-      if (view.isFull) this.#unsent = fetched;
-      if (--this.#remainingRecords > 0 && !view.isFull) return true;
-      last = record.offset + 1;
-      return false;
-    }, { loop: this.#rest.http, what: "GET /topics/{topic}/stream" });
-    offsets.set(fetched.partition, last);
+    let afterLast: number | undefined;
+    const upTo = await view.reader.read(fetched, {
+      cluster: this.#cluster.forSlowRequests,
+      filter,
+      isLive: true,
+      wants: isOpen,
+      take: (record, origin) => {
+        view.take(record, origin, eventStart("record"));
+        if (--this.#remainingRecords === 0) afterLast = record.offset + 1;
+      },
+      onUnreadable: (one) => unreadable = addUnreadable(unreadable, one),
+    });
+    this.#unsent = upTo < fetched.nextOffset ? fetched : null;
+    this.#unsent?.skipTo(upTo);
+    offsets.set(fetched.partition, afterLast ?? upTo);
     if (unreadable !== undefined) {
-      pieces.push(
-        `${pieces.length === 0 ? "" : "\n\n"}event: unreadable\ndata: ${JSON.stringify(unreadable)}`,
-      );
+      view.output.writeUtf8(eventStart("unreadable") + JSON.stringify(unreadable));
     }
-    return pieces.length === 0 ? [] : [...pieces, `\n${this.#idLines()}`];
+    if (!view.output.isEmpty) view.output.writeUtf8(`\n${this.#idLines()}`);
+    return view.takePieces();
   }
 
   #idLines(): string {
@@ -242,18 +237,6 @@ export class RecordStream {
       return [partition, isKnownId(topicId) && topicId !== this.#topicId ? 0 : offset] as const;
     });
     return idLines(new Map(current), tellsTopicId ? this.#topicId : null);
-  }
-
-  async #statesOf(fetched: FetchedRecords): Promise<FetchedWithStates["stateAt"]> {
-    if (this.#options.isolation === "read_committed") return () => undefined;
-    try {
-      return await statesOf(this.#cluster.forSlowRequests, fetched);
-    } catch (error) {
-      // The lookup can fail after a leader change or the deletion of these records. The stream continues, and marks
-      // transactional records as pending, because they are not known to be committed.
-      this.#cluster.options.logger.debug("could not look up transactions", { reason: messageOf(error) });
-      return (offset) => fetched.isTransactional(offset) ? "pending" : undefined;
-    }
   }
 
   #startHeartbeats(controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>): void {

@@ -4,26 +4,30 @@ import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { encodeUtf8, textOf } from "../../../../../src/common/core/bytes/bytes.ts";
 import { concatenate } from "../../../../../src/common/core/bytes/byte_writer.ts";
-import { finish } from "../../../../../src/common/core/work/steps.ts";
-import { chunksOf, jsonPieceSteps } from "../../../../../src/tools/http/json.ts";
+import { chunksOf, PieceWriter } from "../../../../../src/tools/http/json.ts";
 import { newRecord } from "../../../../../src/tools/admin/records/new_record.ts";
-import {
-  shownBytes,
-  type ValueFormat,
-} from "../../../../../src/tools/http/rest/records/write/json_values.ts";
-import {
-  recordJson,
-  recordOf,
-  type SentRecord,
-} from "../../../../../src/tools/http/rest/records/record_json.ts";
+import { JsonPrinter, type ValueFormat } from "../../../../../src/tools/admin/records/json_printer.ts";
+import type { ReadableRecord } from "../../../../../src/tools/registry/reading/readable_records.ts";
+import { recordOf, type SentRecord } from "../../../../../src/tools/http/rest/records/record_json.ts";
 import { parseExact, printExact } from "../../../../../src/common/core/text/exact_json.ts";
 import { indexOfBytes } from "../../../../../src/common/core/collections/lists.ts";
 import { recordFilter, type SearchTerms } from "../../../../../src/tools/admin/records/search_terms.ts";
 import { InvalidValue, type Json } from "../../../../../src/tools/admin/schema.ts";
 
-function shown(bytes: Uint8Array | null, format: ValueFormat): Record<string, unknown> {
-  return shownBytes("value", bytes, format);
+/** Returns a record as a client reads it from the chunks of a response. */
+function responded(record: ReadableRecord, format: ValueFormat): Record<string, unknown> {
+  const output = new PieceWriter();
+  const printer = new JsonPrinter(format, { defer: (text) => output.add(text), schemaJsonOf: () => null });
+  printer.print(output, record, { topic: "t", partition: 4 });
+  return parseExact(textOf(concatenate([...chunksOf(output.takePieces())]))!) as Record<string, unknown>;
 }
+
+function shown(value: Uint8Array | null, format: ValueFormat): Record<string, unknown> {
+  const fields = Object.entries(responded({ ...record(null, null), value }, format));
+  return Object.fromEntries(fields.filter(([name]) => name.startsWith("value")));
+}
+
+const binary = (valueBase64: string) => ({ value: "<binary: see valueBase64>", valueBase64 });
 
 const bytesOf = (_: "value", value: Json | undefined, valueBase64: string | undefined) =>
   (recordOf({ value, valueBase64 }, 0) as SentRecord).value;
@@ -92,11 +96,11 @@ Deno.test("an unpaired surrogate in a key is refused, because UTF-8 cannot encod
 
 Deno.test("a large binary or text record value is unchanged when the JSON response is written in chunks", () => {
   const bytes = new Uint8Array(1_000_000).fill(255);
-  const answered = (value: Uint8Array) =>
-    JSON.parse(textOf(concatenate([...chunksOf(finish(jsonPieceSteps(shown(value, "text"))))]))!);
-  assert.deepEqual(answered(bytes), { valueBase64: bytes.toBase64() });
+  assert.deepEqual(shown(bytes, "text"), binary(bytes.toBase64()));
   const text = `\ufeff${'a"\0\u{1f600}\u00e9'.repeat(100_000)}`;
-  assert.deepEqual(answered(encodeUtf8(text)), { value: text });
+  assert.deepEqual(shown(encodeUtf8(text), "text"), { value: text });
+  const escaped = "\u00e9\x1b".repeat(20_000);
+  assert.deepEqual(shown(encodeUtf8(escaped), "text"), { value: escaped }, "a chunk ends inside a character");
 });
 
 Deno.test("in the json format, a record value that is not valid JSON is returned as a string, or as base64 if it is not UTF-8", () => {
@@ -104,7 +108,7 @@ Deno.test("in the json format, a record value that is not valid JSON is returned
   assert.deepEqual(shown(encodeUtf8("12"), "json"), { value: 12 });
   assert.deepEqual(shown(encodeUtf8("12 apples"), "json"), { value: "12 apples" });
   assert.deepEqual(shown(encodeUtf8("{"), "json"), { value: "{" });
-  assert.deepEqual(shown(Uint8Array.of(255), "json"), { valueBase64: "/w==" });
+  assert.deepEqual(shown(Uint8Array.of(255), "json"), binary("/w=="));
   assert.deepEqual(shown(encodeUtf8("null"), "json"), { value: "null" });
   assert.deepEqual(shown(null, "json"), { value: null });
 });
@@ -150,7 +154,7 @@ function record(key: string | null, value: string | null, headers: Record<string
 }
 
 Deno.test("a record is converted to its JSON form with all fields", () => {
-  assert.deepEqual(recordJson(record("k", "1", { h: "x" }), { topic: "t", partition: 4 }, "json"), {
+  assert.deepEqual(responded(record("k", "1", { h: "x" }), "json"), {
     topic: "t",
     partition: 4,
     offset: 3,

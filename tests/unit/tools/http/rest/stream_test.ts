@@ -70,10 +70,8 @@ async function withStreams(run: (world: World) => Promise<void>): Promise<void> 
           warning: null,
           tellsTopicId: false,
           isWhole: true,
-          accepts: () => true,
-          view: rest.viewFor(anybody, { format: "text" }),
+          view: rest.viewFor(anybody, { format: "text", isolation: "read_uncommitted" }, { what: "stream" }),
           limit: Infinity,
-          isolation: "read_uncommitted",
           onEnd: () => {},
           ...options,
         });
@@ -105,7 +103,7 @@ async function readUntil(reader: ReadableStreamDefaultReader<string>, wanted: st
 
 Deno.test("an event stream sends keep-alives with its position while no record matches its filter", async () => {
   await withStreams(async ({ open, produce, beat }) => {
-    const reader = open({ accepts: () => false });
+    const reader = open({ filter: { matches: () => false, exactKey: null, hasExpression: false } });
     await readUntil(reader, "id: 0-0\n");
     await produce(0, "a");
     // The record is passed over at some moment between two beats.

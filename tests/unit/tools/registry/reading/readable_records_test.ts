@@ -236,3 +236,41 @@ Deno.test("a record decodes to the same output alone as between other records th
     }
   }
 });
+
+Deno.test("the fingerprint of an Avro schema is that of its Parsing Canonical Form", async () => {
+  const fingerprintOf = (text: string) => schemaOf(text).textIn("fingerprint");
+  assert.equal(await fingerprintOf(`{"type":"int","logicalType":"date"}`), "8f5c393f1ad57572");
+  assert.equal(await fingerprintOf(JSON.stringify(NESTED)), "3a95c09d1e0c7349");
+});
+
+/** The expected fingerprint is that of the canonical form which avsc 5.7.9 prints. */
+const NESTED = {
+  "type": "record",
+  "name": "R",
+  "namespace": "a.b",
+  "doc": "x",
+  "fields": [{ "name": "e", "default": "X", "type": { "type": "enum", "name": "E", "symbols": ["X"] } }, {
+    "name": "f",
+    "type": { "size": 2, "type": "fixed", "name": "c.F" },
+  }, { "name": "m", "type": { "type": "map", "values": { "type": "array", "items": ["null", "R", "E"] } } }],
+};
+
+Deno.test("a supplied Avro schema reads the single-object encoding only with its own fingerprint", async () => {
+  const read = async (text: string, hex: string) => {
+    const schema = schemaOf(text);
+    const value = { schema, fingerprint: await schema.textIn("fingerprint") };
+    return (await world().show([Uint8Array.fromHex(hex)], { readAs: { value } }))[0]!;
+  };
+  assert.equal(await read(`"int"`, "c3018f5c393f1ad5757206"), "3");
+  assert.match(await read(`"int"`, "c3018f5c393f1ad57572"), /^!the given schema: /);
+  assert.match(
+    await read(`"long"`, "c3018f5c393f1ad5757206"),
+    /^!.* another Avro schema, with the fingerprint 8f5c393f1ad57572$/,
+  );
+  const pair = {
+    type: "record",
+    name: "R",
+    fields: [{ name: "a", type: "int" }, { name: "b", type: "double" }],
+  };
+  assert.equal(await read(JSON.stringify(pair), "c301000000000000f83f"), `{"a":-98,"b":1.5}`, "no prefix");
+});
