@@ -6,7 +6,6 @@
 
 import { ByteReader } from "../../../common/core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../../common/core/bytes/byte_writer.ts";
-import { encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import type { WorkMeter } from "../../../common/core/work/meter.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
 import { JsonOutput } from "../../../common/schemas/json_output.ts";
@@ -259,7 +258,8 @@ export interface Writer {
 /** A key or value as JSON, waiting to be encoded. */
 export interface Unwritten {
   readonly writer: Writer;
-  readonly json: string;
+  /** JSON text in UTF-8, which need not be valid. It must not change until its result is available. */
+  readonly json: Uint8Array;
 }
 
 /** Throws `SchemaError` if the writer's schema cannot be parsed or lacks the requested Protobuf message. */
@@ -278,11 +278,7 @@ export async function* encoded(
   parts: readonly Unwritten[],
   party: string,
 ): AsyncGenerator<(Uint8Array | SchemaError)[]> {
-  const items = parts.map(({ writer: { schema, message }, json }) => ({
-    schema,
-    message,
-    bytes: encodeUtf8(json),
-  }));
+  const items = parts.map(({ writer: { schema, message }, json }) => ({ schema, message, bytes: json }));
   let index = 0;
   for await (const outcomes of outcomesOf(items, { task: { kind: "encode" }, party })) {
     yield outcomes.map(({ bytes, problem }) => {

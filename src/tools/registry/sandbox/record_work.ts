@@ -4,11 +4,11 @@
  */
 
 import type { ByteReader } from "../../../common/core/bytes/byte_reader.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { encodeUtf8, textOf } from "../../../common/core/bytes/utf8.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { editLossOf } from "../../../common/schemas/edit_loss.ts";
 import type { JsonOutput } from "../../../common/schemas/json_output.ts";
-import { MAX_JSON_BYTES, type Schema } from "../../../common/schemas/schema.ts";
+import { MAX_JSON_BYTES, type Schema, SchemaError } from "../../../common/schemas/schema.ts";
 import { dataEncoderOf } from "../../../common/schemas/wire_format.ts";
 import type { Problem, RecordTask } from "./messages.ts";
 
@@ -73,7 +73,9 @@ export function workOf(task: RecordTask, schema: Schema, index = 0): Work {
   if (task.kind === "encode") {
     const encode = dataEncoderOf(schema, task.messages[index] ?? undefined);
     return (json, output) => {
-      output.writeRaw(encode(decodeUtf8(json.bytes, json.position, json.end)));
+      const text = textOf(json.readView(json.remaining));
+      if (text === null) throw new SchemaError("The value is not JSON: it is not valid UTF-8");
+      output.writeRaw(encode(text));
       return null;
     };
   }

@@ -5,7 +5,7 @@
  */
 
 import type { FetchedRecord } from "../../../../client/consumer/fetched.ts";
-import { decodeUtf8 } from "../../../../common/core/bytes/utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../../../../common/core/bytes/utf8.ts";
 import { parseGiven, printExact } from "../../../../common/core/text/exact_json.ts";
 import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import type { Decoded, ReadableRecords, Reading } from "../../../registry/reading/readable_records.ts";
@@ -16,7 +16,6 @@ import {
   type ItemTask,
   type Outcome,
   outcomesOf,
-  type Unwritten,
   whyNotEncoded,
   type Writer,
 } from "../../../registry/sandbox/record_jobs.ts";
@@ -252,7 +251,8 @@ class PartEncoder {
     const changed = compared.filter(({ isUnchanged, refusal }) => !isUnchanged && !refusal);
     const retries: Job[] = [];
     let done = 0;
-    for await (const some of encoded(changed, party)) {
+    const parts = changed.map(({ writer, json }) => ({ writer, json: encodeUtf8(json) }));
+    for await (const some of encoded(parts, party)) {
       for (const result of some) {
         const job = changed[done++]!;
         const { otherwise } = job.given;
@@ -361,14 +361,16 @@ export interface Original {
   readonly hasSameSchema: boolean;
 }
 
-export interface ImportedRecord extends Unwritten {
+export interface ImportedRecord {
+  readonly writer: Writer;
+  readonly json: string;
   /** Null for a new key or value. */
   readonly original: Original | null;
   /** Whether no JSON library has changed the JSON, so that every difference from the original is meant. */
   readonly isExact?: boolean | undefined;
 }
 
-export interface Comparison extends Unwritten {
+export interface Comparison {
   /** Whether the JSON, the schema and the message type are those of the original, so that its bytes can be stored. */
   isUnchanged: boolean;
   /** Why the copy must not be stored. */
