@@ -32,6 +32,11 @@ export function readyIn(line: string): Ready | null {
   return line.startsWith('{"event":"ready"') ? JSON.parse(line) as Ready : null;
 }
 
+/** Whether a line is the result of {@link readyLine}, in either format. */
+export function isReadyLine(line: string): boolean {
+  return line.startsWith(`sluice ${VERSION} serves on `) || readyIn(line) !== null;
+}
+
 /** Formats the line that reports that a node is ready. `isHttpSecure` is true if HTTP is served with TLS. */
 export function readyLine(
   ready: Ready,

@@ -3,10 +3,20 @@
 import { UsageError } from "../../common/core/errors.ts";
 import { defineCommand } from "../command.ts";
 import type { CliContext } from "../context.ts";
-import { message } from "../shared/values/options.ts";
+import { message, toggle } from "../shared/values/options.ts";
 import { brokerFlags, nodeFlags, type NodeOptions } from "../shared/node/flags.ts";
 
-async function run(options: NodeOptions, context: CliContext): Promise<number | void> {
+const detach = toggle(
+  "--detach",
+  message`Run in the background. The command returns when the node is ready, and prints its address, its process id and the temporary file that has its log. It fails if the start fails.`,
+);
+
+async function run(
+  options: NodeOptions & { readonly detach: boolean },
+  context: CliContext,
+): Promise<number | void> {
+  if (options.check && options.detach) throw new UsageError("--check and --detach cannot be used together");
+  if (options.detach) return await (await import("./detach.ts")).startDetached(context);
   if (options.check) return await (await import("./check.ts")).checkNode(options, context);
   if (options.output !== undefined) {
     throw new UsageError("--output needs --check; for the log, use --log-format");
@@ -43,11 +53,12 @@ async function run(options: NodeOptions, context: CliContext): Promise<number | 
 }
 
 export const brokerCommand = defineCommand({
-  options: brokerFlags,
+  options: { ...brokerFlags, detach },
   description:
     message`Runs a broker for Kafka clients. Without options it is a cluster of one node on 127.0.0.1:9092 with its data in ./sluice-data. When it is ready, it prints one line on standard output; log messages go to standard error.`,
   examples: [
     ["sluice broker", "A broker on this machine"],
+    ["sluice broker --detach", "The same in the background; returns when it is ready"],
     [
       "sluice broker --ephemeral --listen 127.0.0.1:0 --log-format json",
       "For tests: a free port, nothing left behind",
@@ -69,7 +80,7 @@ export const brokerCommand = defineCommand({
 });
 
 export const controllerCommand = defineCommand({
-  options: nodeFlags,
+  options: { ...nodeFlags, detach },
   description:
     message`Runs a node of the metadata quorum that serves no clients: "sluice broker --roles controller".`,
   examples: [

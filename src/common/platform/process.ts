@@ -81,6 +81,8 @@ export interface ChildOptions {
   readonly inheritsStdout?: boolean;
   /** The child gets only the given variables, and none of this process. */
   readonly clearsEnvironment?: boolean;
+  /** The child appends both its outputs to this file, has no input, and outlives this process and its terminal. */
+  readonly outputFile?: string;
 }
 
 export interface Process {

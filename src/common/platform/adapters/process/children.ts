@@ -1,5 +1,6 @@
 /** Child processes that run this program, on all runtimes. */
 
+import { closeSync, openSync } from "node:fs";
 import { constants } from "node:os";
 import process from "node:process";
 import type { Readable } from "node:stream";
@@ -59,13 +60,17 @@ function readerOf(stream: Readable | null): ChildProcess["stdout"] {
 export function startChild(
   [command, ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
-  { isGroup = false, inheritsStdout = false, clearsEnvironment = false }: ChildOptions = {},
+  { isGroup = false, inheritsStdout = false, clearsEnvironment = false, outputFile }: ChildOptions = {},
 ): ChildProcess {
+  const output = outputFile === undefined ? null : openSync(outputFile, "a");
   const child = childProcess().spawn(command!, args, {
     env: clearsEnvironment ? environment : { ...process.env, ...environment },
-    stdio: ["pipe", inheritsStdout ? "inherit" : "pipe", "pipe"],
-    detached: isGroup && hasProcessGroups,
+    stdio: output === null
+      ? ["pipe", inheritsStdout ? "inherit" : "pipe", "pipe"]
+      : ["ignore", output, output],
+    detached: output !== null || (isGroup && hasProcessGroups),
   });
+  if (output !== null) closeSync(output);
   if (isGroup) child.on("exit", () => killGroup(child.pid));
   // A child that could not be started for lack of descriptors has no streams.
   const input = child.stdin ?? undefined;
