@@ -28,19 +28,46 @@ export interface Route {
   readonly target: Leaf | Group;
   /** The remaining words, for the command itself. */
   readonly rest: readonly string[];
+  /** The connection options that stand before the command's name, with their values. */
+  readonly leading: readonly string[];
+}
+
+/** The options that may stand before a command, so that an alias can name a cluster. Each has a value. */
+export const LEADING_OPTIONS = [
+  "-b",
+  "--bootstrap",
+  "--context",
+  "--config",
+  "--command-config",
+  "--set",
+  "--ca",
+  "--cert",
+  "--user",
+  "--password-file",
+  "--timeout",
+];
+
+/** Returns how many words a leading option takes if it begins with `word`; 0 if none does. */
+function leadingLength(word = ""): number {
+  if (LEADING_OPTIONS.includes(word)) return 2;
+  return word.startsWith("-b") || LEADING_OPTIONS.some((name) => word.startsWith(`${name}=`)) ? 1 : 0;
 }
 
 /** Finds the command or group that the leading `words` of a command line select. */
 export function route(words: readonly string[], from: Group): Route {
   let target: Leaf | Group = from;
   const path = [from.name];
+  const leading: string[] = [];
   let used = 0;
   while ("commands" in target) {
+    for (let length; (length = leadingLength(words[used])) > 0;) {
+      leading.push(...words.slice(used, used += length));
+    }
     const next: Leaf | Group | undefined = target.commands.find(({ name }) => name === words[used]);
     if (next === undefined) break;
     path.push(next.name);
     target = next;
     used++;
   }
-  return { path, target, rest: words.slice(used) };
+  return { path, target, rest: words.slice(used), leading };
 }

@@ -39,7 +39,7 @@ async function run(found: Route, context: CliContext): Promise<number> {
   }
 }
 
-async function runLeaf(leaf: Leaf, { rest }: Route, context: CliContext): Promise<number> {
+async function runLeaf(leaf: Leaf, { rest, leading }: Route, context: CliContext): Promise<number> {
   await loadOptique();
   const command = await leaf.load();
   const { parseOptions, wantsHelp } = await import("./parse.ts");
@@ -47,11 +47,15 @@ async function runLeaf(leaf: Leaf, { rest }: Route, context: CliContext): Promis
     await (await import("./help/print_help.ts")).printHelp(leaf, context);
     return ExitCode.DONE;
   }
-  const options = parseOptions(command, rest) as {
-    readonly heads?: boolean;
-    readonly output?: string;
-    readonly dryRun?: boolean;
-  };
+  const own = parseOptions(command, rest) as Record<string, unknown>;
+  // The help is the same for every cluster.
+  const isConnected = leading.length > 0 && leaf.name !== "help";
+  const options =
+    (isConnected ? (await import("./shared/connection/leading.ts")).withLeading(own, leading) : own) as {
+      readonly heads?: boolean;
+      readonly output?: string;
+      readonly dryRun?: boolean;
+    };
   const isJson = options.output === "json";
   const report: JsonReport = { plans: [], isPrinted: false };
   const printing = { hasHeads: options.heads === true, isJson, ...isJson && { report } };
@@ -92,7 +96,9 @@ async function runGroup(group: Group, { path, rest }: Route, context: CliContext
     return ExitCode.DONE;
   }
   if (word.startsWith("-")) {
-    throw new UsageError(`unexpected "${word}" before the command; put options after the command`);
+    throw new UsageError(
+      `unexpected "${word}" before the command; only connection options such as --bootstrap may stand there`,
+    );
   }
   const near = nearest(word, group.commands.map((one) => one.name)) ??
     (path.length === 1 ? (await import("./other_tools.ts")).commandLike(word) : null);

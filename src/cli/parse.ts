@@ -18,7 +18,7 @@ export function wantsHelp(words: readonly string[]): boolean {
  * Parses the options of a command. If that fails, tries again with the options of other Kafka tools translated. Throws
  * {@link UsageError} with the first attempt's error if both fail.
  */
-export function parseOptions(command: Command, typed: readonly string[]): unknown {
+export function parseOptions(command: Pick<Command, "parser">, typed: readonly string[]): unknown {
   const syntax = syntaxOf(command);
   const words = withSeparateValues(typed, syntax);
   const parse = (given: readonly string[]) => {

@@ -69,7 +69,7 @@ export interface Syntax {
 }
 
 /** Unlike {@link docsOf}, this includes hidden options. */
-export function syntaxOf({ parser: { usage } }: Command): Syntax {
+export function syntaxOf({ parser: { usage } }: Pick<Command, "parser">): Syntax {
   return { options: new Map(optionsIn(usage)), arguments: argumentsIn(usage).map(({ metavar }) => metavar) };
 }
 

@@ -85,10 +85,10 @@ Deno.test("an unknown option exits with 2 and suggests the most similar option",
   assert.match(stderr, /Try "sluice consume --help"\.\n$/);
 });
 
-Deno.test("an option placed before the command name is a usage error with exit code 2", async () => {
-  const { code, stderr } = await run("--bootstrap a:1 topic list");
+Deno.test("an option other than a connection option before the command name is a usage error with exit code 2", async () => {
+  const { code, stderr } = await run("--output json topic list");
   assert.equal(code, 2);
-  assert.match(stderr, /unexpected "--bootstrap" before the command/);
+  assert.match(stderr, /unexpected "--output" before the command/);
 });
 
 Deno.test("an invalid option value exits with 2, and the error states the option, the value and the expected format", async () => {
