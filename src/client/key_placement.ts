@@ -1,5 +1,6 @@
 /**
- * Finds the partitioner that a topic uses. Commands, REST and stream applications all use {@link partitioningOf}.
+ * Finds the partitioner that a topic uses. Commands, REST, the client library and stream applications all use
+ * {@link partitioningOf}.
  *
  * 1. A topic may state its partitioner in the config `key.partitioner`.
  * 2. Otherwise one sample of its keys is read. The hash of librdkafka or sarama is used only if it puts every sampled
@@ -167,19 +168,6 @@ export async function partitionerConfigOf(cluster: Cluster, topic: string): Prom
     if (error instanceof NotServedError) return undefined;
     throw error;
   }
-}
-
-/**
- * Reads `key.partitioner` if it matters, because the topic has several partitions, and if the client may see it. The
- * cluster must have the metadata of `topic`.
- */
-export async function statedPartitionerOf(cluster: Cluster, topic: string): Promise<string | undefined> {
-  if ((cluster.known(topic)?.partitions.length ?? 0) <= 1) return undefined;
-  // A broker logs each denied request, so the permissions are checked first.
-  const allows = (await topicPermissions(cluster, [topic])).get(topic);
-  return allows?.(AclOperation.DESCRIBE_CONFIGS) === false
-    ? undefined
-    : await partitionerConfigOf(cluster, topic);
 }
 
 /** The hashes that explain the keys of all these topics. */

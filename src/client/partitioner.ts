@@ -8,20 +8,20 @@ import type { Random } from "../common/platform/platform.ts";
 import { extendCrc32 } from "../common/records/checksums/crc32.ts";
 import { murmur2 } from "./murmur2.ts";
 
-/** Returns the partition for a key, in a topic with `count` partitions. */
-export function partitionOfKey(key: Uint8Array, count: number): number {
-  return (murmur2(key) & 0x7fffffff) % count;
+/** Returns the partition for a key, in a topic with `count` partitions. The key may be a range of its array. */
+export function partitionOfKey(key: Uint8Array, count: number, from = 0, to: number = key.length): number {
+  return (murmur2(key, from, to) & 0x7fffffff) % count;
 }
 
 /** Returns the partition that librdkafka, and so kcat and Confluent's clients, choose for a key by default. */
-export function crcPartitionOfKey(key: Uint8Array, count: number): number {
-  return (extendCrc32(0, key, 0, key.length) >>> 0) % count;
+export function crcPartitionOfKey(key: Uint8Array, count: number, from = 0, to: number = key.length): number {
+  return (extendCrc32(0, key, from, to) >>> 0) % count;
 }
 
 /** Returns the partition that sarama and kafka-go's `Hash` choose for a key, by FNV-1a. */
-function fnvPartitionOfKey(key: Uint8Array, count: number): number {
+function fnvPartitionOfKey(key: Uint8Array, count: number, from = 0, to: number = key.length): number {
   let hash = 0x811c9dc5 | 0;
-  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key[at]!, 0x01000193);
+  for (let at = from; at < to; at++) hash = Math.imul(hash ^ key[at]!, 0x01000193);
   return Math.abs(hash % count);
 }
 
@@ -66,13 +66,6 @@ export class StickyPartitioner {
     }
     this.#bytesLeft -= bytes;
     return this.#partition;
-  }
-
-  /**
-   * Lets `add` put up to `maxBytes` of records into the current partition, if there is one. `add` returns their size.
-   */
-  fill(add: (partition: number, maxBytes: number) => number): void {
-    if (this.#bytesLeft > 0) this.#bytesLeft -= add(this.#partition, this.#bytesLeft);
   }
 
   /** Makes the next record pick a partition again. Called after each metadata update. */

@@ -1,7 +1,7 @@
 /** However a topic has grown, Sluice places a key as the topic's producers would, or as Java does, with a warning if a sampled key disagrees. */
 
 import assert from "node:assert/strict";
-import { Target } from "../../src/tools/admin/records/input/target.ts";
+import { adviceFor, TopicWriter } from "../../src/tools/admin/records/input/topic_writer.ts";
 import type { InputRecord } from "../../src/tools/admin/records/input_record.ts";
 import { createMissingTopics, growTopic } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
@@ -10,7 +10,7 @@ import { PARTITIONER_NAMES, PARTITIONERS } from "../../src/client/partitioner.ts
 import { Producer } from "../../src/client/producer/producer.ts";
 import { encodeUtf8 } from "../../src/common/core/bytes/bytes.ts";
 import { Prng } from "../simulator/prng.ts";
-import { OPTION_NAMES } from "../../src/tools/http/rest/records/record_json.ts";
+import { OPTION_NAMES } from "../../src/tools/http/rest/records/write/topic_writers.ts";
 import { sized, TEST_SEED } from "../harness/sample.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 
@@ -64,7 +64,9 @@ Deno.test("a key goes where the producers put it, or gets a warning, for random 
     await staged.withClient(async (cluster) => {
       const topic = `t${index}`;
       const { name, count, summary } = await writeHistory(cluster, topic, prng);
-      const target = new Target(cluster, topic, OPTION_NAMES);
+      const target = await TopicWriter.open(cluster, topic, {
+        advice: adviceFor(OPTION_NAMES, "?partitioner="),
+      });
       await target.examine(new Map([["key.partitioner", "auto"]]));
       const placed = target.placed({ key: value, value } as InputRecord, undefined);
       const { hash = "java", warnings: [warning] = [] } = placed;

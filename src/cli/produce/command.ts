@@ -7,7 +7,6 @@ import { defineCommand, type Details, type ValuesOf } from "../command.ts";
 import { connectionFlags } from "../shared/connection/flags.ts";
 import { producerFlags, recordRate } from "../shared/records/producer_flags.ts";
 import { registryFlag } from "../shared/schemas/registry_url.ts";
-import { fileFlag } from "../shared/terminal/input.ts";
 import { parseEscapes } from "../shared/values/escapes.ts";
 import {
   argument,
@@ -34,7 +33,7 @@ const details: Details = {
     message`An rpk line without value is a tombstone. A line of rpk or kcat is refused if it contains U+FFFD, because rpk and jq print that character in place of binary data.`,
   ],
   "CSV cells": [
-    message`The first row is the header. No row is sent until the first 20 rows, or all of a shorter input, have been read. If one of them has another number of columns than the header, as below a title, the whole input is refused.`,
+    message`The first row is the header. Each row is sent as it arrives. If one of the first 20 rows has another number of columns than the header, as below a title, the input ends there. A header of one column may be a title, so its rows wait until 20 have been read. A first column without a name, the index that pandas and R write, gets the name index. In TSV, a quote that does not enclose a cell is text.`,
     message`With a schema, an empty cell whose type has no empty value is null where the field allows it, and is otherwise left out. A row with an empty key cell has no key, so a compacted topic refuses it. Write dates and times with separators, as in 2026-01-31; 20260131 is refused as ambiguous. Column options ignore letter case if only one column matches. A first line such as Excel's sep=; sets the delimiter.`,
   ],
   "Choice of the partitioner": [
@@ -57,7 +56,11 @@ const schemaPlace = string({ metavar: "SUBJECT|FILE" });
 
 const flags = {
   topic: argument(string({ metavar: "TOPIC" })),
-  file: fileFlag,
+  files: multiple(argument(string({ metavar: "FILE" }))),
+  flaggedFiles: multiple(option("-f", "--file", string({ metavar: "FILE" }), {
+    description:
+      message`Read a file instead of standard input. May be repeated, and files may also follow the topic.`,
+  })),
   format: withDefault(
     option("-o", "--format", choice(["line", "json", "csv"], { metavar: "FORMAT" }), {
       description:
@@ -123,12 +126,13 @@ export const produceCommand = defineCommand({
   section: { title: "Other kinds of input", options: inputFlags },
   sharedOptions: connectionFlags,
   description:
-    message`Sends each line of standard input or of a file as a record. A missing topic is created if the brokers allow it. Exits with 1 when a record could not be stored. A --file is checked first, and stores nothing if a line is invalid.`,
+    message`Sends each line of standard input or of files as a record. A missing topic is created if the brokers allow it. Exits with 1 when a record could not be stored. Files are checked first, and nothing is stored if a line is invalid.`,
   details,
   examples: [
     ["echo hello | sluice produce greetings", "One record"],
     ["sluice produce users -k : -f users.txt -z zstd", "Lines such as id:name, compressed"],
     [`echo '{"key":"7","value":null}' | sluice produce users --format json`, "A tombstone"],
+    ["sluice produce orders --key-field customer.id *.jsonl", "Several files, with keys from the values"],
     ["sluice produce images --key logo --whole -f logo.png", "A file as one record"],
     ["sluice produce users --format csv --key-column id -f users.csv", "Rows as JSON objects"],
     [`sluice produce orders -n 100 --template '{"id":{{n}}}'`, "Test data"],

@@ -1,5 +1,5 @@
 /**
- * Converts each CSV row to a JSON record, with the field names from the header line, which is the first row. Rows are
+ * Converts each CSV row to a record with a JSON value, with the field names from the header line, which is the first row. Rows are
  * numbered as in a spreadsheet.
  */
 
@@ -7,7 +7,9 @@ import { CsvError, parse } from "csv-parse/sync";
 import { Buffer, isUtf8 } from "node:buffer";
 import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { objectOf, parseGiven, printExact } from "../../common/core/text/exact_json.ts";
+import { parseGiven, printExact } from "../../common/core/text/exact_json.ts";
+import { JsonData } from "../../common/core/text/json_scanner.ts";
+import { NewRecord } from "../../tools/admin/records/new_record.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../../common/schemas/cell_types.ts";
 import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import {
@@ -30,59 +32,78 @@ export interface CsvReading {
 
 type CsvOptions = Pick<ProduceOptions, "topic" | "keyColumn" | "jsonColumns" | "delimiter"> & CsvReading;
 
-/** A placeholder for the header row and for empty rows. They count for row numbers, but are not sent. */
-const NO_RECORD = new Uint8Array(0);
+/** The header row and empty rows are null. They count for row numbers, but are not sent. */
+type CsvLine = Line<NewRecord | null>;
+
+/** The name for a first column that has none, in which pandas and R write the index of each row. */
+const INDEX_NAME = "index";
 const TITLE_ADVICE = "if the first line is a title, remove it";
 
 /** The numbers that may be a date or time without separators, rather than a count of days or milliseconds. */
 const AMBIGUOUS_TIMES = { dateOrTime: /^[\d.]+$/, timestamp: /^(19|20)\d{6}(\d{4}|\d{6})?$/ };
 
 /**
- * No row is sent until this many rows have been found to fit the header. The lines of a title may fit its first line,
- * and only the table below them shows that they are no records.
+ * This many rows must fit the header. Otherwise the first line may be a title. The lines of a title have one column, and
+ * only the table below them shows that they are no records, so the rows under a header of one column wait for this check.
  */
 const CHECKED_ROWS = 20;
 
-export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: number): Lines {
-  const lines: Line[] = [];
+export function csvLines(source: ByteSource, options: CsvOptions, maxBytes: number): Lines<NewRecord | null> {
+  const lines: CsvLine[] = [];
   const batches = recordsOf(rowsOf(source, { delimiter: options.delimiter, maxBytes }), options, lines);
-  return { ...generatedLines("row", batches), isHolding: () => lines.some((line) => line !== NO_RECORD) };
+  return { ...generatedLines("row", batches), isHolding: () => lines.some((line) => line !== null) };
 }
 
 /**
- * Converts batches of CSV rows to JSON lines, which wait in `lines` until they are yielded. If an error makes the rest
- * of the input unreadable, the error is yielded as the last item.
+ * Converts batches of CSV rows to records, which wait in `lines` until they are yielded. If an error makes the rest of
+ * the input unreadable, the error is yielded as the last item.
  */
-async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, lines: Line[]) {
-  let recordOf: ((cells: readonly string[]) => Line) | undefined;
+async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, lines: CsvLine[]) {
+  let recordOf: ((cells: readonly string[]) => CsvLine) | undefined;
   let names: string[] | undefined;
+  let header: Row | undefined;
   let checked = 0;
+  let hasSentRows = false;
+  const isHolding = () => checked < CHECKED_ROWS && (header?.cells.filter(isFilled).length ?? 0) <= 1;
   try {
     for await (const rows of batches) {
       for (const row of rows) {
         if (!isUtf8(row.raw)) throw new UsageError("the input is neither UTF-8 nor UTF-16; save it as UTF-8");
         if (isEmptyRow(row)) {
           if (row.cells.join() !== "") options.onEmptyRow?.();
-          lines.push(NO_RECORD);
+          lines.push(null);
           continue;
         }
-        names ??= headerOf(row.cells);
-        if (checked < CHECKED_ROWS) checkShape(row, names.length, options);
-        const line = recordOf?.(row.cells) ?? NO_RECORD;
-        recordOf ??= converterFor(names, options);
-        lines.push(line);
-        checked++;
+        header ??= row;
+        if (checked === 0 || (checked === 1 && hasRowNames(header, row))) {
+          names = headerOf(checked === 0 ? header.cells : ["", ...header.cells]);
+          recordOf = undefined;
+        }
+        if (checked < CHECKED_ROWS) checkShape(row, names!.length, options);
+        recordOf ??= converterFor(names!, options);
+        lines.push(checked++ === 0 ? null : recordOf(row.cells));
       }
-      if (checked >= CHECKED_ROWS) yield lines.splice(0);
+      if (isHolding()) continue;
+      hasSentRows ||= checked > 1;
+      yield lines.splice(0);
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    if (checked < CHECKED_ROWS) lines.fill(NO_RECORD);
-    const rest = checked < CHECKED_ROWS ? "" : "; this row and all later ones were not sent";
+    const refusesAll = checked < CHECKED_ROWS && !hasSentRows;
+    if (refusesAll) lines.fill(null);
+    const rest = refusesAll ? "" : "; this row and all later ones were not sent";
     lines.push(new UnreadableRest(error.message + rest));
   }
   yield lines.splice(0);
 }
+
+/** R's `write.table` quotes the names, numbers the rows from "1", and gives that column no cell in the header. */
+function hasRowNames(header: Row, first: Row): boolean {
+  return first.cells.length === header.cells.length + 1 && header.raw.toString().startsWith('"') &&
+    first.raw.toString().startsWith('"1"');
+}
+
+const isFilled = (cell: string) => cell.trim() !== "";
 
 /** Throws {@link UsageError} if a row shows that the first line is no header, or that the delimiter is another one. */
 function checkShape(row: Row, columns: number, { delimiter }: CsvOptions): void {
@@ -100,12 +121,12 @@ function checkShape(row: Row, columns: number, { delimiter }: CsvOptions): void 
 }
 
 function isEmptyRow({ cells, raw }: Row): boolean {
-  return cells.every((cell) => cell.trim() === "") && !raw.includes('"');
+  return !cells.some(isFilled) && !raw.includes('"');
 }
 
 /** Whether a row has the header's columns. Further cells must be empty, as spreadsheets write them. */
 function fitsColumns(cells: readonly string[], columns: number): boolean {
-  return cells.length >= columns && cells.slice(columns).every((cell) => cell.trim() === "");
+  return cells.length === columns || (cells.length > columns && !cells.slice(columns).some(isFilled));
 }
 
 const columnMismatch = (cells: readonly string[], columns: number) =>
@@ -115,6 +136,10 @@ function headerOf(cells: readonly string[]): string[] {
   const names = cells.map((cell) => cell.trim());
   // Drops trailing empty columns, which spreadsheets write.
   while (names.at(-1) === "") names.pop();
+  if (names[0] === "") {
+    names[0] = INDEX_NAME;
+    while (names.lastIndexOf(names[0]) > 0) names[0] = `_${names[0]}`;
+  }
   const seen = new Set<string>();
   for (const [index, name] of names.entries()) {
     if (name.includes("\0")) {
@@ -138,27 +163,44 @@ function columnNamed(given: string, names: readonly string[]): string {
   throw new UsageError(`${problem} column "${given}"; the header line has ${names.join(", ")}`);
 }
 
-/** Returns the function that converts the cells of a row to a JSON record. */
+/** Returns the function that converts the cells of a row to a record. */
 function converterFor(names: readonly string[], options: CsvOptions) {
   const { topic, keyColumn, types } = options;
   const jsonColumns = options.jsonColumns.map((given) => columnNamed(given, names));
   const fieldTypes = new Map(types?.value?.fields);
-  const keyIndex = keyColumn === undefined ? null : names.indexOf(columnNamed(keyColumn, names));
-  return (cells: readonly string[]): Line => {
+  const readerOf = (name: string, type = TEXT_CELL) =>
+    jsonColumns.includes(name)
+      ? (cell: string) => jsonCell(cell, name)
+      : (cell: string) => typedCell(cell, name, type);
+  const columns = names.map((name) => ({
+    prefix: `${JSON.stringify(name)}:`,
+    read: readerOf(name, fieldTypes.get(name)),
+  }));
+  const keyIndex = keyColumn === undefined ? -1 : names.indexOf(columnNamed(keyColumn, names));
+  const readKey = keyIndex < 0 ? () => null : readerOf(names[keyIndex]!, types?.key?.whole);
+  // A JSON string is encoded only if its record names a schema.
+  const keySchema = types?.key && { subject: `${topic}-key` };
+  return (cells: readonly string[]): CsvLine => {
     if (!fitsColumns(cells, names.length)) return new UsageError(columnMismatch(cells, names.length));
-    const valueAt = (index: number, type = TEXT_CELL) =>
-      jsonColumns.includes(names[index]!)
-        ? jsonCell(cells[index]!, names[index]!)
-        : typedCell(cells[index]!, names[index]!, type);
     try {
-      const fields = names.map((name, index) => [name, valueAt(index, fieldTypes.get(name))] as const);
-      const key = keyIndex === null ? null : valueAt(keyIndex, types?.key?.whole);
+      let members = "";
+      columns.forEach(({ prefix, read }, index) => {
+        const value = read(cells[index]!);
+        if (value !== undefined) members += `${members && ","}${prefix}${printExact(value)}`;
+      });
+      const key = readKey(cells[keyIndex]!);
       if (key === undefined) return new UsageError(`column "${keyColumn}" is empty; expected a key`);
-      const value = objectOf(fields.filter(([, value]) => value !== undefined));
-      if (key === "") return encodeUtf8(printExact({ key: null, value }));
-      // A JSON string is encoded only if its record names a schema.
-      const named = types?.key && typeof key === "string" ? { keySchema: { subject: `${topic}-key` } } : {};
-      return encodeUtf8(printExact({ key, value, ...named }));
+      const record = new NewRecord();
+      record.value = new JsonData(encodeUtf8(`{${members}}`), false);
+      if (key === null || key === "") return record;
+      const isString = typeof key === "string";
+      record.key = new JsonData(
+        encodeUtf8(isString ? key : printExact(key)),
+        isString,
+        !isString || key.isWellFormed(),
+      );
+      if (isString) record.keySchema = keySchema;
+      return record;
     } catch (error) {
       if (error instanceof UsageError) return error;
       throw error;
@@ -243,7 +285,7 @@ async function* rowsOf(
     const [line = "", , declared] = isAtStart && DELIMITER_LINE.exec(rest.toString("utf8", 0, end)) || [];
     const lines = rest.subarray(Buffer.byteLength(line), end);
     delimiter ??= declared ?? delimiterOf(parsed(lines, DELIMITERS).rows);
-    const { rows, length, error } = parsed(lines, delimiter ?? DELIMITERS);
+    const { rows, length, error } = parsed(lines, delimiter ?? DELIMITERS, isEnd);
     rest = rest.subarray(Buffer.byteLength(line) + length);
     isAtStart = false;
     openLength = error ? lines.length - length : 0;
@@ -256,20 +298,27 @@ async function* rowsOf(
 }
 
 /** Returns the rows before the first error, and their length in bytes. */
-function parsed(lines: Buffer, delimiter: string | string[]) {
+function parsed(lines: Buffer, delimiter: string | string[], isEnd = false) {
   const rows: Row[] = [];
   let length = 0;
-  try {
-    parse(lines, {
-      delimiter,
-      record_delimiter: ["\r\n", "\n", "\r"],
-      relax_column_count: true,
-      on_record: (cells, { bytes }) => void rows.push({ cells, raw: lines.subarray(length, length = bytes) }),
-    });
-    return { rows, length };
-  } catch (error) {
-    if (!(error instanceof CsvError)) throw error;
-    return { rows, length, error };
+  for (let quote = true;; quote = !quote) {
+    const start = length;
+    try {
+      parse(lines.subarray(start), {
+        delimiter,
+        ...!quote && { quote: false, to_line: 1 },
+        record_delimiter: ["\r\n", "\n", "\r"],
+        relax_column_count: true,
+        on_record: (cells, { bytes }) =>
+          void rows.push({ cells, raw: lines.subarray(length, length = start + bytes) }),
+      });
+      if (quote) return { rows, length };
+    } catch (error) {
+      if (!(error instanceof CsvError)) throw error;
+      // Many programs write TSV without quoting, so a line whose quotes do not enclose cells is read without quoting.
+      const isBare = delimiter === "\t" && (isEnd || error.code !== "CSV_QUOTE_NOT_CLOSED");
+      if (!isBare) return { rows, length, error };
+    }
   }
 }
 

@@ -1,39 +1,36 @@
 /**
- * The main loop of `sluice produce`: turns input lines into records, and passes them to the producer in input order. An
- * invalid line counts as a failure, and the loop continues. A record that the topic cannot take ends the input. Without
- * a producer, the loop only checks the input. A `Draft` is a parsed record whose key or value may still
- * need encoding with a schema. For speed, the per-line functions return a promise only if the caller must wait.
+ * The main loop of `sluice produce`: turns input lines into records, and passes them to the producer in input order. It
+ * parses and encodes the buffered lines as one batch. An invalid line counts as a failure, and the loop continues. A
+ * record that the topic cannot take ends the input. Without a producer, the loop only checks the input.
  */
 
 import { OperationError } from "../../tools/admin/errors.ts";
 import { type Draft, type InputRecord, isEncoded } from "../../tools/admin/records/input_record.ts";
-import { OPEN_BRACE } from "../../tools/admin/records/input/target.ts";
+import { isPlainJson, type TopicWriter } from "../../tools/admin/records/input/topic_writer.ts";
+import type { PartitionerName } from "../../client/partitioner.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { recordBytes } from "../../client/producer/batch.ts";
 import type { DeliveryReport } from "../../client/producer/options.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
-import { textOf } from "../../common/core/bytes/bytes.ts";
+import { OPEN_OBJECT } from "../../common/core/text/json_scanner.ts";
+import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
+import { indexOfBytes } from "../../common/core/collections/lists.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { humanBytes } from "../../common/core/text/amounts.ts";
 import { BATCH_HEADER_BYTES } from "../../common/records/batch.ts";
-import { BatchBuilder, type BatchOptions } from "../../common/records/batch_builder.ts";
+import { BatchBuilder, type BatchOptions, RecordRanges } from "../../common/records/batch_builder.ts";
 import { type CliContext, complain } from "../context.ts";
-import { type Line, type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
+import { type Lines, TOO_LONG, UnreadableRest } from "../shared/records/lines.ts";
 import type { Interrupts } from "../shared/terminal/interrupt.ts";
 import type { ProduceOptions } from "./command.ts";
-import type { Placing } from "./placing.ts";
-import { bareValue, countWarning, type RecordMaker, type WarningCounts } from "./records.ts";
-import type { RecordWriter } from "./schemas.ts";
+import { countWarning, isVerbatim, type Item, type RecordMaker, type WarningCounts } from "./records.ts";
+import type { RecordEncoder } from "./schemas.ts";
 
-/** The number of lines between yields to the event loop, and the most drafts that are encoded at once. */
+/** The most lines in a batch. Larger batches exceed the CPU cache, and survive minor garbage collections. */
+const BATCH_LINES = 1_024;
+/** The number of lines between yields to the event loop. */
 const LINES_PER_YIELD = 5_000;
-
-/** Matches the first line of a JSON object or array that continues on the next line. */
-const OPENS_JSON = /^\s*(?:[[{][\s[{]*|(?:\[\s*)?\{\s*".*[,[{]\s*)$/;
-const INDENTED =
-  'this is JSON over several lines, but each line is a record; use "jq -c" to put each value on ' +
-  "one line, or --whole to send the input as one record";
 
 /** The objects that the functions for sending records share. */
 export interface Sending {
@@ -41,275 +38,252 @@ export interface Sending {
   readonly options: ProduceOptions;
   readonly context: CliContext;
   readonly tally: Tally;
+  readonly interrupts: Interrupts;
 }
 
-/** The input lines, and the helpers that turn them into records and detect an interrupt. */
-export interface Input {
-  readonly lines: Lines;
-  readonly maxLineBytes: number;
+/** The topic that the records are for. */
+export interface Destination {
+  readonly writer: TopicWriter;
+  /** Examines the topic, which a plain JSON object needs first; null once that is done. */
+  examine: (() => Promise<void>) | null;
+  /** Creates the topic and registers the schemas; null once both exist. Refused input must not cause that. */
+  prepare: (() => Promise<void>) | null;
   readonly rules: BrokerRules;
-  readonly make: RecordMaker;
-  /** Whether the topic is compacted. A broker then refuses the whole batch of a record without a key. */
-  readonly needsKeys: boolean;
-  readonly warningCounts: WarningCounts;
   /** Encodes keys and values with their schemas; null if no schema is used. */
-  readonly writer: RecordWriter | null;
-  readonly placing: Placing;
-  /** Creates the topic and registers the schemas, once; null if both exist. Refused input must not cause that. */
-  readonly prepare: (() => Promise<void>) | null;
-  readonly interrupts: Interrupts;
+  readonly encoder: RecordEncoder | null;
+}
+
+/** The lines of one file or other input, and the function that turns them into records. */
+export interface Input {
+  readonly lines: Lines<Item>;
+  /** The name of the file for messages; undefined unless there are several. */
+  readonly name: string | undefined;
+  readonly maxLineBytes: number;
+  readonly make: RecordMaker;
+  readonly warningCounts: WarningCounts;
 }
 
 export class Feeder {
   readonly #sending: Sending;
-  readonly #input: Input;
+  readonly #to: Destination;
   readonly #producer: Producer | null;
   readonly #delays: Delays;
   readonly #pace: Pace | null;
-  /** Whether each line is just a value, so that the fast path of `#fillOpenBatch` applies. */
-  readonly #hasBareValues: boolean;
-  /** The records that wait for batch encoding, by line number. Later records queue here too, to keep the order. */
-  readonly #drafts = new Map<number, Draft>();
-  /** Whether no record has been valid yet, and the first one must wait for `prepare`. */
-  #mustPrepare: boolean;
-  #lineNumber = 0;
-  /** The number of the line whose record waits for a lookup or for --rate; undefined if there is none. */
-  #waitingLine: number | undefined;
-  /** Whether all lines so far were empty. */
-  #isAtStart = true;
-  /** The number of the line after which the command yields next. */
-  #yieldAt = LINES_PER_YIELD;
+  #input!: Input;
+  /** For each line of the current batch: its record, why it has none, or null if it is left out. */
+  #drafts: (Draft | Error | null)[] = [];
+  /** The same lines after encoding, and the index of the first one that is neither sent nor reported. */
+  #records: (InputRecord | Error | null)[] = [];
+  #at = 0;
+  /** The number of lines that were sent, reported or left out. */
+  #doneLines = 0;
+  /** Whether the next record has waited for --rate. */
+  #isDue = false;
+  /** The record of the last line, if the topic has taken it. */
+  #last: InputRecord | null = null;
 
-  constructor(sending: Sending, producer: Producer | null, input: Input) {
+  constructor(sending: Sending, to: Destination, producer: Producer | null) {
     this.#sending = sending;
-    this.#input = input;
+    this.#to = to;
     this.#delays = new Delays(sending.cluster);
     this.#producer = producer;
-    this.#mustPrepare = producer !== null && input.prepare !== null;
-    const { options } = sending;
-    this.#pace = options.rate === undefined || producer === null ? null : new Pace(options.rate);
-    this.#hasBareValues = input.make === bareValue && input.lines.takeWhile !== undefined &&
-      (options.rate ?? options.delayMs) === undefined;
+    const { rate } = sending.options;
+    this.#pace = rate === undefined || producer === null ? null : new Pace(rate);
+  }
+
+  get isStopped(): boolean {
+    return this.#sending.interrupts.asked || this.#sending.tally.inputError !== null;
   }
 
   /** Sends lines until the input ends or the command is stopped. */
-  async run(): Promise<void> {
-    const { lines, interrupts } = this.#input;
+  async run(input: Input): Promise<void> {
+    const { interrupts, tally } = this.#sending;
+    this.#input = input;
+    this.#doneLines = 0;
     const onUnreadable = (error: unknown) => {
       if (!(error instanceof UnreadableRest)) throw error;
-      this.#sending.tally.inputError = error.message;
+      tally.inputError = this.#inFile(error.message);
       return false;
     };
-    while (await interrupts.unlessInterrupted(lines.fill().catch(onUnreadable))) {
-      while (!this.#isStopped) {
-        const wait = this.#takeLines();
-        if (wait === undefined) break;
-        await interrupts.unlessInterrupted(wait);
-      }
-      if (this.#isStopped) break;
-      // Drafts may point into the read buffer.
-      await interrupts.unlessInterrupted(this.#sendDrafts());
-      if (this.#isStopped) break;
+    while (!this.isStopped && await interrupts.unlessInterrupted(input.lines.fill().catch(onUnreadable))) {
+      await interrupts.unlessInterrupted(this.#sendBuffered());
     }
-    const isEmpty = !this.#isStopped && this.#sending.tally.failed === 0;
-    if (this.#mustPrepare && isEmpty) await interrupts.unlessInterrupted(this.#input.prepare!());
-    if (interrupts.asked && this.#producer !== null) await this.#reportUnsent();
+    const hasUnsent = () =>
+      this.#at < this.#drafts.length || input.lines.next() !== undefined || input.lines.isHolding?.();
+    if (interrupts.asked && this.#producer !== null && hasUnsent()) {
+      await complain(
+        this.#sending.context,
+        `interrupted; ${this.#nextLine} and all later ones were not sent`,
+      );
+    }
   }
 
-  get #isStopped(): boolean {
-    return this.#input.interrupts.asked || this.#sending.tally.inputError !== null;
-  }
-
-  /** Names the first line that was read before an interrupt, but neither sent nor reported. */
-  async #reportUnsent(): Promise<void> {
-    const { lines } = this.#input;
-    const [firstDraft] = this.#drafts.keys();
-    const first = this.#waitingLine ?? firstDraft ??
-      (lines.next() === undefined && !lines.isHolding?.() ? null : this.#lineNumber + 1);
-    if (first === null) return;
-    await complain(
-      this.#sending.context,
-      `interrupted; ${lines.unit} ${first} and all later ones were not sent`,
-    );
-  }
-
-  /** Sends the buffered lines until one has to wait. It is not async, because runtimes optimize such loops less. */
-  #takeLines(): Promise<void> | undefined {
-    const { lines } = this.#input;
-    for (let line = lines.next(); line !== undefined; line = lines.next()) {
-      this.#lineNumber++;
-      const wait = this.#take(line);
-      if (wait !== undefined || this.#isStopped) return wait;
-      if (this.#hasBareValues && !this.#isAtStart) this.#fillOpenBatch();
-      if (this.#lineNumber >= this.#yieldAt) {
-        this.#yieldAt = this.#lineNumber + LINES_PER_YIELD;
-        return this.#sending.context.platform.timers.yield();
+  /** Sends all buffered lines. Records may point into the read buffer, so it must not be filled before. */
+  async #sendBuffered(): Promise<void> {
+    const { options, context } = this.#sending;
+    const isCopied = isVerbatim(options) && this.#input.lines.takeWhile !== undefined &&
+      (options.rate ?? options.delayMs) === undefined;
+    const copies = () => isCopied && !this.#to.writer.hasSchemas && this.#last?.warnings === undefined;
+    while (!this.isStopped) {
+      const first = this.#doneLines;
+      if (!this.#takeBatch(copies() ? 1 : BATCH_LINES)) return;
+      if (this.#drafts.some(needsEncoding)) await this.#encode();
+      for (let wait = this.#sendBatch(); wait !== undefined; wait = this.#sendBatch()) await wait;
+      if (copies() && this.#last !== null && !this.isStopped) this.#copyLinesLike(this.#last);
+      if (Math.floor(first / LINES_PER_YIELD) < Math.floor(this.#doneLines / LINES_PER_YIELD)) {
+        await context.platform.timers.yield();
       }
+    }
+  }
+
+  /** Parses up to `count` of the buffered lines. Returns false if there are none. */
+  #takeBatch(count: number): boolean {
+    const { lines, make, maxLineBytes } = this.#input;
+    const drafts = [];
+    let bytes = 0;
+    for (let line; drafts.length < count && (line = lines.next()) !== undefined;) {
+      try {
+        if (line === TOO_LONG) throw new TooLong(`is longer than ${humanBytes(maxLineBytes)}`);
+        if (line instanceof UsageError) throw line;
+        bytes += line instanceof Uint8Array ? line.length : line?.value?.utf8.length ?? 0;
+        drafts.push(make(line));
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error;
+        drafts.push(error);
+      }
+    }
+    this.#sending.tally.bytes += bytes;
+    this.#drafts = drafts;
+    this.#records = drafts as InputRecord[];
+    this.#at = 0;
+    return drafts.length > 0;
+  }
+
+  async #encode(): Promise<void> {
+    this.#records = await this.#to.encoder!.encode(this.#drafts);
+  }
+
+  /** Sends the records of the batch until one has to wait. It is not async, because runtimes optimize such loops less. */
+  #sendBatch(): Promise<void> | undefined {
+    const to = this.#to;
+    while (this.#at < this.#records.length && !this.isStopped) {
+      const given = this.#records[this.#at] as InputRecord | Error | null;
+      let record: InputRecord | null = null;
+      if (given instanceof Error) this.#refuse(given);
+      else if (given !== null) {
+        if (to.examine !== null && isPlainJson(given)) return to.examine();
+        record = this.#placed(given);
+      }
+      const isSent = record !== null && this.#producer !== null;
+      if (isSent && to.prepare !== null) return this.#prepare();
+      if (isSent && this.#pace !== null && !this.#isDue) return this.#waitForPace(this.#pace);
+      this.#isDue = false;
+      this.#last = record;
+      this.#at++;
+      this.#doneLines++;
+      const wait = isSent ? this.#send(record!) : undefined;
+      if (wait !== undefined) return wait;
     }
     return undefined;
   }
 
-  /** Copies the next lines straight into the batch of the previous one, up to a line that needs a check. */
-  #fillOpenBatch(): void {
-    const { tally, options } = this.#sending;
-    const { lines, placing: { awaitsJson, hasSchemas } } = this.#input;
-    if (hasSchemas) return;
-    if (this.#producer === null) {
-      const { safeBytes } = this.#input.rules;
-      return lines.takeWhile!((buffer, from, to) =>
-        to - from < safeBytes && !(awaitsJson && buffer.getUint8(from) === OPEN_BRACE) &&
-        ++this.#lineNumber > 0
-      );
-    }
-    this.#producer.fillOpenBatch(options.topic, {
-      takeWhile: (append) =>
-        lines.takeWhile!((buffer, from, to) => {
-          if ((awaitsJson && buffer.getUint8(from) === OPEN_BRACE) || !append(buffer, from, to)) return false;
-          this.#lineNumber++;
-          tally.underWay++;
-          tally.bytes += to - from;
-          return true;
-        }),
-    });
+  /** Encodes the batch again afterwards, because its schemas have ids only then. */
+  async #prepare(): Promise<void> {
+    await this.#to.prepare!();
+    if (this.#drafts.some(needsEncoding)) await this.#encode();
   }
 
-  #take(line: Line): Promise<void> | undefined {
-    if (line === TOO_LONG) {
-      const { lines, maxLineBytes } = this.#input;
-      return void this.#sending.tally.onFailure(
-        `${lines.unit} ${this.#lineNumber} is longer than ${humanBytes(maxLineBytes)}`,
-      );
-    }
-    if (line instanceof UsageError) return this.#refuse(line);
-    let record: Draft | null;
-    try {
-      record = this.#draftOf(line);
-    } catch (error) {
-      if (error instanceof UsageError) return this.#refuse(error);
-      throw error;
-    }
-    if (record === null) return undefined;
-    if (this.#drafts.size === 0 && isEncoded(record)) {
-      return this.#mustPrepare ? this.#sendFirst(record) : this.#sendRateLimited(record, this.#lineNumber);
-    }
-    return this.#drafts.set(this.#lineNumber, record).size === LINES_PER_YIELD
-      ? this.#sendDrafts()
-      : undefined;
-  }
-
-  #draftOf(line: Uint8Array): Draft | null {
-    const { make, needsKeys, placing, lines } = this.#input;
-    const { tally, options } = this.#sending;
-    tally.bytes += line.length;
-    if (this.#isAtStart && line.length > 0) {
-      this.#isAtStart = false;
-      const isText = options.format === "line" && lines.takeWhile !== undefined;
-      if (isText && OPENS_JSON.test(textOf(line) ?? "")) throw new UnreadableRest(INDENTED);
-    }
-    const record = make(line);
-    if (needsKeys && record?.key === null) {
-      throw new UsageError("missing key; a compacted topic needs one (INVALID_RECORD)");
-    }
-    if (record?.value === null) placing.checkTombstoneKey(record);
-    return record;
-  }
-
-  /** Reports the current line, after any errors of earlier lines. */
-  async #refuse(error: UsageError): Promise<void> {
-    const { tally } = this.#sending;
-    await this.#sendDrafts();
-    const reason = `${this.#input.lines.unit} ${this.#lineNumber}: ${error.message}`;
-    if (error instanceof UnreadableRest) tally.inputError ??= reason;
-    else tally.onFailure(reason);
-  }
-
-  async #sendDrafts(): Promise<void> {
-    if (this.#drafts.size === 0) return;
-    const { lines, writer } = this.#input;
-    const numbers = [...this.#drafts.keys()];
-    const records = await writer!.write([...this.#drafts.values()]);
-    for (const [index, record] of records.entries()) {
-      if (this.#isStopped) return;
-      // The remaining drafts are encoded again, because their schemas have ids only now.
-      if (
-        this.#mustPrepare && typeof record !== "string" && await this.#preparesFor(record, numbers[index]!)
-      ) {
-        return await this.#sendDrafts();
-      }
-      this.#drafts.delete(numbers[index]!);
-      if (typeof record === "string") {
-        this.#sending.tally.onFailure(`${lines.unit} ${numbers[index]}: ${record}`);
-        continue;
-      }
-      const wait = this.#mustPrepare ? undefined : this.#sendRateLimited(record, numbers[index]!);
-      if (wait !== undefined) await wait;
-    }
-  }
-
-  async #sendFirst(record: InputRecord): Promise<void> {
-    this.#waitingLine = this.#lineNumber;
-    if (!await this.#preparesFor(record, this.#lineNumber)) this.#waitingLine = undefined;
-    else if (!this.#isStopped) await this.#sendRateLimited(record, this.#lineNumber);
-  }
-
-  /** Calls `prepare` and resolves with true if a record is valid. Otherwise reports the record. */
-  async #preparesFor(given: InputRecord, lineNumber: number): Promise<boolean> {
-    await this.#input.placing.lookUp(given);
-    const record = this.#placed(given, lineNumber);
-    if (record === null || !this.#check(record, lineNumber) || this.#isStopped) return false;
-    await this.#input.prepare!();
-    this.#mustPrepare = false;
-    return true;
-  }
-
-  #sendRateLimited(record: InputRecord, lineNumber: number): Promise<void> | undefined {
-    this.#waitingLine = lineNumber;
-    return this.#pace === null ? this.#send(record) : this.#sendAtPace(record, this.#pace);
-  }
-
-  async #sendAtPace(record: InputRecord, pace: Pace): Promise<void> {
+  async #waitForPace(pace: Pace): Promise<void> {
     const { clock, timers } = this.#sending.context.platform;
     const waitMs = pace.schedule(clock.monotonicMs());
     if (waitMs > 0) await timers.sleep(waitMs);
-    if (!this.#isStopped) await this.#send(record);
+    this.#isDue = true;
   }
 
-  /** Partitions and sends a record, unless it would replace a newer one of the same import in a compacted topic. */
-  #send(given: InputRecord): Promise<void> | undefined {
-    const { placing, warningCounts } = this.#input;
-    const lookUp = placing.lookUp(given);
-    if (lookUp !== undefined) return lookUp.then(() => this.#isStopped ? undefined : this.#send(given));
-    const lineNumber = this.#waitingLine!;
-    const record = this.#placed(given, lineNumber);
-    if (record === null) return undefined;
-    this.#waitingLine = undefined;
-    if (this.#producer === null) return void this.#check(record, lineNumber);
-    if (placing.isSuperseded(record)) return void warningCounts.superseded++;
-    if (record.warnings !== undefined) {
-      for (const text of record.warnings) {
-        countWarning(warningCounts, text);
+  /**
+   * Copies the next lines straight into the producer's batches. The rules of the topic have been applied to `model`, and
+   * give the same result for these lines. Stops before a line for which they may not, or that needs a new batch.
+   */
+  #copyLinesLike(model: InputRecord): void {
+    const { tally, options: { topic, keySeparator }, context } = this.#sending;
+    const { examine, rules: { safeBytes } } = this.#to;
+    const separator = keySeparator === undefined ? null : encodeUtf8(keySeparator);
+    const maxBytes = safeBytes - recordBytes({ ...model, key: null, value: null });
+    const append = this.#producer?.appenderLike(topic, model) ??
+      (({ keyAt, valueAt, valueEnd }: RecordRanges) => valueEnd - (keyAt < 0 ? valueAt : keyAt) < maxBytes);
+    const first = this.#doneLines;
+    this.#input.lines.takeWhile!((buffer) => {
+      const record = new RecordRanges(buffer, model.headers ?? [], context.platform.clock.wallMs());
+      return (from, to) => {
+        record.valueAt = from;
+        record.valueEnd = to;
+        if (separator !== null) {
+          record.keyAt = from;
+          record.keyEnd = indexOfBytes(buffer, separator, from, to);
+          if (record.keyEnd < 0) return false;
+          record.valueAt = record.keyEnd + separator.length;
+        }
+        if ((examine !== null && buffer[record.valueAt] === OPEN_OBJECT) || !append(record)) return false;
+        this.#doneLines++;
+        tally.bytes += to - from;
+        return true;
+      };
+    });
+    if (this.#producer !== null) tally.underWay += this.#doneLines - first;
+  }
+
+  /** The name of the first line that is not done, such as "line 7". */
+  get #nextLine(): string {
+    return this.#inFile(`${this.#input.lines.unit} ${this.#doneLines + 1}`);
+  }
+
+  #inFile(text: string): string {
+    return this.#input.name === undefined ? text : `${this.#input.name}: ${text}`;
+  }
+
+  #refuse(error: Error): null {
+    const { tally } = this.#sending;
+    const reason = `${this.#nextLine}${error instanceof TooLong ? "" : ":"} ${error.message}`;
+    if (error instanceof UnreadableRest || error instanceof OperationError) tally.inputError = reason;
+    else tally.onFailure(reason);
+    return null;
+  }
+
+  /** Returns null, and reports the record, if the topic cannot take it. */
+  #placed(given: InputRecord): InputRecord | null {
+    const { writer, rules, prepare } = this.#to;
+    const { options: { partition, partitioner }, tally, context } = this.#sending;
+    if (rules.needsKeys && given.key === null) {
+      return this.#refuse(new UsageError("missing key; a compacted topic needs one (INVALID_RECORD)"));
+    }
+    let record;
+    try {
+      record = writer.placed(given, partition === undefined ? partitioner : "keep");
+    } catch (error) {
+      if (error instanceof OperationError) return this.#refuse(error);
+      throw error;
+    }
+    const { hash = "java" } = record;
+    if (hash !== "java" && hash !== partitioner && tally.followed === undefined) {
+      const { count } = writer;
+      if (count > 1 && count < Infinity && writer.partitionOf(record) !== given.partition) {
+        tally.followed = hash;
       }
     }
-    return record.alsoIn === undefined ? this.#produce(record) : this.#produceInListedPartitions(record);
+    // Once records are being sent, the brokers apply their own rules.
+    if (this.#producer !== null && prepare === null) return record;
+    const refusal = rules.refusalOf(record, context.platform.clock.wallMs());
+    return refusal === null ? record : this.#refuse(new UsageError(refusal));
   }
 
-  /** Returns null, and ends the input, if the topic cannot take the record. */
-  #placed(given: InputRecord, lineNumber: number): InputRecord | null {
-    try {
-      return this.#input.placing.placed(given);
-    } catch (error) {
-      if (!(error instanceof OperationError)) throw error;
-      this.#sending.tally.inputError = `${this.#input.lines.unit} ${lineNumber}: ${error.message}`;
-      return null;
+  /** Sends a record, unless it would replace a newer one of the same import in a compacted topic. */
+  #send(record: InputRecord): Promise<void> | undefined {
+    const { warningCounts } = this.#input;
+    if (this.#to.writer.isSuperseded(record)) return void warningCounts.superseded++;
+    if (record.warnings !== undefined) {
+      for (const text of record.warnings) countWarning(warningCounts, text);
     }
-  }
-
-  /** Returns false, and reports the record, if the brokers would refuse it. */
-  #check(record: InputRecord, lineNumber: number): boolean {
-    const { rules, lines } = this.#input;
-    const refusal = rules.refusalOf(record, this.#sending.context.platform.clock.wallMs());
-    if (refusal !== null) this.#sending.tally.onFailure(`${lines.unit} ${lineNumber}: ${refusal}`);
-    return refusal === null;
+    return record.alsoIn === undefined ? this.#produce(record) : this.#produceInListedPartitions(record);
   }
 
   async #produceInListedPartitions(record: InputRecord): Promise<void> {
@@ -326,6 +300,13 @@ export class Feeder {
       delayMs === undefined ? record : this.#delays.delayed(record, delayMs),
     );
   }
+}
+
+/** Its message continues the name of the line. */
+class TooLong extends UsageError {}
+
+function needsEncoding(draft: Draft | Error | null): boolean {
+  return draft !== null && !(draft instanceof Error) && !isEncoded(draft);
 }
 
 /** Timers fire late, so this much of a delay is made up for. A longer stall must not cause a burst. */
@@ -370,6 +351,8 @@ export class Tally {
    * because their number is unknown.
    */
   inputError: string | null = null;
+  /** The first partitioner other than Java's that was applied without the user choosing it. */
+  followed: PartitionerName | undefined;
   /** The first few reasons why records were not stored. */
   readonly reasons: string[] = [];
 
@@ -396,6 +379,8 @@ type Configs = ReadonlyMap<string, string | null>;
 export class BrokerRules {
   /** A bare value below this size passes all rules. */
   readonly safeBytes: number;
+  /** Whether the topic is compacted. A broker then refuses the whole batch of a record without a key. */
+  readonly needsKeys: boolean;
   readonly #sizeLimit: Limit;
   readonly #before: Limit;
   readonly #after: Limit;
@@ -409,6 +394,7 @@ export class BrokerRules {
     this.#before = limitOf(keepsTimestamps ? "message.timestamp.before.max.ms" : "");
     this.#after = limitOf(keepsTimestamps ? "message.timestamp.after.max.ms" : "");
     this.#producer = producer;
+    this.needsKeys = configs.get("cleanup.policy")?.includes("compact") ?? false;
     this.safeBytes = Math.min(this.#sizeLimit.value, producer.maxRequestBytes) / 2 - BATCH_HEADER_BYTES;
   }
 

@@ -13,17 +13,71 @@ import {
   LineReader,
   type Lines,
   TOO_LONG,
+  UnreadableRest,
   withoutMark,
 } from "../shared/records/lines.ts";
-import { bytesOf } from "../shared/terminal/input.ts";
+import { bytesOf, openSource, type Source } from "../shared/terminal/input.ts";
 import type { ProduceOptions } from "./command.ts";
 import type { CsvReading } from "./csv.ts";
+import { filesOf } from "./input_flags.ts";
+import type { Item } from "./records.ts";
 
-/**
- * Returns the lines that --value or --template provide. Returns null if neither flag is given; the caller must then
- * read the input. Throws {@link UsageError}.
- */
-export function givenLines(
+interface Reading {
+  readonly maxBytes: number;
+  readonly csv: CsvReading;
+}
+
+/** The input of one command: the lines that its options provide, its files in their order, or standard input. */
+export class Inputs {
+  readonly #options: ProduceOptions;
+  readonly #context: CliContext;
+  readonly #given: Lines | null;
+  readonly #files: readonly (string | undefined)[];
+  /** Whether all input is in files of known size. Unlike a pipe, such a file can be checked before it is sent. */
+  readonly isRereadable: boolean;
+  #current: { readonly index: number; readonly source: Source } | null = null;
+
+  /** Throws if an option is invalid or a file is missing, so that nothing is sent then. */
+  constructor(options: ProduceOptions, context: CliContext) {
+    this.#options = options;
+    this.#context = context;
+    this.#given = givenLines(options, context);
+    const files = filesOf(options);
+    this.#files = files.length === 0 ? [undefined] : files;
+    const parts = this.#files.map((file) => {
+      const source = openSource(file, context);
+      const part = source.part();
+      source.close();
+      return part;
+    });
+    this.isRereadable = !parts.includes(null);
+  }
+
+  /** Returns the fraction of the input that has been read, from 0 to 1; null if its size is unknown. */
+  part(): number | null {
+    const part = this.#current?.source.part() ?? null;
+    return part === null ? null : (this.#current!.index + part) / this.#files.length;
+  }
+
+  /** Yields the lines of each file, with its name if there are several. Each file has its own header and encoding. */
+  async *read(reading: Reading): AsyncGenerator<{ lines: Lines<Item>; name: string | undefined }> {
+    if (this.#given !== null) return yield { lines: this.#given, name: undefined };
+    for (const [index, file] of this.#files.entries()) {
+      const source = openSource(file, this.#context);
+      this.#current = { index, source };
+      try {
+        const lines = await readLines(source, this.#options, reading);
+        yield { lines, name: this.#files.length > 1 ? file : undefined };
+      } finally {
+        this.#current = null;
+        source.close();
+      }
+    }
+  }
+}
+
+/** Returns the lines that --value or --template provide, or null if neither flag is given. */
+function givenLines(
   { values, template, count = 1, rate }: ProduceOptions,
   { platform }: CliContext,
 ): Lines | null {
@@ -34,12 +88,12 @@ export function givenLines(
 }
 
 /** Returns the lines of a file or of standard input, read in the format that the options select. */
-export async function readLines(
+async function readLines(
   source: ByteSource,
   options: ProduceOptions,
-  { maxBytes, csv }: { readonly maxBytes: number; readonly csv?: CsvReading },
-): Promise<Lines> {
-  const { format, whole, schema } = options;
+  { maxBytes, csv }: Reading,
+): Promise<Lines<Item>> {
+  const { format, whole, schema, recordDelimiter } = options;
   if (whole) {
     const isJson = format === "json" || schema !== undefined;
     return generatedLines("input", wholeOf(isJson ? withoutMark(source) : source, maxBytes));
@@ -47,6 +101,7 @@ export async function readLines(
   if (format === "csv") {
     return (await import("./csv.ts")).csvLines(withoutMark(source), { ...options, ...csv }, maxBytes);
   }
+  if (recordDelimiter !== undefined) return new LineReader(withoutMark(source), maxBytes, recordDelimiter);
   return format === "json" ? jsonLines(source, maxBytes) : textLines(withoutMark(source), maxBytes);
 }
 
@@ -58,14 +113,21 @@ const NEWLINE = 10;
 const RETURN = 13;
 // deno-lint-ignore no-control-regex -- they tell binary data from text
 const BINARY = /[\x00-\x08\x0e-\x1f]/;
+/** Matches the first line of a JSON object or array that continues on the next line. */
+const OPENS_JSON = /^\s*(?:[[{][\s[{]*|(?:\[\s*)?\{\s*".*[,[{]\s*)$/;
+const INDENTED =
+  'this is JSON over several lines, but each line is a record; use "jq -c" to put each value on ' +
+  "one line, or --whole to send the input as one record";
 
 /**
  * Splits text input into lines. Rejects text that uses CR alone as its line ending, because such text is ambiguous. It
- * may be many records, or a single record such as an HL7 message.
+ * may be many records, or a single record such as an HL7 message. Also rejects JSON that spans several lines.
  */
 function textLines(source: ByteSource, maxBytes: number): Lines {
   let hasNewline = false;
   let hasReturn = false;
+  /** Whether all lines so far were empty. */
+  let isAtStart = true;
   const reader = new LineReader({
     async read(target) {
       const count = await source.read(target);
@@ -77,9 +139,13 @@ function textLines(source: ByteSource, maxBytes: number): Lines {
   return {
     unit: reader.unit,
     fill: () => reader.fill(),
-    takeWhile: (take) => reader.takeWhile(take),
+    takeWhile: (take) => isAtStart ? undefined : reader.takeWhile(take),
     next() {
       const line = reader.next();
+      if (isAtStart && line instanceof Uint8Array && line.length > 0) {
+        isAtStart = false;
+        if (OPENS_JSON.test(textOf(line) ?? "")) return new UnreadableRest(INDENTED);
+      }
       if (hasNewline || !hasReturn || line === undefined) return line;
       const text = line === TOO_LONG ? "" : textOf(line);
       if (line !== TOO_LONG && (text === null || BINARY.test(text) || !text.trimEnd().includes("\r"))) {

@@ -29,6 +29,14 @@ export const inputFlags = {
     description: message`Send this text as one record, instead of reading input. May be repeated.`,
   })),
   key: optional(option("--key", text, { description: message`The key of every record.` })),
+  keyField: optional(option("--key-field", string({ metavar: "FIELD" }), {
+    description:
+      message`Take the key from this field of each JSON value, such as id or customer.id. A null field gives no key.`,
+  })),
+  recordDelimiter: optional(option("--record-delimiter", delimiter, {
+    description:
+      message`End each record with this text instead of a line break, such as \\0 for find -print0.`,
+  })),
   whole: toggle("--whole", message`Send the whole file or input as one record, byte for byte.`),
   template: optional(option("--template", text, {
     description:
@@ -51,14 +59,16 @@ export const inputFlags = {
 
 /** Throws {@link UsageError} for flags that exclude each other, or that would do nothing. */
 function checkInput(options: ProduceOptions): void {
-  const { format, values, key, whole, template, count, file, keySeparator, tombstone } = options;
+  const { format, values, key, whole, template, count, keySeparator, tombstone } = options;
   const isCsv = format === "csv";
   const flags = {
     "--value": values.length > 0,
     "--template": template !== undefined,
-    "--file": file !== undefined,
+    "--file": filesOf(options).length > 0,
     "--whole": whole,
     "--key": key !== undefined,
+    "--key-field": options.keyField !== undefined,
+    "--record-delimiter": options.recordDelimiter !== undefined,
     "--key-separator": keySeparator !== undefined,
     "--tombstone": tombstone,
     "--null": options.nullMarker !== undefined,
@@ -70,9 +80,10 @@ function checkInput(options: ProduceOptions): void {
   };
   const exclusive: readonly (readonly (keyof typeof flags)[])[] = [
     ["--value", "--template", "--file"],
-    ["--value", "--template", "--whole", "--format csv"],
-    ["--key", "--key-separator", "--tombstone", "--format csv"],
-    ["--key", "--format json"],
+    ["--value", "--template", "--whole", "--record-delimiter", "--format csv"],
+    ["--key", "--key-field", "--key-separator", "--tombstone", "--format csv"],
+    ["--key", "--key-field", "--format json"],
+    ["--record-delimiter", "--format json"],
     ["--null", "--format csv"],
   ];
   for (const names of exclusive) {
@@ -128,12 +139,19 @@ function checkSchemas(options: ProduceOptions): void {
   if (keySchema !== undefined && !hasKeys(options)) {
     refuse(
       "--key-schema",
-      "records with keys; pass one of --key, --key-column, --key-separator, --tombstone or --format json",
+      "records with keys; pass one of --key, --key-column, --key-field, --key-separator, --tombstone or --format json",
     );
   }
 }
 
+/** The files to read, in their order. */
+export function filesOf({ flaggedFiles, files }: ProduceOptions): readonly string[] {
+  return [...flaggedFiles, ...files];
+}
+
 /** Whether the records of the input can have keys. */
-export function hasKeys({ format, tombstone, keySeparator, key, keyColumn }: ProduceOptions): boolean {
-  return format === "json" || tombstone || (keySeparator ?? key ?? keyColumn) !== undefined;
+export function hasKeys(
+  { format, tombstone, keySeparator, key, keyColumn, keyField }: ProduceOptions,
+): boolean {
+  return format === "json" || tombstone || (keySeparator ?? key ?? keyColumn ?? keyField) !== undefined;
 }

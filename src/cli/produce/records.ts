@@ -3,15 +3,16 @@
  * stays JSON (`JsonPart`), and is encoded later.
  */
 
-import { type Draft, JsonPart, NO_SCHEMAS } from "../../tools/admin/records/input_record.ts";
+import { type Draft, JsonPart } from "../../tools/admin/records/input_record.ts";
+import type { NewRecord } from "../../tools/admin/records/new_record.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
 import { encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
 import { indexOfBytes, isSameList } from "../../common/core/collections/lists.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { counted } from "../../common/core/text/amounts.ts";
+import { jsonBytesOf, type JsonData, JsonScanner, OPEN_OBJECT } from "../../common/core/text/json_scanner.ts";
 import { type CliContext, sayLine } from "../context.ts";
-import { ExportReader } from "../shared/records/export_reader.ts";
-import { jsonRecord } from "../shared/records/json_record.ts";
+import { checkedDraftOf, mustBeUtf8, OPTION_NAMES, recordIn } from "../shared/records/json_record.ts";
 
 /**
  * Describes how input lines become records: the format of a line, and the key, headers and partition that all records
@@ -22,6 +23,10 @@ export interface LineFormat {
   /** The key of every record. */
   readonly key?: string | undefined;
   readonly keySeparator?: string | undefined;
+  /** The path to the field of a JSON value that is its key. */
+  readonly keyField?: string | undefined;
+  readonly schema?: string | undefined;
+  readonly keySchema?: string | undefined;
   readonly nullMarker?: string | undefined;
   readonly tombstone: boolean;
   readonly headers: readonly (readonly [key: string, value: string])[];
@@ -31,103 +36,147 @@ export interface LineFormat {
   readonly whole?: boolean;
 }
 
-const TAB = 9;
 const SPACE = 32;
+const MAX_ASCII = 127;
 
 type Headers = NonNullable<ProducerRecord["headers"]>;
+
+/** An item of the input: a line, or a row of CSV, which is null if it is the header or is empty. */
+export type Item = Uint8Array | NewRecord | null;
 
 /**
  * Converts a line to a record. Returns null for an exported record of an aborted transaction, and for a blank input line
  * where JSON or a key separator is expected; other blank lines are records. Throws {@link UsageError} for an invalid
  * line. The record's bytes may be views of the line.
  */
-export type RecordMaker = (line: Uint8Array) => Draft | null;
+export type RecordMaker = (item: Item) => Draft | null;
 
-/** The line is the value, and the record has nothing else. */
-export const bareValue: RecordMaker = (line) => ({ key: null, value: line });
+/** Whether each line holds the bytes of a value, after those of its key if there is a separator, and needs no parsing. */
+export function isVerbatim(
+  { format, tombstone, key, keyField, nullMarker, schema, keySchema }: LineFormat,
+): boolean {
+  return format === "line" && !tombstone &&
+    (key ?? keyField ?? nullMarker ?? schema ?? keySchema) === undefined;
+}
 
-export function recordMaker(
-  format: LineFormat,
-  schemas = NO_SCHEMAS,
-  warningCounts = noWarnings(),
-): RecordMaker {
+/** Resolves the options into one function for all lines. */
+export function recordMaker(format: LineFormat, warningCounts = noWarnings()): RecordMaker {
   const headers: Headers = format.headers.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
-  const { partition } = format;
-  const common = {
-    ...(headers.length === 0 ? {} : { headers }),
-    ...(partition === undefined ? {} : { partition }),
-  };
-  const hasCommon = Object.keys(common).length > 0;
-  const orNull = nullFor(format.nullMarker);
-  const keyOf = bytesMaker(orNull, schemas.key);
-  const valueOf = bytesMaker(orNull, schemas.value);
   // Files often have stray blank lines. Text from an option, or a whole file, is always meant as a record.
   const skipsBlank = !format.values?.length && format.template === undefined && !format.whole;
   const isSkipped = (line: Uint8Array) => skipsBlank && isBlank(line);
-  // CSV is handled as JSON here, because its rows have already been converted to JSON.
-  if (format.format !== "line") {
-    const reading = { hasRegistry: true };
-    const exports = schemas.key || schemas.value ? null : new ExportReader();
-    const parse = (line: Uint8Array) => {
-      const text = textOf(line);
-      if (text === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
-      if (skipsBlank && text.trim() === "") return null;
-      const record = jsonRecord(text, schemas, reading);
-      if (record.transaction !== "aborted") return record;
+  const parts = { headers, isSkipped, warningCounts };
+  return format.format === "line" ? lineMaker(format, parts) as RecordMaker : jsonMaker(format, parts);
+}
+
+interface Parts {
+  readonly headers: Headers;
+  readonly isSkipped: (line: Uint8Array) => boolean;
+  readonly warningCounts: WarningCounts;
+}
+
+function jsonMaker(
+  { schema, keySchema, partition }: LineFormat,
+  { headers, isSkipped, warningCounts }: Parts,
+): RecordMaker {
+  const schemas = { key: keySchema !== undefined, value: schema !== undefined };
+  const reading = { names: OPTION_NAMES, schemas, hasRegistry: true, encodesJson: true };
+  return (item) => {
+    if (item === null || (item instanceof Uint8Array && isSkipped(item))) return null;
+    const given = item instanceof Uint8Array ? recordIn(item) : item;
+    const draft = checkedDraftOf(given, reading);
+    if (given.transaction === "aborted") {
       warningCounts.aborted++;
       return null;
-    };
-    return (line) => {
-      const record = exports?.read(line) ?? parse(line);
-      return record !== null && hasCommon
-        ? { ...record, ...common, headers: [...headers, ...record.headers] }
-        : record;
-    };
-  }
-  if (format.tombstone) return (line) => ({ ...common, key: keyOf(line), value: null });
-  if (format.key !== undefined) {
-    const key = keyOf(encodeUtf8(format.key));
-    return (line) => schemas.value && isSkipped(line) ? null : { ...common, key, value: valueOf(line) };
-  }
-  if (format.keySeparator === undefined) {
-    if (schemas.value) {
-      return (line) => isSkipped(line) ? null : { ...common, key: null, value: valueOf(line) };
     }
-    if (!hasCommon && format.nullMarker === undefined) return bareValue;
-    return (line) => ({ ...common, key: null, value: orNull(line) });
+    if (headers.length === 0 && partition === undefined) return draft;
+    return { ...draft, partition: partition ?? draft.partition, headers: headers.concat(draft.headers) };
+  };
+}
+
+function lineMaker(format: LineFormat, { headers, isSkipped }: Parts): (line: Uint8Array) => Draft | null {
+  const { partition, keySeparator, keyField, nullMarker } = format;
+  const hasSchema = format.schema !== undefined;
+  const orNull = nullFor(nullMarker);
+  const keyOf = bytesMaker(orNull, format.keySchema !== undefined);
+  const valueOf = bytesMaker(orNull, hasSchema);
+  const record = (key: Draft["key"], value: Draft["value"]): Draft => ({ key, value, headers, partition });
+  if (format.tombstone) return (line) => record(keyOf(line), null);
+  if (keyField !== undefined) {
+    const fieldOf = fieldReader(keyField);
+    const bytesOf = format.keySchema === undefined
+      ? (data: JsonData) => data.utf8
+      : (data: JsonData) => new JsonPart(jsonBytesOf(data));
+    return (line) => {
+      if (isSkipped(line)) return null;
+      const field = fieldOf(line);
+      return record(field && bytesOf(field), valueOf(line));
+    };
   }
-  const separator = encodeUtf8(format.keySeparator);
+  if (keySeparator === undefined) {
+    const key = format.key === undefined ? null : keyOf(encodeUtf8(format.key));
+    return (line) => hasSchema && isSkipped(line) ? null : record(key, valueOf(line));
+  }
+  const separator = encodeUtf8(keySeparator);
   return (line) => {
     const at = indexOfBytes(line, separator);
-    if (at < 0) {
-      // Skips an empty line: it has no key, so it is not a record. Editors and people often leave empty lines at the
-      // end.
-      if (isSkipped(line)) return null;
-      throw new UsageError(`missing separator ${JSON.stringify(format.keySeparator)} between key and value`);
-    }
-    const value = line.subarray(at + separator.length);
-    return { ...common, key: keyOf(line.subarray(0, at)), value: valueOf(value) };
+    if (at >= 0) return record(keyOf(line.subarray(0, at)), valueOf(line.subarray(at + separator.length)));
+    // An empty line has no key, so it is not a record. Editors and people often leave empty lines at the end.
+    if (isSkipped(line)) return null;
+    throw new UsageError(`missing separator ${JSON.stringify(keySeparator)} between key and value`);
   };
 }
 
 function isBlank(line: Uint8Array): boolean {
-  return line.every((byte) => byte === SPACE || byte === TAB);
+  const first = line[0] ?? SPACE;
+  return (first <= SPACE || first > MAX_ASCII) && textOf(line)?.trim() === "";
 }
 
 /**
  * Returns a function that converts the key or the value of an input line:
  * - The user's marker for null becomes null.
- * - With a schema, other input becomes JSON, which is encoded later.
+ * - With a schema, other input is JSON, which is encoded later.
  * - Without a schema, other input stays raw bytes.
  */
 function bytesMaker(orNull: (bytes: Uint8Array) => Uint8Array | null, hasSchema: boolean) {
   if (!hasSchema) return orNull;
   return (bytes: Uint8Array) => {
-    const given = orNull(bytes);
-    if (given === null) return null;
-    const json = textOf(given);
-    if (json === null) throw new UsageError("invalid UTF-8; expected JSON in UTF-8");
-    return new JsonPart(json);
+    if (orNull(bytes) === null) return null;
+    mustBeUtf8(bytes);
+    return new JsonPart(bytes);
+  };
+}
+
+/** Returns the function that finds a field in a JSON object. `path` is its name, or several names joined by dots. */
+function fieldReader(path: string): (json: Uint8Array) => JsonData | null {
+  const scanner = new JsonScanner();
+  const find = (rest: string, found: (JsonData | null)[]) => {
+    if (scanner.peek() !== OPEN_OBJECT) return scanner.skipValue();
+    for (scanner.open(); scanner.hasMember();) {
+      const name = scanner.name();
+      if (name === rest) found.push(scanner.data());
+      else if (rest[name.length] === "." && rest.startsWith(name)) find(rest.slice(name.length + 1), found);
+      else scanner.skipValue();
+    }
+  };
+  return (json) => {
+    const found: (JsonData | null)[] = [];
+    mustBeUtf8(json);
+    try {
+      scanner.restart(json);
+      find(path, found);
+      scanner.end();
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+      throw new UsageError(`--key-field needs a JSON object, but the value is not JSON: ${error.message}`);
+    }
+    const [field] = found;
+    if (field === undefined) throw new UsageError(`the value has no field "${path}" for its key`);
+    if (found.length > 1) throw new UsageError(`the value has the field "${path}" twice`);
+    if (field?.isWellFormed === false) {
+      throw new UsageError(`the field "${path}" contains an unpaired surrogate`);
+    }
+    return field;
   };
 }
 

@@ -5,10 +5,15 @@
  */
 
 import { newTopicDefaults, readableTopicConfigs } from "../../tools/admin/configs/operations.ts";
-import { isCompacted } from "../../tools/admin/records/input/target.ts";
+import { adviceFor, TopicWriter } from "../../tools/admin/records/input/topic_writer.ts";
+import { outlast } from "../../client/outlast.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { isRetriable } from "../../client/errors.ts";
-import { GROWN_BATCH_BYTES, type ProducerOptions } from "../../client/producer/options.ts";
+import {
+  defaultProducerOptions,
+  GROWN_BATCH_BYTES,
+  type ProducerOptions,
+} from "../../client/producer/options.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { Transaction } from "../../client/transactions/transaction.ts";
 import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
@@ -16,21 +21,19 @@ import { CommandError } from "../../common/core/command_error.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import { counted, humanBytes, withCommas } from "../../common/core/text/amounts.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import { lazily } from "../../common/core/work/lazily.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import type { Random } from "../../common/platform/platform.ts";
 import { type CliContext, complain, ExitCode, say, sayLine, sayOnTerminal } from "../context.ts";
-import { openSource, type Source } from "../shared/terminal/input.ts";
 import { listenForInterrupts } from "../shared/terminal/interrupt.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
-import { BrokerRules, Feeder, type Input, type Sending, Tally } from "./feed.ts";
-import { checkOptionCombinations } from "./input_flags.ts";
+import { BrokerRules, type Destination, Feeder, type Sending, Tally } from "./feed.ts";
+import { checkOptionCombinations, filesOf, hasKeys } from "./input_flags.ts";
 import type { ProduceOptions } from "./command.ts";
-import { givenLines, readLines } from "./input.ts";
-import type { Lines } from "../shared/records/lines.ts";
+import { Inputs } from "./input.ts";
+import { OPTION_NAMES } from "../shared/records/json_record.ts";
 import { producerOptions } from "../shared/records/producer_flags.ts";
 import { noWarnings, printWarnings, recordMaker, type WarningCounts } from "./records.ts";
-import { Placing } from "./placing.ts";
+import type { RecordEncoder } from "./schemas.ts";
 
 /** The transaction timeout in milliseconds. It equals the brokers' default `transaction.max.timeout.ms`. */
 const TRANSACTION_TIMEOUT_MS = 900_000;
@@ -54,8 +57,7 @@ const LINGER_MS = 5;
 
 export async function runProduce(options: ProduceOptions, context: CliContext): Promise<number> {
   checkOptionCombinations(options);
-  const given = givenLines(options, context);
-  const source = openSource(options.file, context);
+  const inputs = new Inputs(options, context);
   const tally = new Tally();
   // Without acknowledgements, the command cannot know whether a broker has stored a record.
   const done = options.acks === "0" ? "sent" : "stored";
@@ -65,15 +67,16 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
     const progress = isTyped(options, context) ? null : showProgress(context, () => {
       const seconds = (context.platform.clock.monotonicMs() - startMs) / 1000;
       const rate = withCommas(tally.stored / seconds);
-      const part = source.part();
+      const part = inputs.part();
       const read = humanBytes(tally.bytes) + (part === null ? "" : ` (${Math.floor(part * 100)}%)`);
       return `${withCommas(tally.stored)} records ${done}, ${read} read, ${rate} records/s`;
     });
+    const interrupts = listenForInterrupts(context);
     try {
-      return await sendAll({ cluster, options, context, tally }, given ?? source);
+      return await sendAll({ cluster, options, context, tally, interrupts }, inputs);
     } finally {
+      interrupts.release();
       await progress?.stop();
-      source.close();
     }
   });
   const { inputError } = tally;
@@ -112,90 +115,128 @@ export async function runProduce(options: ProduceOptions, context: CliContext): 
 }
 
 /** Returns true if the user types the records into a terminal, so they do not come from a file or a pipe. */
-function isTyped({ file, values, template, whole }: ProduceOptions, { process }: CliContext): boolean {
-  return (file ?? values[0] ?? template) === undefined && !whole && process.stdin.isTerminal;
-}
-
-/** Whether the input is a file of known size. Unlike a pipe, such a file can be checked before it is sent. */
-function isRereadableFile(source: Source | Lines): boolean {
-  return "part" in source && source.part() !== null;
+function isTyped(options: ProduceOptions, { process }: CliContext): boolean {
+  const { values, template, whole } = options;
+  return (filesOf(options)[0] ?? values[0] ?? template) === undefined && !whole && process.stdin.isTerminal;
 }
 
 /** Sends all lines. Resolves with true if the user interrupted the command. */
-async function sendAll(sending: Sending, source: Source | Lines): Promise<boolean> {
-  const { cluster, options, context } = sending;
-  const schemas = { key: options.keySchema !== undefined, value: options.schema !== undefined };
+async function sendAll(sending: Sending, inputs: Inputs): Promise<boolean> {
+  const { cluster, options, context, tally, interrupts } = sending;
   // The schema code is loaded only when needed, because most users have no schemas.
   const hasRegistry = await (await import("../../tools/access/schemas/registry.ts")).hasNamedRegistry(
     options,
     context,
   );
-  const isConverted = schemas.key || schemas.value || options.format !== "line";
-  const writer = isConverted || hasRegistry
-    ? new (await import("./schemas.ts")).RecordWriter(cluster, options, context)
+  const isConverted = (options.schema ?? options.keySchema) !== undefined || options.format !== "line";
+  const encoder = isConverted || hasRegistry
+    ? new (await import("./schemas.ts")).RecordEncoder(cluster, options, context)
     : null;
-  const interrupts = listenForInterrupts(context);
   const warningCounts = noWarnings();
-  let placing: Placing | undefined;
+  let to: Destination | undefined;
   try {
-    if (writer !== null) await interrupts.unlessInterrupted(writer.open());
+    if (encoder !== null) await interrupts.unlessInterrupted(encoder.open());
     const topic = await interrupts.unlessInterrupted(lookUpTopic(sending));
     if (topic === undefined) {
       await complain(context, "interrupted before a broker responded; nothing was sent");
       return true;
     }
-    const { configs, isMissing } = topic;
-    const maxRecordBytes = Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
-    const maxLineBytes = maxRecordBytes * (isConverted ? CONVERTED_LINE_FACTOR : 1);
-    const hasSubject = hasRegistry ? (subject: string) => writer!.hasSubject(subject) : undefined;
-    placing = await interrupts.unlessInterrupted(
-      Placing.open({ cluster, options, configs, hasSubject, interrupts }),
-    );
+    const { configs } = topic;
+    to = await interrupts.unlessInterrupted(openDestination(sending, { ...topic, encoder, hasRegistry }));
     const types = options.format === "csv"
-      ? await interrupts.unlessInterrupted(writer!.cellTypes())
+      ? await interrupts.unlessInterrupted(encoder!.cellTypes())
       : undefined;
-    if (placing === undefined || interrupts.asked) return true;
-    const maxRequestBytes = Math.max(maxRecordBytes, MAX_RECORD_BYTES);
-    const prepare = lazily(async () => {
-      // The topic comes first, so that no schema is registered for a topic that the brokers do not create.
-      if (isMissing) {
-        await cluster.topic(options.topic, { allowAutoCreate: true });
-        await placing!.onCreated();
-      }
-      await writer?.register();
-    });
-    const shared = {
-      prepare: isMissing || writer?.awaitsId("key") || writer?.awaitsId("value") ? prepare : null,
-      maxLineBytes,
-      rules: new BrokerRules(configs, { compression: options.compression, maxRequestBytes }),
-      needsKeys: isCompacted(configs),
-      writer,
-      placing,
-      interrupts,
-    };
-    const inputOf = async (from: Source | Lines, warningCounts: WarningCounts): Promise<Input> => {
+    if (to === undefined || interrupts.asked) return true;
+    const maxLineBytes = maxRecordBytesOf(configs) * (isConverted ? CONVERTED_LINE_FACTOR : 1);
+    const feed = async (feeder: Feeder, warningCounts: WarningCounts) => {
       const csv = { types, onEmptyRow: () => void warningCounts.emptyRows++ };
-      const lines = "read" in from ? await readLines(from, options, { maxBytes: maxLineBytes, csv }) : from;
-      return { ...shared, lines, make: recordMaker(options, schemas, warningCounts), warningCounts };
+      const make = recordMaker(options, warningCounts);
+      for await (const { lines, name } of inputs.read({ maxBytes: maxLineBytes, csv })) {
+        await feeder.run({ lines, name, maxLineBytes, make, warningCounts });
+        if (feeder.isStopped) return;
+      }
     };
     // An exported record is checked against the partition of its key, which depends on the key's schema id.
-    if (options.format === "json" && writer!.awaitsId("key")) await interrupts.unlessInterrupted(prepare());
-    // A transaction needs no check of the file in advance, because an error aborts all its records.
-    if (isRereadableFile(source) && !options.transaction) {
-      await checkFile(sending, (file) => inputOf(file, noWarnings()));
+    if (options.format === "json" && encoder!.awaitsId("key")) {
+      await interrupts.unlessInterrupted(to.prepare!());
     }
+    // A transaction needs no check in advance, because an error aborts all its records.
+    if (inputs.isRereadable && !options.transaction) await checkFiles(sending, to, feed);
     if (interrupts.asked) return true;
-    const sizes = { ...batchSizesFor(configs), maxRequestBytes };
-    const isInterrupted = await sendLines(sending, sizes, await inputOf(source, warningCounts));
-    if (sending.tally.failed > 0) sending.tally.reasons.push(...oldFormatAdvice(configs));
+    const isInterrupted = await sendLines(sending, batchSizesFor(configs), async (producer) => {
+      const feeder = new Feeder(sending, to!, producer);
+      await feed(feeder, warningCounts);
+      // An empty input creates the topic too.
+      if (to!.prepare && !feeder.isStopped && tally.failed === 0) {
+        await interrupts.unlessInterrupted(to!.prepare());
+      }
+    });
+    if (tally.failed > 0) tally.reasons.push(...oldFormatAdvice(configs));
     return isInterrupted;
   } finally {
-    interrupts.release();
-    writer?.close();
-    if (placing?.note !== undefined) await sayLine(context, placing.note);
+    encoder?.close();
+    if (tally.followed !== undefined) {
+      const model = tally.followed === to!.writer.partitionerOf({})
+        ? `that "${options.topic}" has`
+        : "of the input";
+      await sayLine(context, `keys are partitioned by ${tally.followed}'s hash, like those ${model}`);
+    }
     await printWarnings(warningCounts, context);
   }
 }
+
+interface Topic extends Awaited<ReturnType<typeof lookUpTopic>> {
+  readonly encoder: RecordEncoder | null;
+  /** Whether the user has named a registry. */
+  readonly hasRegistry: boolean;
+}
+
+async function openDestination(
+  { cluster, options, interrupts }: Sending,
+  { configs, isMissing, encoder, hasRegistry }: Topic,
+): Promise<Destination> {
+  const withRetries = <T>(step: () => Promise<T>) =>
+    outlast(cluster.options, step, {
+      what: "choose the partitions of records",
+      timeoutMs: defaultProducerOptions.deliveryTimeoutMs,
+      isWanted: () => !interrupts.asked,
+    });
+  const writer = await withRetries(() =>
+    TopicWriter.open(cluster, options.topic, {
+      advice: adviceFor(OPTION_NAMES, "--partitioner "),
+      hasSubject: hasRegistry ? (subject) => encoder!.hasSubject(subject) : undefined,
+      // The producer refuses a --partition that does not exist.
+      replacesMissingPartitions: options.partition === undefined,
+      ignoresSchemas: options.unregistered,
+    })
+  );
+  const examine = async () => {
+    await withRetries(() => writer.examine(configs));
+    to.examine = null;
+  };
+  const prepare = async () => {
+    // The topic comes first, so that no schema is registered for a topic that the brokers do not create.
+    if (isMissing) {
+      await cluster.topic(options.topic, { allowAutoCreate: true });
+      if (to.examine === null) await examine();
+    }
+    await encoder?.register();
+    to.prepare = null;
+  };
+  const to: Destination = {
+    writer,
+    examine,
+    prepare: isMissing || encoder?.awaitsId("key") || encoder?.awaitsId("value") ? prepare : null,
+    rules: new BrokerRules(configs, { ...batchSizesFor(configs), compression: options.compression }),
+    encoder,
+  };
+  // The keys are sampled before any input is read, so the pace of the input cannot change the sample.
+  if (hasKeys(options)) await examine();
+  return to;
+}
+
+const maxRecordBytesOf = (configs: ReadonlyMap<string, string | null>) =>
+  Number(configs.get("max.message.bytes") ?? MAX_RECORD_BYTES);
 
 /** Returns the configs of the topic. For a missing one, these are the configs that its creation would give it. */
 async function lookUpTopic({ cluster, options: { topic, partition = 0 } }: Sending) {
@@ -212,19 +253,18 @@ async function lookUpTopic({ cluster, options: { topic, partition = 0 } }: Sendi
   );
 }
 
-/** Throws if a line of --file is invalid, because repeating a partly failed import would store the others twice. */
-async function checkFile(sending: Sending, inputOf: (file: Source) => Promise<Input>): Promise<void> {
+/** Throws if a line of a file is invalid, because repeating a partly failed import would store the others twice. */
+async function checkFiles(
+  sending: Sending,
+  to: Destination,
+  feed: (feeder: Feeder, warningCounts: WarningCounts) => Promise<void>,
+): Promise<void> {
   const tally = new Tally();
-  const file = openSource(sending.options.file, sending.context);
-  try {
-    await new Feeder({ ...sending, tally }, null, await inputOf(file)).run();
-  } finally {
-    file.close();
-  }
+  await feed(new Feeder({ ...sending, tally }, to, null), noWarnings());
   const problems = [...tally.reasons, ...tally.inputError === null ? [] : [tally.inputError]];
-  if (problems.length > 0) {
-    throw new CommandError([...problems, `nothing of ${sending.options.file} was stored`]);
-  }
+  if (problems.length === 0) return;
+  const files = filesOf(sending.options);
+  throw new CommandError([...problems, `nothing of ${files.length > 1 ? "the files" : files[0]} was stored`]);
 }
 
 /** Kafka reports most of these refusals only as an unknown server error. */
@@ -245,16 +285,16 @@ function batchSizesFor(configs: ReadonlyMap<string, string | null>) {
   return {
     batchBytes: Math.min(MAX_BATCH_BYTES, ...limits),
     maxBatchBytes: Math.min(GROWN_BATCH_BYTES, ...limits),
+    maxRequestBytes: Math.max(maxRecordBytesOf(configs), MAX_RECORD_BYTES),
   };
 }
 
 async function sendLines(
   sending: Sending,
   sizes: Pick<ProducerOptions, "batchBytes" | "maxBatchBytes" | "maxRequestBytes">,
-  input: Input,
+  feed: (producer: Producer) => Promise<void>,
 ): Promise<boolean> {
-  const { cluster, options, context, tally } = sending;
-  const { interrupts } = input;
+  const { cluster, options, context, tally, interrupts } = sending;
   const transaction = options.transaction
     ? await interrupts.unlessInterrupted(beginTransaction(cluster, context.platform.random))
     : undefined;
@@ -270,7 +310,7 @@ async function sendLines(
     await say(context, "Type one record per line. Press Ctrl-D to finish.\n");
   }
   try {
-    await orAbort(transaction, new Feeder(sending, producer, input).run());
+    await orAbort(transaction, feed(producer));
     if (isTyped(options, context) && context.process.stdin.isLost()) interrupts.ask();
     const closed = producer.close();
     await interrupts.unlessInterrupted(closed);

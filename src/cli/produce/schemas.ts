@@ -33,7 +33,7 @@ const PARTY = "produce";
 const PROVISIONAL_ID = 2 ** 24 - 1;
 
 /** Encodes keys and values with the schemas of one `sluice produce` command. */
-export class RecordWriter {
+export class RecordEncoder {
   readonly #options: ProduceOptions;
   readonly #context: CliContext;
   readonly #schemas: ReturnType<typeof openSchemasLazily>;
@@ -138,13 +138,14 @@ export class RecordWriter {
   }
 
   /** Encodes the drafts. Returns for each draft either its record, or the reason why it does not match the schema. */
-  async write(drafts: readonly Draft[]): Promise<(InputRecord | string)[]> {
+  async encode(drafts: readonly (Draft | Error | null)[]): Promise<(InputRecord | Error | null)[]> {
     const results = await encodeDrafts(drafts, this.#encoding);
-    return results.map((result) => result instanceof Error ? this.#reasonOf(result) : result);
+    return results.map((result) =>
+      result instanceof InvalidValue ? new UsageError(this.#reasonOf(result)) : result
+    );
   }
 
-  #reasonOf(error: Error): string {
-    if (!(error instanceof InvalidValue)) return error.message;
+  #reasonOf(error: InvalidValue): string {
     const part = error.pointer.slice(1);
     return error instanceof SchemaMismatch ? `the ${part} ${error.message}` : fieldError(error);
   }

@@ -93,13 +93,13 @@ export class TestSchemas {
   /** Returns the bytes of a key or value. `found` is what {@link jsonRecord} has made of it. */
   async bytesOf(found: Uint8Array | JsonPart | null, input: InputPart): Promise<Uint8Array | null> {
     if (!(found instanceof JsonPart)) return found;
-    const printed = await this.#printedBytes(found.json, input);
+    const printed = await this.#printedBytes(found.text, input);
     if (printed !== null) return printed;
     const { serde, topic, part } = input;
     await serde.beforeWriting?.(topic);
     const encode = serde.jsonEncoderFor?.(topic) ?? encodeUtf8;
     try {
-      return encode(found.json);
+      return encode(found.text);
     } catch (error) {
       throw new UsageError(`the ${part} does not match the schema for "${topic}": ${messageOf(error)}`);
     }

@@ -7,7 +7,7 @@
 import type { Long } from "../../common/core/bytes/long.ts";
 import { assert } from "../../common/core/assert.ts";
 import { BatchView, setProducer } from "../../common/records/batch.ts";
-import { BatchBuilder, type BatchOptions } from "../../common/records/batch_builder.ts";
+import { BatchBuilder, type BatchOptions, type RecordRanges } from "../../common/records/batch_builder.ts";
 import type { CompressionName } from "../../common/records/compression/codec.ts";
 import { RecordCursor } from "../../common/records/record.ts";
 import type { ProducerRecord, RecordCallback } from "./options.ts";
@@ -47,12 +47,6 @@ export interface Ticket {
 export interface HeldRecord {
   readonly record: ProducerRecord & { readonly timestamp: Long };
   readonly ticket: Ticket | undefined;
-}
-
-/** Values that lie in one buffer, such as lines of input. */
-export interface ValueRanges {
-  /** Passes one value after another to `take`. The first value for which it returns false is not consumed. */
-  takeWhile(take: (buffer: DataView, from: number, to: number) => boolean): void;
 }
 
 export class ProducerBatch {
@@ -108,28 +102,17 @@ export class ProducerBatch {
   append(record: ProducerRecord, timestamp: Long, ticket: Ticket | undefined): void {
     assert(this.#builder !== null, "a record comes to a batch that is open");
     const { key, value, headers } = record;
-    this.#builder.append(
-      headers === undefined ? { timestamp, key, value } : { timestamp, key, value, headers },
-    );
+    this.#builder.append({ timestamp, key, value, headers });
     if (ticket !== undefined) this.tickets ??= new Array(this.count).fill(undefined);
     this.tickets?.push(ticket);
     this.count++;
   }
 
-  /** Appends values without tickets, while the sum of their {@link recordBytes} is at most `maxBytes`. Returns that sum. */
-  appendValues(values: ValueRanges, timestamp: Long, maxBytes: number): number {
-    const builder = this.#builder;
-    assert(builder !== null && this.tickets === null, "values come to an open batch without tickets");
-    let total = 0;
-    values.takeWhile((buffer, from, to) => {
-      const next = total + RECORD_OVERHEAD_BYTES + to - from;
-      if (next > maxBytes) return false;
-      builder.appendValue(timestamp, buffer, from, to);
-      total = next;
-      return true;
-    });
-    this.count = builder.count;
-    return total;
+  /** Appends a record without a ticket. */
+  appendRanges(record: RecordRanges): void {
+    assert(this.#builder !== null && this.tickets === null, "ranges come to an open batch without tickets");
+    this.#builder.appendRanges(record);
+    this.count++;
   }
 
   /** Closes the batch and compresses it. Returns the batch's builder, so that the caller can reuse it. */
@@ -167,7 +150,7 @@ export class ProducerBatch {
         value,
         headers,
         partition: ticket?.partition,
-        ...ticket?.hash !== undefined && { hash: ticket.hash },
+        hash: ticket?.hash,
         sinceMs: this.createdMs,
       };
       held.push({ record, ticket });

@@ -101,7 +101,7 @@ export interface ProducerRecord {
   readonly value: Uint8Array | null;
   readonly headers?: readonly RecordHeader[];
   /** The client whose hash places the key, if not Java's. */
-  readonly hash?: PartitionerName;
+  readonly hash?: PartitionerName | undefined;
   /** The record's timestamp in milliseconds since 1970. Default: the current time. */
   readonly timestamp?: Long | undefined;
   /** The target partition. By default the key selects it. */

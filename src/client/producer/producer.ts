@@ -11,11 +11,11 @@ import { assert } from "../../common/core/assert.ts";
 import { sum } from "../../common/core/collections/lists.ts";
 import { asError, UsageError } from "../../common/core/errors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import { BatchBuilder } from "../../common/records/batch_builder.ts";
+import { BatchBuilder, type RecordRanges } from "../../common/records/batch_builder.ts";
 import type { Cluster, TopicMetadata } from "../cluster.ts";
 import { BrokerError } from "../errors.ts";
 import type { TopicPartition } from "../leaders.ts";
-import { type HeldRecord, ProducerBatch, recordBytes, type Ticket, type ValueRanges } from "./batch.ts";
+import { type HeldRecord, ProducerBatch, recordBytes, type Ticket } from "./batch.ts";
 import {
   defaultProducerOptions,
   type ProducerOptions,
@@ -42,7 +42,7 @@ export class Producer {
   readonly #cluster: Cluster;
   readonly #options: ProducerOptions;
   readonly #sender: Sender;
-  readonly #topics = new Map<string, TopicWriter>();
+  readonly #topics = new Map<string, TopicQueues>();
   readonly #opening = new Map<string, Promise<void>>();
   readonly #spareBuilders: BatchBuilder[] = [];
   readonly #bufferWaiters: (() => void)[] = [];
@@ -70,8 +70,8 @@ export class Producer {
       mayCreate: (topic) =>
         this.#options.createsTopics && this.#topics.get(topic)?.isOfFormerCluster === true,
       onTopicGone: (topic) => {
-        const writer = this.#topics.get(topic);
-        if (writer?.state === "exists") writer.state = "missing";
+        const target = this.#topics.get(topic);
+        if (target?.state === "exists") target.state = "missing";
       },
     });
   }
@@ -108,24 +108,38 @@ export class Producer {
   }
 
   /**
-   * Accepts values as records without keys, as many as fit into the open batch. This avoids the lookups and allocations
-   * that {@link send} has for each record. Pass the next value to `send`, which opens a batch, waits or refuses it.
+   * Returns a function that accepts records which differ from `model` only in their keys and values. It avoids the
+   * lookups and allocations that {@link send} has for each record, and is valid until the caller awaits anything. It
+   * returns false for a record that no open batch has room for. Pass that one to `send`.
    */
-  fillOpenBatch(topic: string, values: ValueRanges): void {
+  appenderLike(topic: string, model: ProducerRecord): (record: RecordRanges) => boolean {
     assert(!this.#closed, "a record is sent before the producer is closed");
     const { maxRequestBytes, partitioner, buffer } = this.#options;
     assert(!partitioner && !buffer, "a custom partitioner and a shared buffer must see each record");
-    if (!this.isReadyFor(topic)) return;
-    const { sticky, queues } = this.#topics.get(topic)!;
-    sticky.fill((partition, stickyBytes) => {
-      const { open: batch, batchBytes } = queues[partition]!;
-      if (batch === undefined) return 0;
+    if (!this.isReadyFor(topic)) return () => false;
+    const target = this.#topics.get(topic)!;
+    const { queues, partitionCount: count } = target;
+    const hash = PARTITIONERS[model.hash ?? "java"];
+    const named = model.partition ?? (count === 1 ? 0 : -1);
+    const baseBytes = recordBytes({ ...model, key: null, value: null });
+    if (named >= count) return () => false;
+    return (record) => {
+      const { keyAt, keyEnd } = record;
+      const bytes = baseBytes + (keyEnd - keyAt) + (record.valueEnd - record.valueAt);
+      const partition = named >= 0
+        ? named
+        : keyAt < 0
+        ? target.spread(bytes)
+        : hash(record.bytes, count, keyAt, keyEnd);
+      const queue = queues[partition]!;
+      const batch = queue.open;
+      if (batch === undefined) return false;
       const before = batch.sizeBytes;
-      const maxBytes = Math.min(stickyBytes, batchBytes - before, maxRequestBytes);
-      const bytes = batch.appendValues(values, this.#cluster.options.clock.wallMs(), maxBytes);
-      this.#addBufferedBytes(batch.sizeBytes - before);
-      return bytes;
-    });
+      if (before + bytes > queue.batchBytes || bytes > maxRequestBytes) return false;
+      batch.appendRanges(record);
+      this.#bufferedBytes += batch.sizeBytes - before;
+      return true;
+    };
   }
 
   #accept(topic: string, record: ProducerRecord, callback: RecordCallback | undefined): void {
@@ -150,24 +164,24 @@ export class Producer {
 
   /** Makes the next records of a topic wait for a lookup, unless its metadata is current (see `Cluster.current`). */
   revalidate(topic: string, maxAgeMs: number): void {
-    const writer = this.#topics.get(topic);
-    if (writer === undefined) return;
+    const target = this.#topics.get(topic);
+    if (target === undefined) return;
     const metadata = this.#cluster.current(topic, maxAgeMs);
-    if (metadata !== undefined) return this.#updateIfChanged(writer, metadata);
+    if (metadata !== undefined) return this.#updateIfChanged(target, metadata);
     this.#cluster.expire(topic);
-    if (writer.state === "exists") writer.state = "doubted";
+    if (target.state === "exists") target.state = "doubted";
   }
 
   /** Starts using the partitions in the cached metadata, if the topic has grown or was created again. */
   useNewPartitions(topic: string): void {
-    const writer = this.#topics.get(topic);
+    const target = this.#topics.get(topic);
     const metadata = this.#cluster.known(topic);
-    if (writer !== undefined && metadata !== undefined) this.#updateIfChanged(writer, metadata);
+    if (target !== undefined && metadata !== undefined) this.#updateIfChanged(target, metadata);
   }
 
-  #updateIfChanged(writer: TopicWriter, metadata: TopicMetadata): void {
-    if (metadata.partitions.length > writer.partitionCount || metadata.topicId !== writer.topicId) {
-      this.#update(writer, metadata);
+  #updateIfChanged(target: TopicQueues, metadata: TopicMetadata): void {
+    if (metadata.partitions.length > target.partitionCount || metadata.topicId !== target.topicId) {
+      this.#update(target, metadata);
     }
   }
 
@@ -175,7 +189,7 @@ export class Producer {
   startOver(): void {
     assert(this.#options.transaction === undefined, "a transaction stays in its cluster");
     this.#sender.renewIdentity();
-    for (const writer of this.#topics.values()) writer.isOfFormerCluster = true;
+    for (const target of this.#topics.values()) target.isOfFormerCluster = true;
   }
 
   /** Fails the records of a topic that have no result yet. */
@@ -236,25 +250,25 @@ export class Producer {
   }
 
   async #lookUp(name: string): Promise<void> {
-    const writer = this.#topics.get(name);
+    const target = this.#topics.get(name);
     const { createsTopics, recreatesTopics = false } = this.#options;
     const options = {
-      allowAutoCreate: createsTopics && (recreatesTopics || writer?.state !== "doubted"),
+      allowAutoCreate: createsTopics && (recreatesTopics || target?.state !== "doubted"),
       // One partition without a leader must not pause a topic that is in use.
-      waitsForLeaders: writer === undefined,
+      waitsForLeaders: target === undefined,
     };
-    if (writer?.state === "doubted") writer.state = "missing";
+    if (target?.state === "doubted") target.state = "missing";
     this.#use(name, await this.#cluster.topic(name, options));
   }
 
   #use(name: string, metadata: TopicMetadata): void {
-    const writer = this.#topics.get(name) ??
-      new TopicWriter(name, this.#options, this.#cluster.options.random);
-    this.#topics.set(name, writer);
-    writer.state = "exists";
-    writer.openedMs = this.#cluster.options.clock.monotonicMs();
-    this.#update(writer, metadata);
-    this.#forgetIdleTopics(writer.openedMs);
+    const target = this.#topics.get(name) ??
+      new TopicQueues(name, this.#options, this.#cluster.options.random);
+    this.#topics.set(name, target);
+    target.state = "exists";
+    target.openedMs = this.#cluster.options.clock.monotonicMs();
+    this.#update(target, metadata);
+    this.#forgetIdleTopics(target.openedMs);
   }
 
   /**
@@ -264,7 +278,7 @@ export class Producer {
   #forgetIdleTopics(nowMs: number): void {
     if (nowMs < this.#nextSweepMs || this.#options.transaction !== undefined) return;
     this.#nextSweepMs = nowMs + TOPIC_IDLE_MS;
-    const idle = [...this.#topics.values()].filter((writer) => writer.isIdleSince(nowMs - TOPIC_IDLE_MS));
+    const idle = [...this.#topics.values()].filter((target) => target.isIdleSince(nowMs - TOPIC_IDLE_MS));
     if (idle.length <= MAX_IDLE_TOPICS) return;
     for (const { name } of idle) {
       this.#topics.delete(name);
@@ -275,29 +289,29 @@ export class Producer {
   }
 
   #onMetadata(): void {
-    for (const writer of this.#topics.values()) {
-      const metadata = this.#cluster.known(writer.name);
-      if (metadata !== undefined) this.#update(writer, metadata);
+    for (const target of this.#topics.values()) {
+      const metadata = this.#cluster.known(target.name);
+      if (metadata !== undefined) this.#update(target, metadata);
     }
   }
 
   /** Applies new metadata. If the topic was created again with other partitions, waiting records are placed anew. */
-  #update(writer: TopicWriter, metadata: TopicMetadata): void {
-    if (metadata.topicId === writer.topicId && !writer.isOfFormerCluster) return writer.update(metadata);
+  #update(target: TopicQueues, metadata: TopicMetadata): void {
+    if (metadata.topicId === target.topicId && !target.isOfFormerCluster) return target.update(metadata);
     // Batches in flight come back first, to keep the order. The queues then have no leader, which causes a lookup.
-    if (writer.queues.some((queue) => queue.inFlight.length > 0)) return;
-    if (writer.isOfFormerCluster) {
-      for (const queue of writer.queues) queue.forgetIdentity();
-      writer.isOfFormerCluster = false;
+    if (target.queues.some((queue) => queue.inFlight.length > 0)) return;
+    if (target.isOfFormerCluster) {
+      for (const queue of target.queues) queue.forgetIdentity();
+      target.isOfFormerCluster = false;
     }
     // Counts as a pending batch, so that a flush does not end while the records are outside of batches.
     this.#pendingBatches++;
-    const held = metadata.partitions.length === writer.partitionCount
+    const held = metadata.partitions.length === target.partitionCount
       ? []
-      : writer.queues.flatMap((queue) => this.#takeBack(queue));
-    writer.update(metadata);
+      : target.queues.flatMap((queue) => this.#takeBack(queue));
+    target.update(metadata);
     for (const { record, ticket } of held.sort((a, b) => a.ticket!.order - b.ticket!.order)) {
-      const woken = this.#add(writer, record, ticket);
+      const woken = this.#add(target, record, ticket);
       if (woken !== null) this.#sender.pumpNextTurn(woken);
     }
     this.#pendingBatches--;
@@ -325,18 +339,18 @@ export class Producer {
   }
 
   /** Adds a record to a batch, or fails it. Returns the partition's queue if it has a new batch. */
-  #add(writer: TopicWriter, record: ProducerRecord, ticket: Ticket | undefined): PartitionQueue | null {
+  #add(target: TopicQueues, record: ProducerRecord, ticket: Ticket | undefined): PartitionQueue | null {
     const bytes = recordBytes(record);
     let partition = -1;
     try {
-      partition = writer.partitionOf(record, bytes);
-      this.#checkRoom(writer, partition, bytes);
+      partition = target.partitionOf(record, bytes);
+      this.#checkRoom(target, partition, bytes);
       if (ticket?.withdrawal?.reason) throw ticket.withdrawal.reason;
     } catch (error) {
-      this.#refuse({ topic: writer.name, partition }, asError(error), ticket);
+      this.#refuse({ topic: target.name, partition }, asError(error), ticket);
       return null;
     }
-    const queue = writer.queues[partition]!;
+    const queue = target.queues[partition]!;
     const open = queue.open;
     const fits = open !== undefined && open.sizeBytes + bytes <= queue.batchBytes;
     if (open !== undefined && !fits) this.#seal(open);
@@ -349,7 +363,7 @@ export class Producer {
   }
 
   /** Throws if the partition does not exist, or a record of `bytes` does not fit into a request or the buffer. */
-  #checkRoom({ name, partitionCount, queues }: TopicWriter, partition: number, bytes: number): void {
+  #checkRoom({ name, partitionCount, queues }: TopicQueues, partition: number, bytes: number): void {
     const { maxRequestBytes, buffer } = this.#options;
     if (partition >= partitionCount) {
       const reason = `there is no such partition; the topic has ${partitionCount}`;
@@ -465,7 +479,7 @@ function withDetail(error: Error, place: string, detail: string): Error {
 }
 
 /** The partitions of one topic that a producer writes to, and the choice among them. */
-class TopicWriter {
+class TopicQueues {
   readonly name: string;
   /**
    * A queue for each partition that the topic ever had. None is removed, because a new queue would repeat sequence
@@ -478,7 +492,7 @@ class TopicWriter {
   state: "exists" | "doubted" | "missing" = "exists";
   /** True after the cluster was replaced, until the topic is found in the new one. */
   isOfFormerCluster = false;
-  readonly sticky: StickyPartitioner;
+  readonly #sticky: StickyPartitioner;
   readonly #options: ProducerOptions;
   /** Partitions that have a leader. */
   #usable: readonly number[] = [];
@@ -488,7 +502,7 @@ class TopicWriter {
   constructor(name: string, options: ProducerOptions, random: Random) {
     this.name = name;
     this.#options = options;
-    this.sticky = new StickyPartitioner(random, options.batchBytes);
+    this.#sticky = new StickyPartitioner(random, options.batchBytes);
   }
 
   /** Whether the topic has no pending batch, and has not been used since `sinceMs`. */
@@ -505,11 +519,16 @@ class TopicWriter {
     this.topicId = topicId;
     this.state = "exists";
     this.#usable = partitions.filter((one) => one.leaderId >= 0).map((one) => one.index);
-    this.sticky.moveOn();
+    this.#sticky.moveOn();
     while (this.queues.length < this.partitionCount) {
       this.queues.push(new PartitionQueue(this.name, this.queues.length, this.#options));
     }
     for (const queue of this.queues) queue.useTopicId(topicId);
+  }
+
+  /** Chooses the partition of a record without a key. */
+  spread(bytes: number): number {
+    return this.#sticky.next(bytes, this.#usable, this.partitionCount);
   }
 
   /**
@@ -523,7 +542,7 @@ class TopicWriter {
     const chosen = partitioner === undefined
       ? record.key === null ? null : PARTITIONERS[record.hash ?? "java"](record.key, count)
       : partitioner(record, this.name, count);
-    if (chosen === null) return this.sticky.next(bytes, this.#usable, count);
+    if (chosen === null) return this.spread(bytes);
     if (Number.isInteger(chosen) && chosen >= 0 && chosen < count) return chosen;
     throw new UsageError(
       `the partitioner returned ${chosen} for topic "${this.name}"; expected an integer from 0 to ${

@@ -44,7 +44,30 @@ export interface RecordToAppend {
   readonly timestamp: Long;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
-  readonly headers?: readonly RecordHeader[];
+  readonly headers?: readonly RecordHeader[] | undefined;
+}
+
+/** A record whose key and value lie in one buffer, such as a line of input. One object may describe many in turn. */
+export class RecordRanges {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  /** The encoded headers. */
+  readonly tail: Uint8Array;
+  readonly timestamp: number;
+  /** Both are -1 for a record without a key. */
+  keyAt = -1;
+  keyEnd = -1;
+  valueAt = 0;
+  valueEnd = 0;
+
+  constructor(bytes: Uint8Array, headers: readonly RecordHeader[], timestamp: number) {
+    this.bytes = bytes;
+    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.timestamp = timestamp;
+    const keys = encodeKeys(headers);
+    this.tail = new Uint8Array(headersBytes(headers, keys));
+    putHeaders(this.tail, 0, headers, keys);
+  }
 }
 
 /** A saved state of the builder, to which `rewind` can return. */
@@ -56,8 +79,8 @@ interface BatchMark {
   readonly maxTimestamp: Long;
 }
 
-/** The length -1 as a zigzag varint. */
-const NULL_LENGTH = 1;
+/** Up to this length, a loop copies bytes faster than a call into the engine. */
+const MAX_LOOPED_BYTES = 24;
 const NO_KEYS: readonly Uint8Array[] = [];
 const NO_HEADERS: readonly RecordHeader[] = [];
 /** All builders write their headers here, because a new buffer costs more than the header. */
@@ -155,16 +178,20 @@ export class BatchBuilder {
     this.#appendDelta(this.#lastOffsetDelta + 1, record);
   }
 
-  /** Appends a record without key and headers, whose value is `source` from `from` up to `to`. */
-  appendValue(timestamp: Long, source: DataView, from: number, to: number): void {
-    const length = to - from;
-    // The null key and the number of headers take one byte each.
-    this.#beginRecord(this.#lastOffsetDelta + 1, timestamp, 2 + varintBytes(length) + length);
+  /** Appends a record at the next offset. */
+  appendRanges({ view, keyAt, keyEnd, valueAt, valueEnd, tail, timestamp }: RecordRanges): void {
+    const keyLength = keyAt < 0 ? -1 : keyEnd - keyAt;
+    const valueLength = valueEnd - valueAt;
+    const length = varintBytes(keyLength) + (keyEnd - keyAt) + varintBytes(valueLength) + valueLength;
+    const tailLength = tail.length;
+    this.#beginRecord(this.#lastOffsetDelta + 1, timestamp, length + tailLength);
     const writer = this.#records;
-    writer.writeInt8(NULL_LENGTH);
-    writer.writeVarint(length);
-    writer.writeRange(source, from, to);
-    writer.writeInt8(0);
+    const { buffer } = writer;
+    let at = putVarint(buffer, writer.position, keyLength);
+    at = putRange(writer, at, view, keyAt, keyEnd);
+    at = putRange(writer, putVarint(buffer, at, valueLength), view, valueAt, valueEnd);
+    for (let index = 0; index < tailLength; index++) buffer[at++] = tail[index]!;
+    writer.position = at;
   }
 
   /** Appends a record at a given offset, which must be above the last one. */
@@ -218,15 +245,12 @@ export class BatchBuilder {
     const keys = encodeKeys(headers);
     this.#beginRecord(offsetDelta, record.timestamp, bodyBytes(record, keys));
     const writer = this.#records;
-    writeNullable(writer, record.key);
-    writeNullable(writer, record.value);
-    writer.writeVarint(headers.length);
-    for (let index = 0; index < keys.length; index++) {
-      writeNullable(writer, keys[index]!);
-      writeNullable(writer, headers[index]!.value);
-    }
+    const { buffer } = writer;
+    const at = putNullable(buffer, putNullable(buffer, writer.position, record.key), record.value);
+    writer.position = putHeaders(buffer, at, headers, keys);
   }
 
+  /** Writes the fields before the key, and makes room for `bodyLength` more bytes. */
   #beginRecord(offsetDelta: number, timestamp: Long, bodyLength: number): void {
     // A lazy message for `assert` would allocate a closure for every record.
     if (!(offsetDelta > this.#lastOffsetDelta && offsetDelta < 0x7fffffff)) {
@@ -238,10 +262,14 @@ export class BatchBuilder {
     this.#count++;
     if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp;
     const writer = this.#records;
-    writer.writeVarint(1 + varlongBytes(timestampDelta) + varintBytes(offsetDelta) + bodyLength);
-    writer.writeInt8(0);
+    const length = 1 + varlongBytes(timestampDelta) + varintBytes(offsetDelta) + bodyLength;
+    writer.ensure(5 + length);
+    const { buffer } = writer;
+    const at = putVarint(buffer, writer.position, length);
+    buffer[at] = 0;
+    writer.position = at + 1;
     writer.writeVarlong(timestampDelta);
-    writer.writeVarint(offsetDelta);
+    writer.position = putVarint(buffer, writer.position, offsetDelta);
   }
 
   #writeHeader(batch: Uint8Array<ArrayBuffer>, codecId: number): void {
@@ -314,15 +342,31 @@ export function markedEmptyBatch(
   return bytes;
 }
 
+/** The header names that were encoded last. Consecutive records nearly always have the same ones. */
+let lastNames: readonly string[] = [];
+let lastKeys = NO_KEYS;
+
 function encodeKeys(headers: readonly RecordHeader[]): readonly Uint8Array[] {
-  return headers.length === 0 ? NO_KEYS : headers.map((header) => encodeUtf8(header.key));
+  if (headers.length === 0) return NO_KEYS;
+  let isSame = headers.length === lastNames.length;
+  for (let index = 0; isSame && index < headers.length; index++) {
+    isSame = headers[index]!.key === lastNames[index];
+  }
+  if (isSame) return lastKeys;
+  lastNames = headers.map(({ key }) => key);
+  return lastKeys = lastNames.map(encodeUtf8);
 }
 
 /** Returns the encoded size of a record's key, value and headers. */
 function bodyBytes(record: RecordToAppend, headerKeys: readonly Uint8Array[]): number {
-  let size = nullableBytes(record.key) + nullableBytes(record.value) + varintBytes(headerKeys.length);
-  for (let index = 0; index < headerKeys.length; index++) {
-    size += nullableBytes(headerKeys[index]!) + nullableBytes(record.headers![index]!.value);
+  return nullableBytes(record.key) + nullableBytes(record.value) +
+    headersBytes(record.headers ?? NO_HEADERS, headerKeys);
+}
+
+function headersBytes(headers: readonly RecordHeader[], keys: readonly Uint8Array[]): number {
+  let size = varintBytes(keys.length);
+  for (let index = 0; index < keys.length; index++) {
+    size += nullableBytes(keys[index]!) + nullableBytes(headers[index]!.value);
   }
   return size;
 }
@@ -331,8 +375,41 @@ function nullableBytes(value: Uint8Array | null): number {
   return value === null ? 1 : varintBytes(value.length) + value.length;
 }
 
-function writeNullable(writer: ByteWriter, value: Uint8Array | null): void {
-  if (value === null) return writer.writeVarint(-1);
-  writer.writeVarint(value.length);
-  writer.writeRaw(value);
+// These functions write into space that is already reserved, and return the position after their bytes.
+
+function putVarint(buffer: Uint8Array, start: number, value: number): number {
+  let at = start;
+  let rest = (value << 1) ^ (value >> 31);
+  for (; rest >>> 7 !== 0; rest >>>= 7) buffer[at++] = rest | 0x80;
+  buffer[at] = rest;
+  return at + 1;
+}
+
+function putNullable(buffer: Uint8Array, start: number, value: Uint8Array | null): number {
+  if (value === null) return putVarint(buffer, start, -1);
+  const { length } = value;
+  const at = putVarint(buffer, start, length);
+  if (length > MAX_LOOPED_BYTES) buffer.set(value, at);
+  else for (let index = 0; index < length; index++) buffer[at + index] = value[index]!;
+  return at + length;
+}
+
+function putHeaders(
+  buffer: Uint8Array,
+  start: number,
+  headers: readonly RecordHeader[],
+  keys: readonly Uint8Array[],
+): number {
+  let at = putVarint(buffer, start, keys.length);
+  for (let index = 0; index < keys.length; index++) {
+    at = putNullable(buffer, putNullable(buffer, at, keys[index]!), headers[index]!.value);
+  }
+  return at;
+}
+
+function putRange(writer: ByteWriter, at: number, source: DataView, from: number, to: number): number {
+  if (from === to) return at;
+  writer.position = at;
+  writer.writeRange(source, from, to);
+  return writer.position;
 }

@@ -24,7 +24,7 @@ import { PartitionCounts } from "./partitions.ts";
 import type { ReaderParts } from "./reader_parts.ts";
 import { closeOwner } from "./running_jobs.ts";
 import { RecordSender } from "./sender.ts";
-import { TopicRules } from "./topic_rules.ts";
+import { TopicWriters } from "./topic_writers.ts";
 import { type TelemetryApi, Tracing } from "./tracing.ts";
 import { Transactions } from "./transactions.ts";
 import { startWorker } from "./work.ts";
@@ -81,12 +81,12 @@ function clientOf(
     acks: acks === "all" ? -1 : acks,
     onTopicForgotten(topic): void {
       partitions.forget(topic);
-      rules.forget(topic);
+      writers.forget(topic);
       sender.schemaTopics.delete(topic);
     },
   });
   const partitions = new PartitionCounts(cluster);
-  const rules = new TopicRules(cluster, {
+  const writers = new TopicWriters(cluster, {
     hasPartitioner: options.partitioner !== undefined,
     hasSubject: access.settings.registry === undefined ? undefined : (subject) => formats.hasSubject(subject),
   });
@@ -100,7 +100,7 @@ function clientOf(
     platform: cluster.options,
     formats,
     partitions,
-    rules,
+    writers,
     delays: new Delays(cluster),
     buffer,
     deliveryTimeoutMs,
@@ -127,7 +127,7 @@ function clientOf(
     cluster.forgetAll();
     adminCluster.forgetAll();
     formats.forgetSchemas();
-    rules.forget();
+    writers.forget();
     for (const topic of sender.schemaTopics) {
       const error = replacedError(`topic "${topic}": cannot send records with the former schema ids`);
       sender.giveUp(topic, error);
@@ -176,7 +176,7 @@ function clientOf(
     admin: adminOf((run) =>
       later(() => run(adminCluster)).finally(() => {
         partitions.expire();
-        rules.forget();
+        writers.forget();
       })
     ),
     health: (given = {}) =>

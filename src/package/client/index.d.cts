@@ -83,8 +83,8 @@ export interface ConnectOptions extends CallOptions {
   /** How long a record may wait for others to share its batch; by default until the next event-loop iteration. */
   readonly linger?: Duration | undefined;
   /**
-   * How keys select partitions. "java", the default, hashes with murmur2, as Kafka's Java client and kafkajs 2 do.
-   * "librdkafka" hashes with CRC32, as kcat and Confluent's clients do.
+   * How keys select partitions. "java" hashes with murmur2, as Kafka's Java client and kafkajs 2 do. "librdkafka"
+   * hashes with CRC32, as kcat and Confluent's clients do. The default is the partitioner of the topic, or else "java".
    */
   readonly partitioner?: "java" | "librdkafka" | Partitioner | undefined;
   /**

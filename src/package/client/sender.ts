@@ -29,7 +29,8 @@ import { encodeRecord, type Encoding, snapshotOf } from "./encoding.ts";
 import type { ClientFormats } from "./formats.ts";
 import type { PartitionCounts } from "./partitions.ts";
 import type { SendProgress } from "./health.ts";
-import { TopicRules } from "./topic_rules.ts";
+import type { TopicWriters } from "./topic_writers.ts";
+import { needsPartitioner } from "../../tools/admin/records/input/topic_writer.ts";
 import type { Tracing } from "./tracing.ts";
 import { Withdrawal } from "../../client/producer/withdrawal.ts";
 
@@ -47,7 +48,7 @@ export interface SenderParts {
   readonly platform: Pick<ClusterOptions, "clock" | "timers" | "random" | "logger">;
   readonly formats: ClientFormats;
   readonly partitions: PartitionCounts;
-  readonly rules: TopicRules;
+  readonly writers: TopicWriters;
   readonly delays: Delays;
   readonly buffer: SendBuffer;
   readonly deliveryTimeoutMs: number;
@@ -62,6 +63,8 @@ interface WaitingCall {
   /** The refresh of the partition count that the call has started, if any. */
   readonly lookup: Promise<unknown> | undefined;
   readonly sinceMs: number;
+  /** Whether a key decides the partition of a record. */
+  readonly hasKeys: boolean;
   records(): readonly ProducerRecord[];
   /** Ends the wait, and frees its share of the send buffer. */
   leave(): void;
@@ -129,7 +132,7 @@ export class RecordSender {
 
   #store(given: readonly RecordToSend[], encoding: Encoding, { signal }: SendOptions): Promise<Sent[]> {
     const { topic, serdes } = encoding;
-    const { buffer, partitions, rules } = this.#parts;
+    const { buffer, partitions, writers } = this.#parts;
     const encode = (all: readonly RecordToSend[]) => Array.from(all, (one) => encodeRecord(one, encoding));
     if (serdes.keySerde.beforeWriting || serdes.valueSerde.beforeWriting) this.schemaTopics.add(topic);
     const loading = schemaFor(serdes, topic);
@@ -138,14 +141,16 @@ export class RecordSender {
     const records = loading === null ? encode(given) : null;
     const highest = (records ?? given).reduce((most, one) => Math.max(most, one?.partition ?? 0), 0);
     const lookup = partitions.refresh(topic, highest);
-    const known = rules.known(topic);
+    // A record that was read names the partition from which it came, and that is not kept.
+    const hasKeys = records?.some(needsPartitioner) ?? given.some((one) => (one?.key ?? null) !== null);
     if (
-      records !== null && known !== undefined && lookup === undefined && !this.#waitingCalls.has(topic) &&
+      records !== null && writers.isReadyFor(topic, hasKeys) && lookup === undefined &&
+      !this.#waitingCalls.has(topic) &&
       this.#producer.isReadyFor(topic)
     ) {
-      const applied = rules.applied(known, records, encoding);
+      const placed = writers.placed(records, encoding);
       const call = new SendCall(given.length, signal, buffer);
-      this.#pass(topic, applied, { call });
+      this.#pass(topic, placed, { call });
       return call.result;
     }
     const bytes = records === null ? given.length * UNENCODED_BYTES : sum(records.map(recordBytes));
@@ -154,7 +159,7 @@ export class RecordSender {
     const copy = snapshotOf(records ?? given);
     const call = new SendCall(given.length, signal, buffer);
     const held = () => records === null ? encode(copy as RecordToSend[]) : copy as ProducerRecord[];
-    this.#enqueue(topic, { call, encoding, lookup, records: held }, bytes);
+    this.#enqueue(topic, { call, encoding, lookup, hasKeys, records: held }, bytes);
     return call.result;
   }
 
@@ -189,7 +194,7 @@ export class RecordSender {
 
   /** Passes the waiting calls of a topic to the producer, including those that come meanwhile. Never rejects. */
   async #passInOrder(topic: string, calls: ReadonlySet<WaitingCall>): Promise<void> {
-    const { rules } = this.#parts;
+    const { writers } = this.#parts;
     for (const waiting of calls) {
       const { serdes } = waiting.encoding;
       // An error also fails the calls behind that need the same lookup. Each would otherwise wait for its own attempt.
@@ -199,14 +204,14 @@ export class RecordSender {
         if (!await this.#loadSchemas(topic, serdes, () => calls.has(waiting))) continue;
         await waiting.lookup;
         isAffected = () => true;
-        let known = rules.known(topic);
-        while (calls.has(waiting) && !(known && this.#producer.isReadyFor(topic))) {
+        while (calls.has(waiting)) {
           if (!this.#producer.isReadyFor(topic)) await this.#producer.open(topic);
-          else known = await this.#loadRules(topic, () => calls.has(waiting));
+          else if (writers.isReadyFor(topic, waiting.hasKeys)) break;
+          else await this.#openWriter(topic, waiting.hasKeys, () => calls.has(waiting));
         }
         isAffected = (other) => other === waiting;
         if (!calls.has(waiting)) continue;
-        const records = rules.applied(known!, waiting.records(), waiting.encoding);
+        const records = writers.placed(waiting.records(), waiting.encoding);
         waiting.leave();
         this.#pass(topic, records, waiting);
       } catch (error) {
@@ -216,10 +221,10 @@ export class RecordSender {
     this.#waitingCalls.delete(topic);
   }
 
-  /** Retries while the brokers are down. Resolves with undefined if the call has timed out or was aborted meanwhile. */
-  #loadRules(topic: string, isWanted: () => boolean) {
-    const { platform, rules } = this.#parts;
-    return outlast(platform, () => rules.load(topic), {
+  /** Retries while the brokers are down. Gives up if the call has timed out or was aborted meanwhile. */
+  #openWriter(topic: string, hasKeys: boolean, isWanted: () => boolean) {
+    const { platform, writers } = this.#parts;
+    return outlast(platform, () => writers.open(topic, hasKeys), {
       what: "look up a topic",
       timeoutMs: Infinity,
       isWanted,

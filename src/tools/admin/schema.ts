@@ -376,13 +376,15 @@ function respelled(
   const result: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(given)) {
     const known = aliases[name] ?? sameName(name, names);
-    if (known === undefined) {
-      throw new InvalidValue(`is an unknown field; expected ${names.join(", ")}`).inside(name);
-    }
+    if (known === undefined) throw unknownField(name, names);
     if (Object.hasOwn(result, known)) throw new InvalidValue(`${known} is given twice`).inside(name);
     result[known] = value;
   }
   return result;
+}
+
+export function unknownField(name: string, names: readonly string[]): InvalidValue {
+  return new InvalidValue(`is an unknown field; expected ${names.join(", ")}`).inside(name);
 }
 
 export function isOptional(schema: Schema<unknown>): boolean {

@@ -255,6 +255,95 @@ Deno.test("produce --acks 0 keeps its batches under a small max.message.bytes, s
   await done("consume", "small", "--count", "4000", "--idle-timeout", "10s");
 });
 
+Deno.test("produce reads the files of pandas and R, whose first column has no name", async () => {
+  const files = [
+    ",sku\n1,007\n2,008\n",
+    '"","sku"\n"1","007"\n"2","008"\n',
+    '"sku"\t"n"\n"1"\t"007"\t1\n"2"\t"008"\t1\n',
+  ];
+  for (const file of files) {
+    const { records } = await produced(["--format", "csv", "--key-column", "index"], file);
+    assert.deepEqual(records.map((one) => one.replace(',"n":"1"', "")), [
+      '1={"index":"1","sku":"007"}',
+      '2={"index":"2","sku":"008"}',
+    ]);
+  }
+  assert.deepEqual((await produced(["--format", "csv"], ",index\n0,a\n")).records, [
+    '={"_index":"0","index":"a"}',
+  ]);
+  assert.match((await produced(["--format", "csv"], "a,,b\n1,2,3\n")).stderr, /column 2 has no name/);
+});
+
+Deno.test("a quote in TSV is text unless it encloses a cell", async () => {
+  const cells = ['5" disk', '"Hello" she said', '"open', '"too', '"quoted ""x""\n\ty"', '"last'];
+  const { records } = await produced(
+    ["--format", "csv"],
+    `n\ttext\r\n${cells.map((one) => `1\t${one}\r\n`).join("")}`,
+    "%v",
+  );
+  assert.deepEqual(records.map((one) => JSON.parse(one).text), cells.with(4, 'quoted "x"\n\ty'));
+});
+
+Deno.test("produce reads several files in their order, and stores nothing if one is missing or invalid", async () => {
+  const [first, second] = [saved("1.csv", "id,n\na,1"), saved("2.csv", "\ufeffn;id\r\n2;b\r\n")];
+  assert.deepEqual((await produced([...CSV, first, second])).records, [
+    'a={"id":"a","n":1}',
+    'b={"n":2,"id":"b"}',
+  ]);
+  const lines = await produced(["-f", saved("1.txt", "a\nb"), "-f", saved("2.txt", "c\n")]);
+  assert.deepEqual(lines.records, ["=a", "=b", "=c"]);
+  for (
+    const [last, reason] of [[saved("3.csv", "id,n\nc,x\n"), /3\.csv: row 2: column "n"/], [
+      `${folder}/4.csv`,
+      /4\.csv/,
+    ]] as const
+  ) {
+    const { code, stderr, records } = await produced([...CSV, first, last]);
+    assert.match(stderr, reason);
+    assert.deepEqual([code, records], [1, []]);
+  }
+});
+
+Deno.test("produce splits records at another delimiter, and takes keys from a field of the values", async () => {
+  assert.deepEqual((await produced(["--record-delimiter", "\\0", "-k", ":"], "a:1\r\n\0b:{\n\0")).records, [
+    "a=1\r\n",
+    "b={\n",
+  ]);
+  const { records } = await produced(
+    ["--key-field", "user.id"],
+    '{"user": {"id": 7}}\n\n{"user":{"id":"ann"}}\n',
+  );
+  assert.deepEqual(records, ['7={"user": {"id": 7}}', 'ann={"user":{"id":"ann"}}']);
+  assert.match(
+    (await produced(["--key-field", "id", "--format", "json"], "")).stderr,
+    /cannot be used together/,
+  );
+});
+
+Deno.test("connection options may stand before the command, also where --config means something else", async () => {
+  const leading = [
+    "-b",
+    bootstrapOf(shared.address),
+    "--timeout=30s",
+    "--config",
+    saved("client.properties", "client.id=x\n"),
+  ];
+  const aliased = (line: string) => runCommand([...leading, ...line.split(" ")]);
+  assert.equal((await aliased("topic create aliased --config retention.ms=5000")).code, 0);
+  assert.match((await aliased("config list --topic aliased")).stdout, /retention.ms\t5000/);
+  assert.equal((await aliased("help produce")).code, 0);
+  for (
+    const [line, reason] of [["topic list -b other:1", /--bootstrap is given both before and after/], [
+      "broker",
+      /connects to no cluster/,
+    ]] as const
+  ) {
+    const { code, stderr } = await aliased(line);
+    assert.match(stderr, reason);
+    assert.equal(code, 2);
+  }
+});
+
 Deno.test("a CSV column option matches a header in another letter case, unless that is ambiguous", async () => {
   assert.deepEqual((await produced(CSV, "ID,N\na,1\n")).records, ['a={"ID":"a","N":1}']);
   assert.deepEqual((await produced(CSV, "ID,id,n\na,b,1\n", "%k")).records, ["b"]);

@@ -172,8 +172,8 @@ Deno.test("a topic with a schema gets encoded records, or a refusal", async () =
     assert.equal((await post(topic, JSON.stringify({ value }))).status, 422);
     await rest().refused(422, "POST", "/transactions", { body: { topics: { [topic]: [{ value }] } } });
     await using kafka = await client();
-    await assert.rejects(kafka.send(topic, { value }), /has the subject/);
-    await assert.rejects(kafka.transaction(topic, ({ send }) => send(topic, { value })), /has the subject/);
+    await assert.rejects(kafka.send(topic, { value }), /have a schema.* value: "schema"/);
+    await assert.rejects(kafka.transaction(topic, ({ send }) => send(topic, { value })), /have a schema/);
     await assert.rejects(runUntil(() => stream(source).to(topic), topic, -1), /has the subject/);
     const stored = (await sluice(`consume ${topic} --exit --no-decode --format %v{hex}`)).stdout.trim().split(
       "\n",

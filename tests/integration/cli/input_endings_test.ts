@@ -109,10 +109,8 @@ for (const [name, { flags, head = "", first = [], record, invalid }] of Object.e
 Deno.test("a piped CSV file with a title or an unclear delimiter stores nothing, however it is split", async () => {
   const table = `id,name,amount\n${"1,ann,5\n".repeat(30)}`;
   const cases = [
-    [
-      `Report,Orders\nCreated,2026-03-04\n${table}`,
-      /row 3: .* 2 columns, .* has 3; if the first line is a title/,
-    ],
+    [`Report,Orders\n${table}`, /row 2: .* 2 columns, .* has 3; if the first line is a title/],
+    [`,Orders,\n,March,\n${table}`, /row 3: .* if the first line is a title/],
     [`Orders\r\nMarch\r\n\r\n${table}`, /row 4: .* if the first line is a title/],
     [`Orders\n${table.replaceAll(",", ";")}`, /row 2: the delimiter is unclear: .* has ";"/],
     [table.replaceAll(",", "|"), /row 1: the delimiter is unclear: .* has "\|"; pass --delimiter/],
@@ -127,7 +125,19 @@ Deno.test("a piped CSV file with a title or an unclear delimiter stores nothing,
   }
 });
 
-Deno.test("an interrupt reports the first rows of a CSV pipe, which wait for their check", async () => {
+Deno.test("the rows of a CSV pipe are stored as they arrive", async () => {
+  await runCommand(wordsOf("topic create live"));
+  const { code, stderr } = await produce("produce live -o csv", ["id,item\n1,tea\n", "2,milk\n"], {
+    isClosed: false,
+  });
+  assert.doesNotMatch(stderr, /not sent/);
+  assert.deepEqual([code, await valuesOf("live")], [130, [
+    '{"id":"1","item":"tea"}',
+    '{"id":"2","item":"milk"}',
+  ]]);
+});
+
+Deno.test("an interrupt reports the first rows of a CSV pipe with one column, which wait for their check", async () => {
   const { code, stderr } = await produce("produce held -o csv", ["n\n1\n"], { isClosed: false });
   assert.match(stderr, /row 1 and all later ones were not sent/);
   assert.deepEqual([code, await valuesOf("held")], [130, []]);

@@ -5,7 +5,6 @@ import * as fc from "fast-check";
 import { BINARY_PLACEHOLDERS } from "../../../src/tools/admin/records/binary_placeholders.ts";
 import type { KeyHasher } from "../../../src/tools/admin/records/key_hash.ts";
 import { recordFields } from "../../../src/tools/admin/records/record_fields.ts";
-import { ExportReader } from "../../../src/cli/shared/records/export_reader.ts";
 import { recordPrinter } from "../../../src/cli/shared/records/format.ts";
 import { jsonRecord } from "../../../src/cli/shared/records/json_record.ts";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
@@ -51,24 +50,15 @@ Deno.test("an exported line has the fields of its record, and parses back to the
   );
 });
 
-Deno.test("the fast reader for exported lines returns the same record as the JSON parser, even for a line with a mutated byte", async () => {
-  const reader = new ExportReader();
-  const edits = fc.array(
-    fc.tuple(fc.nat(), fc.nat(1), fc.constantFrom(0, 0xc3, ...encodeUtf8('09"\\,}]u.-'))),
-    { maxLength: 1 },
-  );
-  let recognized = 0;
+Deno.test("an exported line gives the same record after a JSON tool has changed its layout and its escapes", async () => {
+  const escaped = (one: string) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`;
   await fc.assert(
-    fc.property(records, edits, (record, edits) => {
-      const edited = [...lineOf(record)];
-      for (const [at, removed, byte] of edits) edited.splice(at % (edited.length + 1), removed, byte);
-      const line = Uint8Array.from(edited);
-      const read = reader.read(line);
-      if (read === null) return;
-      recognized++;
-      assert.deepEqual(read, jsonRecord(textOf(line)!));
+    fc.property(records.filter(({ timestamp }) => typeof timestamp === "number"), (record) => {
+      const line = textOf(lineOf(record))!;
+      const reversed = Object.fromEntries(Object.entries(JSON.parse(line)).reverse());
+      const rewritten = JSON.stringify(reversed, null, 1).replace(/[^\n -~]|</g, escaped);
+      assert.deepEqual(jsonRecord(rewritten), jsonRecord(line));
     }),
-    { seed: 1, numRuns: 5_000, plugins: [fc.unbiased()] },
+    { seed: 1, numRuns: 1_000 },
   );
-  assert.ok(recognized > 500, `${recognized} lines were recognized`);
 });

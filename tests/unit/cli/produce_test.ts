@@ -22,17 +22,21 @@ const text = (bytes: unknown) => bytes === null ? null : new TextDecoder().decod
 async function linesOf(
   bytes: Uint8Array,
   partBytes: number,
-  maxLineBytes = 1000,
+  { maxLineBytes = 1000, delimiter }: { maxLineBytes?: number; delimiter?: string } = {},
 ): Promise<(string | symbol)[]> {
   let at = 0;
-  const reader = new LineReader({
-    read(target) {
-      const part = bytes.subarray(at, at + Math.min(partBytes, target.length));
-      target.set(part);
-      at += part.length;
-      return Promise.resolve(part.length);
+  const reader = new LineReader(
+    {
+      read(target) {
+        const part = bytes.subarray(at, at + Math.min(partBytes, target.length));
+        target.set(part);
+        at += part.length;
+        return Promise.resolve(part.length);
+      },
     },
-  }, maxLineBytes);
+    maxLineBytes,
+    delimiter,
+  );
   const lines: (string | symbol)[] = [];
   while (await reader.fill()) {
     for (let line = reader.next(); line !== undefined; line = reader.next()) {
@@ -56,6 +60,20 @@ Deno.test("lines are split the same way for any chunking of the input", async ()
       },
     ),
     { numRuns: 200 },
+  );
+});
+
+Deno.test("another record delimiter splits the same way for any chunking, also after a record that is too long", async () => {
+  const input = fc.string({ unit: fc.constantFrom(..."ab\n\r\0"), maxLength: 60, size: "max" });
+  const delimiters = fc.constantFrom("\0", "ab", "aa", "\n\n", "aba");
+  await fc.assert(
+    fc.asyncProperty(input, delimiters, fc.integer({ min: 1, max: 9 }), async (input, delimiter, part) => {
+      const records = input.split(delimiter);
+      if (records.at(-1) === "") records.pop();
+      const expected = records.map((one) => one.length > 8 ? TOO_LONG : one);
+      assert.deepEqual(await linesOf(encodeUtf8(input), part, { maxLineBytes: 8, delimiter }), expected);
+    }),
+    { seed: 1, numRuns: 2_000 },
   );
 });
 
@@ -103,6 +121,22 @@ Deno.test("a value equal to the null marker becomes a tombstone, and in tombston
   assert.deepEqual(made("a:NULLs", { keySeparator: ":", nullMarker: "NULL" }), ["a", "NULLs"]);
   assert.deepEqual(made("a:", { keySeparator: ":", nullMarker: "" }), ["a", null]);
   assert.deepEqual(made("a", { tombstone: true }), ["a", null]);
+});
+
+Deno.test("a key can come from a field of the JSON value, which is stored unchanged", () => {
+  const line =
+    `{"id": 12345678901234567890, "user": {"name": "Zo\\u00eb"}, "a.b": {"c": [1, 2]}, "none": null}`;
+  const keyOf = (keyField: string) => made(line, { keyField })[0];
+  assert.deepEqual(made(line, { keyField: "id" }), ["12345678901234567890", line]);
+  assert.deepEqual(["user.name", "a.b.c", "user", "none"].map(keyOf), [
+    "Zoë",
+    "[1,2]",
+    '{"name":"Zoë"}',
+    null,
+  ]);
+  assert.throws(() => keyOf("user.id"), /the value has no field "user.id"/);
+  assert.throws(() => made(`{"id":1,"id":2}`, { keyField: "id" }), /has the field "id" twice/);
+  assert.throws(() => made(`{"id":1,`, { keyField: "id" }), /the value is not JSON/);
 });
 
 Deno.test("a JSON input line can set a record's key, value, headers, partition and timestamp", () => {
@@ -153,6 +187,9 @@ Deno.test("an input line that is not valid JSON or not a record object is refuse
     ["1.50", /expected an object/],
     [`{"value":1,"headers":1.50}`, /field "headers" 1.50 is not an object/],
     [`{"key":"a"}`, /field "value" is missing/],
+    [`{"value":"a","value":"b"}`, /field "value" is given twice/],
+    [`{"value":"a","headers":["a","b"]}`, /field "headers\/0" "a" is not an object/],
+    [`{"value":"a","keyHash":[${"0,".repeat(2_000)}0]}`, /field "keyHash" has 2002 JSON values/],
     [`{"value":"a","vaule":"b"}`, /field "vaule" is an unknown field/],
     [`{"value":"a","partition":-1}`, /field "partition" -1 is not a whole number from 0/],
     [`{"value":"a","timestamp":"soon"}`, /field "timestamp" "soon" is not Unix milliseconds/],

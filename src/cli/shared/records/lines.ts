@@ -3,7 +3,6 @@
  * copying each line. A caller awaits `fill`, calls `next` until it returns undefined, and repeats.
  */
 
-import type { ValueRanges } from "../../../client/producer/batch.ts";
 import { ByteWriter, concatenate, encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import { encodingOf, latin1Of } from "../../../common/core/text/text_file.ts";
@@ -23,23 +22,26 @@ const RETURN = 13;
 export const TOO_LONG = Symbol("a line that is too long");
 
 /** One input item: the text of a record, {@link TOO_LONG}, or an error that explains why the item is invalid. */
-export type Line = Uint8Array | typeof TOO_LONG | UsageError;
+export type Line<Item = Uint8Array> = Item | typeof TOO_LONG | UsageError;
 
 /** A sequence of input items, one for each record. {@link LineReader} documents the methods. */
-export interface Lines {
+export interface Lines<Item = Uint8Array> {
   /** The name of one input item in error messages, such as "line" or "row". */
   readonly unit: string;
-  next(): Line | undefined;
+  next(): Line<Item> | undefined;
   fill(): Promise<boolean>;
   /** Whether complete items have been read, but must wait for later ones before `next` returns them. */
   isHolding?(): boolean;
   /** Only lines of text have this method. */
-  readonly takeWhile?: ValueRanges["takeWhile"];
+  readonly takeWhile?: LineReader["takeWhile"];
 }
 
 /** Adapts an iterator of batches to {@link Lines}. Each `fill` takes the next batch. */
-export function generatedLines(unit: string, batches: AsyncIterator<Line[]> | Iterator<Line[]>): Lines {
-  let batch: Iterator<Line, undefined> = [].values();
+export function generatedLines<Item>(
+  unit: string,
+  batches: AsyncIterator<Line<Item>[]> | Iterator<Line<Item>[]>,
+): Lines<Item> {
+  let batch: Iterator<Line<Item>, undefined> = [].values();
   return {
     unit,
     next: () => batch.next().value,
@@ -126,13 +128,10 @@ async function* asUtf8(source: ByteSource, encoding: string): AsyncGenerator<Uin
   yield converted();
 }
 
-/** The end of a line without its line break. */
-function lineEnd(buffer: Uint8Array, from: number, newlineAt: number): number {
-  return newlineAt > from && buffer[newlineAt - 1] === RETURN ? newlineAt - 1 : newlineAt;
-}
-
 export class LineReader implements Lines {
-  readonly unit = "line";
+  readonly unit: string;
+  /** The bytes that end a line; null for a line break, which is \n or \r\n. */
+  readonly #delimiter: Uint8Array | null;
   readonly #source: ByteSource;
   readonly maxLineBytes: number;
   #buffer = new Uint8Array(INITIAL_BYTES);
@@ -145,40 +144,66 @@ export class LineReader implements Lines {
   #atEnd = false;
   #skipping = false;
 
-  constructor(source: ByteSource, maxLineBytes: number) {
+  constructor(source: ByteSource, maxLineBytes: number, delimiter?: string) {
+    this.unit = delimiter === undefined ? "line" : "record";
+    this.#delimiter = delimiter === undefined ? null : encodeUtf8(delimiter);
     this.#source = source;
     this.maxLineBytes = maxLineBytes;
   }
 
   /**
-   * Returns the next buffered line without its line break (\n or \r\n). The result is a view that {@link fill}
+   * Returns the next buffered line without its delimiter. The result is a view that {@link fill}
    * overwrites. Returns undefined if more input must be read first, and {@link TOO_LONG} for a skipped line.
    */
   next(): Uint8Array | typeof TOO_LONG | undefined {
-    const buffer = this.#buffer;
-    const at = this.#filled.indexOf(NEWLINE, this.#searched);
+    const at = this.#findEnd();
     if (at < 0) {
       this.#searched = this.#to;
       return this.#atEnd ? this.#last() : undefined;
     }
     const from = this.#from;
     this.#from = this.#searched = at + 1;
-    if (this.#skipping || at - from > this.maxLineBytes) {
+    const end = this.#contentEnd(from, at);
+    if (this.#skipping || end - from > this.maxLineBytes) {
       this.#skipping = false;
       return TOO_LONG;
     }
-    return buffer.subarray(from, lineEnd(buffer, from, at));
+    return this.#buffer.subarray(from, end);
   }
 
-  /** Consumes complete lines while `take` returns true, without a view for each. Leaves a long line to {@link next}. */
-  takeWhile(take: (buffer: DataView, from: number, to: number) => boolean): void {
-    if (this.#skipping) return;
+  /** Returns the position of the last byte of the next delimiter, or -1. */
+  #findEnd(): number {
     const filled = this.#filled;
-    const view = new DataView(filled.buffer);
+    const delimiter = this.#delimiter;
+    if (delimiter === null) return filled.indexOf(NEWLINE, this.#searched);
+    const last = delimiter.length - 1;
+    for (
+      let at = Math.max(this.#searched, this.#from + last);
+      (at = filled.indexOf(delimiter[last]!, at)) >= 0;
+      at++
+    ) {
+      if (delimiter.every((byte, index) => filled[at - last + index] === byte)) return at;
+    }
+    return -1;
+  }
+
+  /** Returns where the delimiter that ends at `at` begins. */
+  #contentEnd(from: number, at: number): number {
+    if (this.#delimiter !== null) return at + 1 - this.#delimiter.length;
+    return at > from && this.#buffer[at - 1] === RETURN ? at - 1 : at;
+  }
+
+  /**
+   * Consumes complete lines without a view for each, while the function that `taker` makes for the buffer returns true.
+   * Leaves a long line to {@link next}.
+   */
+  takeWhile(taker: (buffer: Uint8Array) => (from: number, to: number) => boolean): void {
+    if (this.#skipping) return;
+    const take = taker(this.#buffer);
     for (;;) {
       const from = this.#from;
-      const at = filled.indexOf(NEWLINE, this.#searched);
-      if (at < 0 || at - from > this.maxLineBytes || !take(view, from, lineEnd(filled, from, at))) return;
+      const at = this.#findEnd();
+      if (at < 0 || at - from > this.maxLineBytes || !take(from, this.#contentEnd(from, at))) return;
       this.#from = this.#searched = at + 1;
     }
   }
@@ -207,12 +232,14 @@ export class LineReader implements Lines {
   }
 
   #makeRoom(): void {
-    const held = this.#to - this.#from;
-    if (held > this.maxLineBytes) {
-      // The line is already too long, so all of it is skipped.
+    const delimiterBytes = this.#delimiter?.length ?? 2;
+    if (this.#to - this.#from >= this.maxLineBytes + delimiterBytes) {
+      // The line is already too long, so it is skipped, except for what may be the start of its delimiter.
       this.#skipping = true;
-      this.#from = this.#to = 0;
-    } else if (held * 2 > this.#buffer.length) {
+      this.#from = this.#to + 1 - delimiterBytes;
+    }
+    const held = this.#to - this.#from;
+    if (held * 2 > this.#buffer.length) {
       const larger = new Uint8Array(this.#buffer.length * 2);
       larger.set(this.#buffer.subarray(this.#from, this.#to));
       this.#buffer = larger;

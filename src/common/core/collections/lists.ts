@@ -59,11 +59,16 @@ export function partitionPoint(count: number, isBefore: (index: number) => boole
 }
 
 /** The position of `wanted` in `bytes`; -1 when it is missing. Compares bytes, so case matters. */
-export function indexOfBytes(bytes: Uint8Array, wanted: Uint8Array): number {
-  if (wanted.length === 0) return 0;
+export function indexOfBytes(
+  bytes: Uint8Array,
+  wanted: Uint8Array,
+  from = 0,
+  to: number = bytes.length,
+): number {
+  if (wanted.length === 0) return from;
   const first = wanted[0]!;
-  const last = bytes.length - wanted.length;
-  for (let at = bytes.indexOf(first); at >= 0 && at <= last; at = bytes.indexOf(first, at + 1)) {
+  const last = to - wanted.length;
+  for (let at = bytes.indexOf(first, from); at >= 0 && at <= last; at = bytes.indexOf(first, at + 1)) {
     let length = 1;
     while (length < wanted.length && bytes[at + length] === wanted[length]) length++;
     if (length === wanted.length) return at;

@@ -137,7 +137,7 @@ export function membersOf(fields: object): readonly Member[] {
 }
 
 /** Like `Object.fromEntries`, but {@link printExact} writes exactly these members. The object must not be changed. */
-export function objectOf(members: readonly Member[]): object {
+function objectOf(members: readonly Member[]): object {
   const fields = {};
   for (const [name, value] of members) setField(fields, name, value);
   const names = Object.keys(fields);

@@ -15,10 +15,10 @@ import {
   type Partitioning,
   partitioningOf,
   type PlacedKey,
+  provenPartitioner,
   sharedHashes,
-  statedPartitionerOf,
 } from "../../../client/key_placement.ts";
-import { PARTITIONER_NAMES, type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
+import { type PartitionerName, PARTITIONERS } from "../../../client/partitioner.ts";
 import { partsWithSubject } from "../../../client/topic_schemas.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
@@ -340,12 +340,12 @@ function rowOf(key: unknown): string | null {
   }
 }
 
-// Checks the sinks of an application against what their topics state: their subjects, and `key.partitioner`.
+// Checks the sinks of an application against the subjects and the partitioners of their topics.
 
 const TEXT_SERDES: readonly unknown[] = [plainSerde, textSerde, jsonSerde, serdeOf("json-bigint")];
 
 /**
- * Returns the partitioners that the sink topics state. Throws {@link UsageError} if a sink would write plain text to a
+ * Returns the partitioners that the sink topics use. Throws {@link UsageError} if a sink would write plain text to a
  * topic with a schema, or has no partitioner for a topic with a custom one.
  */
 async function checkSinks(
@@ -358,9 +358,12 @@ async function checkSinks(
     if (sink === undefined || sink.repartition !== undefined || serdes === undefined) return;
     const topic = sink.name;
     await cluster.lookUp([topic]);
-    const [parts, stated] = await Promise.all([
+    const count = cluster.known(topic)?.partitions.length ?? 0;
+    const [parts, partitioning] = await Promise.all([
       partsWithSubject(cluster, topic),
-      statedPartitionerOf(cluster, topic),
+      count > 1 && sink.partitioner === undefined
+        ? partitioningOf(cluster, topic, { part: "keyed" })
+        : NO_KEYS,
     ]);
     const plain = parts.find((part) => TEXT_SERDES.includes(serdes[`${part}Serde`]));
     if (plain !== undefined) {
@@ -368,11 +371,10 @@ async function checkSinks(
         `topic "${topic}" has the subject "${topic}-${plain}"; pass { ${plain}: "schema" } to to() to encode its ${plain}s`,
       );
     }
-    if (stated === "custom" && sink.partitioner === undefined) {
+    if (partitioning.config === "custom") {
       throw new UsageError(`topic "${topic}" has key.partitioner=custom; pass a partitioner to to()`);
     }
-    const hash = PARTITIONER_NAMES.find((name) => name === stated);
-    if (hash !== undefined) hashes.set(topic, hash);
+    hashes.set(topic, provenPartitioner(partitioning) ?? "java");
   });
   return hashes;
 }

@@ -1,7 +1,6 @@
 /** The texts that stand for binary data in exported records. */
 
-import { printExact } from "../../../common/core/text/exact_json.ts";
-import { encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { encodeUtf8, equalsAscii } from "../../../common/core/bytes/utf8.ts";
 
 /**
  * The fields `key` and `value` have these texts if the bytes are in base64. If they were missing, a filter such as
@@ -23,15 +22,15 @@ export function isPlaceholderAt(bytes: Uint8Array, at: number): boolean {
 }
 
 export function containsPlaceholder(bytes: Uint8Array): boolean {
-  for (let at = bytes.indexOf(LESS_THAN); at >= 0; at = bytes.indexOf(LESS_THAN, at + 1)) {
-    if (isPlaceholderAt(bytes, at)) return true;
-  }
-  return false;
+  return placeholderIn(bytes) !== undefined;
 }
 
-/** Returns a placeholder that occurs in any string of a JSON value. */
-export function placeholderIn(json: unknown): string | undefined {
-  if (json === undefined) return undefined;
-  const printed = typeof json === "string" ? json : printExact(json);
-  return TEXTS.find((text) => printed.includes(text));
+/** Returns a placeholder that occurs in a text. */
+export function placeholderIn(bytes: Uint8Array): string | undefined {
+  for (let at = bytes.indexOf(LESS_THAN); at >= 0; at = bytes.indexOf(LESS_THAN, at + 1)) {
+    if (isPlaceholderAt(bytes, at)) {
+      return TEXTS.find((text) => equalsAscii(text, bytes, at, at + text.length));
+    }
+  }
+  return undefined;
 }

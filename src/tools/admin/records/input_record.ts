@@ -1,6 +1,7 @@
 /** Records that are about to be produced, some of which come from an export. */
 
 import type { ProducerRecord } from "../../../client/producer/options.ts";
+import { decodeUncached } from "../../../common/core/bytes/utf8.ts";
 import type { RecordPart, SchemaData } from "../../../common/schemas/wire_format.ts";
 import type { KeyHash } from "./key_hash.ts";
 import type { SchemaChoice } from "./schema_choice.ts";
@@ -11,8 +12,8 @@ export interface Origin {
   readonly partition: number | undefined;
   readonly offset: number;
   readonly timestamp: ProducerRecord["timestamp"];
-  /** Set for an export of kcat or rpk, which does not state whether the key selected the partition. */
-  readonly isOfOtherTool?: true;
+  /** True for an export of kcat or rpk, which does not state whether the key selected the partition. */
+  readonly isOfOtherTool: boolean;
 }
 
 /** A record from the input of a command or a REST request. */
@@ -35,11 +36,12 @@ export function withWarning<T extends Pick<InputRecord, "warnings">>(record: T, 
 
 /** A key or value in JSON. */
 export class JsonPart {
-  readonly json: string;
+  /** The JSON text in UTF-8. */
+  readonly json: Uint8Array;
   /** The schema to encode with: the record's choice, the caller's, that of `original`, or the target topic's newest. */
   readonly schema: SchemaChoice | "caller" | "original" | "topic";
   /** An alternative JSON text to try if `json` does not match the schema; null if there is none. */
-  readonly otherwise: string | null;
+  readonly otherwise: Uint8Array | null;
   /** The stored data that `json` was decoded from, before any edit; null for a new key or value. */
   readonly original: SchemaData | null;
   /** The result if nothing is encoded, because the JSON is unchanged or its schema is missing. */
@@ -48,7 +50,7 @@ export class JsonPart {
   readonly checksum: string | undefined;
 
   constructor(
-    json: string,
+    json: Uint8Array,
     { schema = "caller", otherwise = null, original = null, fallback = null, checksum }: Partial<JsonPart> =
       {},
   ) {
@@ -58,6 +60,10 @@ export class JsonPart {
     this.original = original;
     this.fallback = fallback;
     this.checksum = checksum;
+  }
+
+  get text(): string {
+    return decodeUncached(this.json);
   }
 }
 

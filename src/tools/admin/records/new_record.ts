@@ -1,11 +1,14 @@
 /**
- * The input schema of a record in JSON, for `sluice produce`, `sluice stream test` and REST alike. It only validates
- * the fields; input/draft.ts converts them to bytes. A JSON string stands for its UTF-8 bytes, null for no data, and
- * any other JSON value for its JSON text. Binary data has a separate field in base64.
+ * A record in JSON, for `sluice produce`, `sluice stream test` and REST alike: its fields, and their description in the
+ * OpenAPI document. input/record_parser.ts reads it, and input/draft.ts converts it to bytes. A JSON string stands for
+ * its UTF-8 bytes, null for no data, and any other JSON value for its JSON text. Binary data has a separate field in
+ * base64.
  */
 
 import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
-import { isFields, membersOf, plainNumber } from "../../../common/core/text/exact_json.ts";
+import type { Long } from "../../../common/core/bytes/long.ts";
+import { plainNumber } from "../../../common/core/text/exact_json.ts";
+import type { JsonData } from "../../../common/core/text/json_scanner.ts";
 import type { RecordPart } from "../../../common/schemas/wire_format.ts";
 import { partitionIndex, timestamp } from "../fields.ts";
 import {
@@ -19,13 +22,12 @@ import {
   nullable,
   oneOf,
   optional,
-  quoted,
   type Schema,
   string,
   struct,
 } from "../schema.ts";
 import type { Origin } from "./input_record.ts";
-import { schemaChoice } from "./schema_choice.ts";
+import { type SchemaChoice, schemaChoice } from "./schema_choice.ts";
 
 /** A field of exported records. Nothing depends on it being valid, so it is described, but not checked. */
 const lenient = <T>({ json }: Schema<T>) => optional<T>({ json, read: (value) => value as T });
@@ -67,19 +69,11 @@ export const header = named(
   }),
 );
 
-const headerList = list(header);
-
-/** Reads an object as the list of its members, so that the headers keep their order and their repeated names. */
-const newHeaders: typeof headerList = {
+const newHeaders = {
+  ...list(header),
   json: {
-    anyOf: [headerList.json, mapOf(anyJson()).json],
+    anyOf: [list(header).json, mapOf(anyJson()).json],
     description: "An object, or a list when a name is repeated or a value is base64.",
-  },
-  read(given) {
-    if (given === null) return [];
-    if (isFields(given)) return headerList.read(membersOf(given).map(([key, value]) => ({ key, value })));
-    if (Array.isArray(given)) return headerList.read(given);
-    throw new InvalidValue(`${quoted(given)} is not an object, or a list of objects with key and value`);
   },
 };
 
@@ -92,7 +86,7 @@ export const keyHash = named(
   }),
 );
 
-const ownRecord = named(
+export const recordFormat = named(
   "NewRecord",
   struct({
     key: optional(anyJson({ description: `Decides on the partition unless one is given. ${bytesNote}` })),
@@ -127,18 +121,42 @@ const ownRecord = named(
     atLeastOne: ["value", "valueBase64"],
   }),
 );
-export type NewRecord = Infer<typeof ownRecord> & { readonly isOfOtherTool?: true };
 
-/** A record to produce, also as kcat or rpk prints it. */
-export const newRecord: typeof ownRecord = {
-  ...ownRecord,
-  read(given): NewRecord {
-    const converted = fromOtherTools(given);
-    return converted === given
-      ? ownRecord.read(given)
-      : { ...ownRecord.read(converted), isOfOtherTool: true };
-  },
-};
+/** A key or value as it is given: undefined if its field is missing. */
+export type GivenData = JsonData | null | undefined;
+
+export class NewHeader {
+  key: string | undefined = undefined;
+  value: GivenData = undefined;
+  valueBase64: string | null | undefined = undefined;
+}
+
+/** The values of {@link recordFormat}. All fields are always present, so that all records have one shape. */
+export class NewRecord {
+  key: GivenData = undefined;
+  keyBase64: string | null | undefined = undefined;
+  keyText: unknown = undefined;
+  keyChecksum: unknown = undefined;
+  keySchema: SchemaChoice | undefined = undefined;
+  keyProblem: unknown = undefined;
+  decodedKey: GivenData = undefined;
+  value: GivenData = undefined;
+  valueBase64: string | null | undefined = undefined;
+  valueText: unknown = undefined;
+  valueChecksum: unknown = undefined;
+  valueSchema: SchemaChoice | undefined = undefined;
+  valueProblem: unknown = undefined;
+  decodedValue: GivenData = undefined;
+  headers: readonly NewHeader[] | undefined = undefined;
+  partition: number | null | undefined = undefined;
+  keyHash: Infer<typeof keyHash> | null | undefined = undefined;
+  timestamp: Long | null | undefined = undefined;
+  topic: unknown = undefined;
+  offset: unknown = undefined;
+  transaction: unknown = undefined;
+  /** Whether the record has the form in which kcat or rpk prints it. */
+  isOfOtherTool = false;
+}
 
 export const decodedField = (part: RecordPart) => part === "key" ? "decodedKey" : "decodedValue";
 
@@ -162,57 +180,6 @@ export function originOf(
     partition: partition ?? undefined,
     offset,
     timestamp: timestamp ?? undefined,
-    ...isOfOtherTool && { isOfOtherTool },
+    isOfOtherTool,
   };
-}
-
-// Converts the JSON records of `kcat -J` and `rpk topic consume` to Sluice's form.
-
-type Fields = Readonly<Record<string, unknown>>;
-
-/** rpk uses Sluice's field names, so only their order identifies its records. */
-const RPK_FIELDS = /^topic,(key,)?(value,)?(headers,)?timestamp,partition,offset$/;
-/** The fields in which kcat and rpk print the bytes of a record as text. */
-const TEXTS = ["value", "payload", "key", "headers"];
-
-/** Returns any other value unchanged. Throws `InvalidValue`. */
-function fromOtherTools(given: unknown): unknown {
-  if (!isFields(given)) return given;
-  const { value, payload } = given;
-  if (value === undefined && payload !== undefined) return fromKcat(lossless(given));
-  if (payload !== undefined && "tstype" in given) {
-    throw new InvalidValue(
-      'conflicts with "payload", which holds the value in an export of kcat; edit "payload" instead',
-    ).inside("value");
-  }
-  // rpk omits the value of a tombstone, and prints an empty value as "".
-  return RPK_FIELDS.test(Object.keys(given).join()) ? { value: null, ...lossless(given) } : given;
-}
-
-/** Throws `InvalidValue` if binary data may have been replaced: rpk does that itself, and jq does it to kcat's output. */
-function lossless(given: Fields): Fields {
-  const lossy = TEXTS.find((name) => hasReplacement(given[name]));
-  if (lossy === undefined) return given;
-  throw new InvalidValue(
-    'contains U+FFFD, which rpk and jq print in place of binary data; export the topic with "sluice consume --format json"',
-  ).inside(lossy);
-}
-
-/** `field` is a text, or headers in any form. */
-function hasReplacement(field: unknown): boolean {
-  if (typeof field === "string") return field.includes("\uFFFD");
-  return Object.values(field ?? {}).some(hasReplacement);
-}
-
-function fromKcat({ payload, ts, tstype: _type, broker: _broker, headers, ...rest }: Fields): Fields {
-  return { timestamp: ts, ...rest, value: payload, headers: kcatHeaders(headers) };
-}
-
-/** kcat lists names and values alternately. */
-function kcatHeaders(given: unknown): unknown {
-  if (!Array.isArray(given) || typeof given[0] !== "string" || given.length % 2 !== 0) return given;
-  return Array.from(
-    { length: given.length / 2 },
-    (_, at) => ({ key: given[2 * at], value: given[2 * at + 1] }),
-  );
 }

@@ -7,25 +7,26 @@ import { decodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { parseDigits, parseGiven, plainNumber, printExact } from "../../../common/core/text/exact_json.ts";
 import { PLAIN_TYPES, readPlain } from "../../registry/reading/plain_types.ts";
 import { printTree } from "../../../common/schemas/json/text.ts";
-import { InvalidValue, type Json } from "../schema.ts";
+import { InvalidValue } from "../schema.ts";
 
-/** Returns `text`, the stored JSON text, if the parsed `value` is still equivalent to it. Otherwise returns `value`. */
-export function unlessEdited(text: string, value: Json): Json {
+/** Whether `json` is still equivalent to `text`, which an export names as the stored text. */
+export function matchesStoredText(text: string, json: string): boolean {
   try {
-    return isUnedited(text, printExact(value)) ? text : value;
+    return isUnedited(text, json);
   } catch (error) {
     // A text that is no JSON, or is nested too deeply, has not come from a response.
-    if (error instanceof SyntaxError || error instanceof RangeError) return value;
+    if (error instanceof SyntaxError || error instanceof RangeError) return false;
     throw error;
   }
 }
 
-/** Whether `decoded` is what `bytes` give as one of the plain types, such as a long. It is then not edited. */
-export function isPlainReading(decoded: unknown, bytes: Uint8Array | null): boolean {
-  if (bytes === null || typeof plainNumber(decoded) === "object") return false;
+/** Whether the JSON `decoded` is what `bytes` give as one of the plain types, such as a long. It is then not edited. */
+export function isPlainReading(decoded: Uint8Array, bytes: Uint8Array | null): boolean {
+  if (bytes === null || "{[n".includes(String.fromCharCode(decoded[0]!))) return false;
+  const text = decodeUtf8(decoded, 0, decoded.length);
   return PLAIN_TYPES.some((type) => {
     const { json } = readPlain(type, bytes);
-    return json !== null && printExact(parseGiven(decodeUtf8(json, 0, json.length))) === printExact(decoded);
+    return json !== null && printExact(parseGiven(decodeUtf8(json, 0, json.length))) === text;
   });
 }
 

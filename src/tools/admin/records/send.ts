@@ -9,6 +9,7 @@ import type { ProducerOptions, RecordResult } from "../../../client/producer/opt
 import { Producer } from "../../../client/producer/producer.ts";
 import { withPinnedTopics } from "../../../client/transactions/pinned_topics.ts";
 import { Transaction } from "../../../client/transactions/transaction.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
 import { asError } from "../../../common/core/errors.ts";
 import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
 import { Problem, problemOf } from "../problem.ts";
@@ -93,32 +94,32 @@ export async function abortSending(cluster: Cluster, transactionalId: string): P
   await abortTransaction(cluster, { transactionalId, timeoutMs: TRANSACTION_TIMEOUT_MS });
 }
 
-/** Superseded records go first, so that compaction keeps the newer ones. The results are in the order of `records`. */
-function sendAll(producer: Pick<Producer, "send">, records: readonly Addressed[]): Promise<SendResult[]> {
-  const early = records.map((one) => one.record.isSuperseded ? send(producer, one) : null);
-  return Promise.all(records.map((one, index) => early[index] ?? send(producer, one)));
-}
-
 /**
- * Sends a record to its partition, and a tombstone also to those in `alsoIn`. Returns the first failure, or else the
- * result of the record's own partition.
+ * Sends each record to its partition, and a tombstone also to those in `alsoIn`. Superseded records go first, so that
+ * compaction keeps the newer ones. A record's result is its first failure, or else that of its own partition.
  */
-function send(producer: Pick<Producer, "send">, { topic, record }: Addressed): Promise<SendResult> {
-  const own = sendOnce(producer, { topic, record });
-  if (record.alsoIn === undefined) return own;
-  const others = record.alsoIn.map((partition) =>
-    sendOnce(producer, { topic, record: { ...record, partition } })
-  );
-  return Promise.all([own, ...others]).then((all) => all.find(({ error }) => error !== null) ?? all[0]);
-}
-
-function sendOnce(producer: Pick<Producer, "send">, { topic, record }: Addressed): Promise<SendResult> {
-  return new Promise((resolve) => {
+function sendAll(producer: Pick<Producer, "send">, records: readonly Addressed[]): Promise<SendResult[]> {
+  const { promise, resolve } = Promise.withResolvers<SendResult[]>();
+  const results = new Array<SendResult>(records.length);
+  let pending = sum(records.map(({ record }) => 1 + (record.alsoIn?.length ?? 0)));
+  const send = (topic: string, record: InputRecord, index: number, isOwn: boolean) => {
+    const onResult = (result: RecordResult) => {
+      if (!results[index]?.error && (isOwn || result.error !== null)) results[index] = withOutcome(result);
+      if (--pending === 0) resolve(results);
+    };
     // `send` rejects when the topic is unavailable. That is the result of this record; earlier ones may be stored.
-    producer.send(topic, record, (result) => resolve(withOutcome(result)))?.catch((error) =>
-      resolve(withOutcome({ partition: -1, offset: -1, logAppendTimeMs: -1, error: asError(error) }))
+    producer.send(topic, record, onResult)?.catch((error) =>
+      onResult({ partition: -1, offset: -1, logAppendTimeMs: -1, error: asError(error) })
     );
-  });
+  };
+  for (const isEarly of [true, false]) {
+    records.forEach(({ topic, record }, index) => {
+      if ((record.isSuperseded === true) !== isEarly) return;
+      send(topic, record, index, true);
+      record.alsoIn?.forEach((partition) => send(topic, { ...record, partition }, index, false));
+    });
+  }
+  return promise;
 }
 
 function withOutcome({ partition, offset, logAppendTimeMs, error, mayBeStored }: RecordResult): SendResult {

@@ -14,7 +14,7 @@ import { Problem, serverStopping } from "../../admin/problem.ts";
 import type { BodyReader } from "./body/body.ts";
 import type { Memberships } from "./groups/memberships.ts";
 import type { Limiter } from "./limiter.ts";
-import { Partitioners } from "./records/write/partitioners.ts";
+import { TopicWriters } from "./records/write/topic_writers.ts";
 import { Producers } from "./records/write/producers.ts";
 import { RecordView, type ViewChoice } from "./records/record_view.ts";
 import { RunningTransactions } from "./records/write/running_transactions.ts";
@@ -39,7 +39,7 @@ export class RestContext {
   readonly transactions: RunningTransactions;
   readonly bodies: BodyReader;
   readonly readable: ReadableRecords;
-  readonly partitioners: Partitioners;
+  readonly writers: TopicWriters;
   readonly memberships: Memberships;
   /** The pool of idle Kafka clients, for requests that need exclusive use of a client. */
   readonly #idle: Cluster[] = [];
@@ -64,7 +64,7 @@ export class RestContext {
     this.bodies = shared.bodies;
     this.readable = shared.readable;
     this.memberships = shared.memberships;
-    this.partitioners = new Partitioners(() => this.reading, shared.targets);
+    this.writers = new TopicWriters(() => this.reading, shared.targets);
     this.#stopTasks = shared.stopTasks;
     this.#client = client;
     this.producers = new Producers(
@@ -93,7 +93,7 @@ export class RestContext {
   viewFor(
     sender: Sender,
     { format, keyAs, valueAs, filter }: ViewChoice,
-    keyHasherOf = this.partitioners.keyHasherOf,
+    keyHasherOf = this.writers.keyHasherOf,
   ): RecordView {
     return new RecordView({ readable: this.readable, keyHasherOf, sender, format, keyAs, valueAs, filter });
   }

@@ -8,8 +8,8 @@
  */
 
 import { fromBase64 } from "../../../../common/core/bytes/base64.ts";
-import { encodeUtf8 } from "../../../../common/core/bytes/utf8.ts";
-import { printExact } from "../../../../common/core/text/exact_json.ts";
+import { decodeUncached, encodeUtf8 } from "../../../../common/core/bytes/utf8.ts";
+import { jsonBytesOf } from "../../../../common/core/text/json_scanner.ts";
 import {
   hasTypeHeader,
   RECORD_PARTS,
@@ -19,18 +19,18 @@ import {
   schemaDataOf,
   TYPE_HEADERS,
 } from "../../../../common/schemas/wire_format.ts";
-import { InvalidValue, type Json } from "../../schema.ts";
+import { InvalidValue } from "../../schema.ts";
 import { BINARY_PLACEHOLDERS, placeholderIn } from "../binary_placeholders.ts";
 import { coversJson, hasEditedBytes, hasEditedJson, isUndecoded } from "../export_checksum.ts";
 import { type Draft, type InputRecord, JsonPart, type WithSchemas } from "../input_record.ts";
-import { decodedField, type NewRecord, originOf } from "../new_record.ts";
-import { isPlainReading, unlessEdited } from "../same_json.ts";
+import { decodedField, type GivenData, type NewHeader, type NewRecord, originOf } from "../new_record.ts";
+import { isPlainReading, matchesStoredText } from "../same_json.ts";
 import type { SchemaChoice } from "../schema_choice.ts";
 
 type Headers = NonNullable<InputRecord["headers"]>;
 
-/** How messages name the options that select the schema of keys, the schema of values, and the partitioner. */
-export type OptionNames = Readonly<Record<RecordPart | "partitioner", string>>;
+/** How messages name the options that select the schema of keys and the schema of values. */
+export type OptionNames = Readonly<Record<RecordPart, string>>;
 
 export interface Reading {
   readonly names: OptionNames;
@@ -43,13 +43,15 @@ export interface Reading {
    * were decoded.
    */
   readonly encodesJson: boolean;
+  /** The timestamp of a record that has none. By default it gets one when it is sent. */
+  readonly nowMs?: number;
 }
 
 interface Drafting {
   readonly reading: Reading;
   readonly headers: Headers;
   readonly isExported: boolean;
-  readonly warnings: string[];
+  warnings: string[] | undefined;
 }
 
 /** The warning for an export whose checksum does not cover its decoded form, so that an edit cannot be detected. */
@@ -68,33 +70,33 @@ export function editWithoutSchema(part: RecordPart, names: OptionNames): Invalid
 export function draftOf(given: NewRecord, reading: Reading): Draft & { readonly headers: Headers } {
   const origin = originOf(given);
   const headers = headersOf(given);
-  const warnings: string[] = [];
-  const drafting = { reading, headers, isExported: origin !== undefined, warnings };
-  const rawParts = RECORD_PARTS.filter((part) =>
-    typeof given[part === "key" ? "keyBase64" : "valueBase64"] === "string"
-  );
-  const key = partOf(given, "key", drafting);
-  const value = partOf(given, "value", drafting);
+  const drafting: Drafting = { reading, headers, isExported: origin !== undefined, warnings: undefined };
   return {
-    key,
-    value,
+    key: partOf(keyFormsOf(given), given.keySchema, drafting),
+    value: partOf(valueFormsOf(given), given.valueSchema, drafting),
     headers: withoutOutdatedTypes(headers, given),
     partition: given.partition ?? undefined,
-    timestamp: given.timestamp ?? undefined,
+    hash: undefined,
+    timestamp: given.timestamp ?? reading.nowMs,
     origin,
     keyHash: given.keyHash ?? undefined,
-    ...warnings.length > 0 && { warnings },
-    ...rawParts.length > 0 && { rawParts },
+    warnings: drafting.warnings,
+    rawParts: rawPartsOf(given),
   };
+}
+
+function rawPartsOf({ keyBase64, valueBase64 }: NewRecord): readonly RecordPart[] | undefined {
+  if (typeof keyBase64 === "string") return typeof valueBase64 === "string" ? RECORD_PARTS : ["key"];
+  return typeof valueBase64 === "string" ? ["value"] : undefined;
 }
 
 const NO_HEADERS: Headers = [];
 
 /** A type header describes the bytes that were exported, so an edit of the key or value drops it. */
 function withoutOutdatedTypes(headers: Headers, given: NewRecord): Headers {
-  if (headers.length === 0) return headers;
+  if ((given.keyChecksum ?? given.valueChecksum) === undefined || headers.length === 0) return headers;
   const outdated: string[] = RECORD_PARTS.filter((part) => hasTypeHeader(headers, part)).filter((part) => {
-    const forms = formsOf(given, part);
+    const forms = part === "key" ? keyFormsOf(given) : valueFormsOf(given);
     // If decoded data are edited, their encoding drops the header.
     return forms.checksum !== undefined && forms.decoded === undefined &&
       hasEditedBytes(forms.checksum, bytesOf(forms));
@@ -102,37 +104,46 @@ function withoutOutdatedTypes(headers: Headers, given: NewRecord): Headers {
   return headers.filter(({ key }) => !outdated.includes(key));
 }
 
-function headersOf({ headers }: NewRecord): Headers {
-  return headers?.map((header, index) => {
+/** The parser gives consecutive records with equal headers the same list. */
+let lastHeaders: { readonly given: NewRecord["headers"]; readonly headers: Headers } | undefined;
+
+function headersOf({ headers: given }: NewRecord): Headers {
+  if (given === undefined) return NO_HEADERS;
+  if (given === lastHeaders?.given) return lastHeaders.headers;
+  const headers = given.map((header, index) => {
     try {
-      const forms = formsOf(header, "value");
+      const forms = headerFormsOf(header);
       checkReadOnlyForms(forms);
-      return { key: header.key, value: bytesOf(forms) };
+      return { key: header.key!, value: bytesOf(forms) };
     } catch (error) {
       throw error instanceof InvalidValue ? error.inside(index).inside("headers") : error;
     }
-  }) ?? NO_HEADERS;
+  });
+  lastHeaders = { given, headers };
+  return headers;
 }
 
 /** Returns a key or value as its final bytes, as null, or as a `JsonPart` that still needs a schema. */
-function partOf(given: NewRecord, part: RecordPart, drafting: Drafting): Draft[RecordPart] {
+function partOf(forms: Forms, choice: SchemaChoice | undefined, drafting: Drafting): Draft[RecordPart] {
   const { reading, headers, isExported } = drafting;
-  const forms = formsOf(given, part);
-  const { value, base64, decoded, isBinary } = forms;
-  const choice = part === "key" ? given.keySchema : given.valueSchema;
-  const schema = reading.schemas[part] ? "caller" : reading.hasRegistry ? choice : undefined;
+  const { part, value, base64, decoded, isBinary } = forms;
+  const schema = (part === "key" ? reading.schemas.key : reading.schemas.value)
+    ? "caller"
+    : reading.hasRegistry
+    ? choice
+    : undefined;
   if (decoded !== undefined && schema !== undefined) return decodedWithSchema(forms, schema, headers);
   if (part === "value" && (base64 ?? value) === undefined && !isBinary) {
     throw new InvalidValue("is missing; expected value or valueBase64").inside(part);
   }
   checkReadOnlyForms(forms);
   if (decoded !== undefined && reading.hasRegistry) return decodedWithoutSchema(forms, drafting);
-  const isJson = value !== undefined && value !== null && typeof value !== "string";
+  const isJson = value !== undefined && value !== null && !value.isString;
   if (
     isJson && schema === undefined &&
     (reading.encodesJson || (reading.hasRegistry && coversJson(forms.checksum)))
   ) {
-    return new JsonPart(printExact(value), { schema: "topic", fallback: bytesOf(forms) });
+    return new JsonPart(value.utf8, { schema: "topic", fallback: bytesOf(forms) });
   }
   if (schema === undefined || (base64 ?? value ?? null) === null) return bytesOf(forms);
   if (schema !== "caller" && schema.id !== undefined && (base64 !== undefined || isExported)) {
@@ -148,17 +159,17 @@ function partOf(given: NewRecord, part: RecordPart, drafting: Drafting): Draft[R
       "headers",
     );
   }
-  return new JsonPart(printExact(value), { schema, otherwise: jsonIn(value) });
+  return new JsonPart(jsonOf(value!, part), { schema, otherwise: jsonIn(value) });
 }
 
 function decodedWithSchema(forms: Forms, schema: SchemaChoice | "caller", headers: Headers): JsonPart {
-  const { value, decoded, checksum } = forms;
+  const { part, value, decoded, checksum } = forms;
   const original = originalOf(forms, headers);
   // Bytes that name no schema can be the original only of a plain type or of a reader's own schema.
-  const mayBeOriginal = typeof value === "string" && jsonIn(value) === null &&
+  const mayBeOriginal = value?.isString === true && jsonIn(value) === null &&
     (schema === "caller" || schema.id === undefined);
   checkReadOnlyForms(forms, original === null && value !== undefined && !mayBeOriginal);
-  const json = printExact(decoded);
+  const json = jsonOf(decoded ?? null, decodedField(part));
   return new JsonPart(json, { schema, original, checksum, fallback: original && bytesOf(forms) });
 }
 
@@ -167,21 +178,22 @@ function decodedWithSchema(forms: Forms, schema: SchemaChoice | "caller", header
  */
 function decodedWithoutSchema(
   forms: Forms,
-  { reading, headers, isExported, warnings }: Drafting,
+  drafting: Drafting,
 ): Draft[RecordPart] {
+  const { reading, headers, isExported } = drafting;
   const { part, decoded, checksum } = forms;
   const bytes = bytesOf(forms);
-  if (isPlainReading(decoded, bytes)) return bytes;
-  const json = printExact(decoded);
+  const json = jsonOf(decoded ?? null, decodedField(part));
+  if (isPlainReading(json, bytes)) return bytes;
   const original = schemaDataOf(part, bytes, headers);
   // No schema has the id 0, with which a small long begins.
   if (original !== null && original.schema !== 0) {
     return new JsonPart(json, { schema: "original", original, checksum, fallback: bytes });
   }
-  if (hasEditedJson(checksum, json) || (!isExported && checksum === undefined)) {
+  if (hasEditedJson(checksum, decodeUncached(json)) || (!isExported && checksum === undefined)) {
     throw editWithoutSchema(part, reading.names);
   }
-  if (!coversJson(checksum)) warnings.push(unusedDecoded(part, reading.names));
+  if (!coversJson(checksum)) (drafting.warnings ??= []).push(unusedDecoded(part, reading.names));
   return bytes;
 }
 
@@ -202,30 +214,41 @@ function originalOf(forms: Forms, headers: Headers): SchemaData | null {
 // `valueText` is the exact stored text of a parsed `value`.
 
 /** The fields that describe one key or value; undefined if the record lacks them. */
-export interface Forms {
+interface Forms {
   readonly part: RecordPart;
   /** Whether the field `key` or `value` has the placeholder for binary data. `value` is then undefined. */
   readonly isBinary: boolean;
-  readonly value: Json | undefined;
+  readonly value: GivenData;
   readonly base64: string | undefined;
   readonly text: string | undefined;
-  readonly decoded: Json | undefined;
+  readonly decoded: GivenData;
   readonly checksum: string | undefined;
 }
 
 /** jq gives null for a field that a record lacks. */
 const ifText = (field: unknown) => typeof field === "string" ? field : undefined;
 
+const keyFormsOf = ({ key, keyBase64, keyText, keyChecksum, decodedKey }: NewRecord) =>
+  formsOf("key", key, ifText(keyBase64), ifText(keyText), ifText(keyChecksum), decodedKey);
+const valueFormsOf = ({ value, valueBase64, valueText, valueChecksum, decodedValue }: NewRecord) =>
+  formsOf("value", value, ifText(valueBase64), ifText(valueText), ifText(valueChecksum), decodedValue);
+const headerFormsOf = ({ value, valueBase64 }: NewHeader) => formsOf("value", value, ifText(valueBase64));
+
 /**
- * `given` is a record or a header. Throws `InvalidValue` if a filter has put a placeholder into other data, or has added
- * a decoded form to an export that was not decoded.
+ * Throws `InvalidValue` if a filter has put a placeholder into other data, or has added a decoded form to an export that
+ * was not decoded.
  */
-function formsOf(given: NewRecord, part: RecordPart): Forms {
-  const isKey = part === "key";
-  const value = isKey ? given.key : given.value;
-  const isBinary = value === (isKey ? BINARY_PLACEHOLDERS.key : BINARY_PLACEHOLDERS.value);
-  const checksum = ifText(isKey ? given.keyChecksum : given.valueChecksum);
-  const decoded = isKey ? given.decodedKey : given.decodedValue;
+function formsOf(
+  part: RecordPart,
+  value: GivenData,
+  base64: string | undefined,
+  text?: string,
+  checksum?: string,
+  decoded?: GivenData,
+): Forms {
+  const placeholder = value ? placeholderIn(value.utf8) : undefined;
+  const isBinary = placeholder !== undefined && placeholder === BINARY_PLACEHOLDERS[part] &&
+    value!.utf8.length === placeholder.length;
   if (isUndecoded(checksum) && (decoded ?? null) !== null) {
     throw new InvalidValue(
       `was added to an export that was not decoded; export the record with its schema, or set the whole "${part}"`,
@@ -235,14 +258,13 @@ function formsOf(given: NewRecord, part: RecordPart): Forms {
     part,
     isBinary,
     value: isBinary ? undefined : value,
-    base64: ifText(isKey ? given.keyBase64 : given.valueBase64),
-    text: ifText(isKey ? given.keyText : given.valueText),
+    base64,
+    text,
     decoded: isUndecoded(checksum) ? undefined : decoded,
     checksum,
   };
   // Binary data has no stored text.
-  const placeholder = forms.text === undefined ? placeholderIn(forms.value) : undefined;
-  if (placeholder === undefined) return forms;
+  if (placeholder === undefined || isBinary || text !== undefined) return forms;
   const field = forms.decoded === undefined ? `${part}Base64` : decodedField(part);
   throw new InvalidValue(
     `contains "${placeholder}", the placeholder for binary data; put the new ${part} in "${field}" instead`,
@@ -285,9 +307,18 @@ function hasEditedText({ text, checksum }: Forms): boolean {
   return text !== undefined && checksum !== undefined && hasEditedBytes(checksum, encodeUtf8(text));
 }
 
-/** Returns `value` if it is a string that begins like a JSON object or array; otherwise null. It is not parsed. */
-function jsonIn(value: unknown): string | null {
-  return typeof value === "string" && /^\s*[[{]/.test(value) && value.isWellFormed() ? value : null;
+/** Returns the content of `value` if it is a string that begins like a JSON object or array; otherwise null. */
+function jsonIn(value: GivenData): Uint8Array | null {
+  if (!value?.isString || !value.isWellFormed) return null;
+  return /^\s*[[{]/.test(decodeUncached(value.utf8)) ? value.utf8 : null;
+}
+
+/** JSON escapes can express half of a surrogate pair, but UTF-8 cannot. */
+const unpairedSurrogate = (field: string) => new InvalidValue("contains an unpaired surrogate").inside(field);
+
+function jsonOf(data: NonNullable<GivenData> | null, field: string): Uint8Array {
+  if (data?.isWellFormed === false) throw unpairedSurrogate(field);
+  return jsonBytesOf(data);
 }
 
 /** The bytes that the forms other than the decoded one stand for. Throws `InvalidValue`. */
@@ -306,15 +337,14 @@ function bytesOf({ part, isBinary, value, base64, text }: Forms): Uint8Array | n
     ).inside(part);
   }
   if (value === undefined) return null;
-  let stored = value;
+  if (value?.isWellFormed === false) throw unpairedSurrogate(part);
   try {
-    if (text !== undefined) stored = unlessEdited(text, value);
+    if (text === undefined || !matchesStoredText(text, decodeUncached(jsonBytesOf(value)))) {
+      return value && value.utf8;
+    }
   } catch (error) {
     throw error instanceof InvalidValue ? error.inside(part) : error;
   }
-  if (stored === null) return null;
-  const printed = typeof stored === "string" ? stored : printExact(stored);
-  // JSON escapes can express half of a surrogate pair, but UTF-8 cannot.
-  if (!printed.isWellFormed()) throw new InvalidValue("contains an unpaired surrogate").inside(part);
-  return encodeUtf8(printed);
+  if (!text.isWellFormed()) throw unpairedSurrogate(part);
+  return encodeUtf8(text);
 }

@@ -5,8 +5,10 @@
  */
 
 import type { FetchedRecord } from "../../../../client/consumer/fetched.ts";
-import { decodeUtf8, encodeUtf8 } from "../../../../common/core/bytes/utf8.ts";
+import { decodeUncached } from "../../../../common/core/bytes/utf8.ts";
+import { isSameList } from "../../../../common/core/collections/lists.ts";
 import { parseGiven, printExact } from "../../../../common/core/text/exact_json.ts";
+import type { RecordHeader } from "../../../../common/records/record.ts";
 import type { FoundSchema } from "../../../registry/reading/found_schemas.ts";
 import type { Decoded, ReadableRecords, Reading } from "../../../registry/reading/readable_records.ts";
 import { LimitError } from "../../../registry/sandbox/helper.ts";
@@ -99,28 +101,52 @@ interface Pending {
   readonly given: JsonPart;
 }
 
-type Job = Pending & ImportedRecord;
+/** A key or value that is to be encoded. */
+interface Job extends Pending {
+  writer: Writer;
+  readonly json: Uint8Array;
+  /** Null for a new key or value. */
+  readonly original: Original | null;
+  /** Whether the JSON, the schema and the message type are those of the original, so that its bytes can be stored. */
+  isUnchanged: boolean;
+  /** Why the copy must not be stored. */
+  refusal: InvalidValue | undefined;
+}
+
+function jobOf(index: number, given: JsonPart, writer: Writer, original: Original | null): Job {
+  return { index, given, writer, json: given.json, original, isUnchanged: false, refusal: undefined };
+}
+
+/** The schema that a `JsonPart` selects. */
+interface Selected {
+  /** Null if the topic has no subject. */
+  readonly writer: Writer | Error | null;
+  /** Whether the subject of the topic has several Protobuf messages, so that a new record could be any of them. */
+  readonly isAmbiguous: boolean;
+}
 
 /** Bytes that name no schema are not decoded at all. */
 const NO_SCHEMA: Decoded = { json: null, schema: null, problem: "no schema has this id" };
 
-/** Returns for each draft its record, or the reason why it is refused. */
-export async function encodeDrafts(
-  drafts: readonly Draft[],
+/** Returns for each draft its record, or the reason why it is refused. Other items are passed on. */
+export async function encodeDrafts<Other extends Error | null = never>(
+  drafts: readonly (Draft | Other)[],
   encoding: Encoding,
-): Promise<(InputRecord | Error)[]> {
-  const results: (Draft | Error)[] = [...drafts];
+): Promise<(InputRecord | Error | Other)[]> {
+  const results: Result[] = [...drafts];
   for (const part of RECORD_PARTS) await new PartEncoder(results, part, encoding).run();
-  return results as (InputRecord | Error)[];
+  return results as (InputRecord | Error | Other)[];
 }
+
+type Result = Draft | Error | null;
 
 /** Encodes either the keys or the values of `results`, in place. */
 class PartEncoder {
-  readonly #results: (Draft | Error)[];
+  readonly #results: Result[];
   readonly #part: RecordPart;
   readonly #encoding: Encoding;
 
-  constructor(results: (Draft | Error)[], part: RecordPart, encoding: Encoding) {
+  constructor(results: Result[], part: RecordPart, encoding: Encoding) {
     this.#results = results;
     this.#part = part;
     this.#encoding = encoding;
@@ -128,52 +154,60 @@ class PartEncoder {
 
   async run(): Promise<void> {
     const part = this.#part;
-    const { writers, names } = this.#encoding;
+    const selections = new Map<JsonPart["schema"], Selected>();
     const jobs: Job[] = [];
     const exported: Pending[] = [];
-    for (const [index, draft] of this.#results.entries()) {
-      const given = draft instanceof Error ? null : draft[part];
+    for (let index = 0; index < this.#results.length; index++) {
+      const draft = this.#results[index] as Result;
+      const given = draft === null || draft instanceof Error
+        ? null
+        : part === "key"
+        ? draft.key
+        : draft.value;
       if (!(given instanceof JsonPart)) continue;
-      const { schema, fallback } = given;
+      const { schema, fallback, original } = given;
       if (schema === "original") {
         exported.push({ index, given });
         continue;
       }
-      const writer = schema === "caller"
-        ? writers!.get(part)!
-        : schema === "topic"
-        ? await this.#encoding.schemas.subjectWriter(part)
-        : await this.#encoding.schemas.writerOf(schema, part);
+      if (!selections.has(schema)) selections.set(schema, await this.#select(schema));
+      const { writer, isAmbiguous } = selections.get(schema)!;
       if (writer === null) this.#set(index, fallback!);
       else if (!(writer instanceof Error)) {
-        if (await isProtobufTypeUnknown(given, writer)) {
-          this.#refuse(
-            index,
-            `could be any Protobuf message of its subject; pass ${names[part]}, or edit "${
-              decodedField(part)
-            }" of an export`,
-          );
-        } else jobs.push(await this.#jobOf({ index, given }, writer));
+        if (original !== null) jobs.push(await this.#copyJobOf({ index, given }, writer));
+        else if (isAmbiguous) this.#set(index, this.#ambiguityError());
+        else jobs.push(jobOf(index, given, writer, null));
       } else if (choosesOriginal(given) && fallback !== null && !choiceOf(given)!.required) {
         // The choice is part of an export, and may name a subject of another cluster.
         exported.push({ index, given: new JsonPart(given.json, { ...given, schema: "original" }) });
       } else this.#set(index, writer);
     }
+    if (jobs.length + exported.length === 0) return;
     const retries = await this.#encode(jobs.concat(await this.#editsAmong(exported)));
-    await this.#encode(retries);
+    if (retries.length > 0) await this.#encode(retries);
   }
 
-  #refuse(index: number, reason: string): void {
-    this.#set(index, new InvalidValue(reason).inside(this.#part));
+  async #select(schema: Exclude<JsonPart["schema"], "original">): Promise<Selected> {
+    const { writers, schemas } = this.#encoding;
+    if (schema === "caller") return { writer: writers!.get(this.#part)!, isAmbiguous: false };
+    if (schema !== "topic") return { writer: await schemas.writerOf(schema, this.#part), isAmbiguous: false };
+    const writer = await schemas.subjectWriter(this.#part);
+    const facts = writer === null || writer instanceof Error ? null : await writer.schema.facts();
+    return { writer, isAmbiguous: facts?.hasSeveralMessages === true };
   }
 
-  async #jobOf({ index, given }: Pending, writer: Writer): Promise<Job> {
-    const job = { index, given, writer, json: given.json, original: null, isExact: choiceOf(given)?.exact };
-    if (given.original === null) return job;
-    const { schema: name, data } = given.original;
+  #ambiguityError(): InvalidValue {
+    const part = this.#part;
+    const remedy = `pass ${this.#encoding.names[part]}, or edit "${decodedField(part)}" of an export`;
+    return new InvalidValue(`could be any Protobuf message of its subject; ${remedy}`).inside(part);
+  }
+
+  /** Returns the job for a key or value that has an original. */
+  async #copyJobOf({ index, given }: Pending, writer: Writer): Promise<Job> {
+    const { schema: name, data } = given.original!;
     const hasSameSchema = given.schema === "original" || choosesOriginal(given) || name === writer.id;
     const schema = hasSameSchema ? writer.schema : await this.#encoding.schemas.schemaOf(name, this.#part);
-    return { ...job, original: { data, schema, hasSameSchema } };
+    return jobOf(index, given, writer, { data, schema, hasSameSchema });
   }
 
   /**
@@ -189,17 +223,17 @@ class PartEncoder {
       const [at, { json, schema: found, isAtLimit }] of (await this.#decode(exported)).entries()
     ) {
       const { index, given } = exported[at]!;
-      if (found === null && !hasEditedJson(given.checksum, given.json)) {
+      if (found === null && !hasEditedJson(given.checksum, given.text)) {
         // A consumer also leaves data undecoded that could be a plain number, although their schema exists.
         const id = given.original!.schema;
         const schema = await this.#encoding.schemas.schemaOf(id, part);
         if (schema === null || typeof id !== "number") this.#set(index, this.#unknownSchemaError(given));
-        else jobs.push(await this.#jobOf({ index, given }, { id, schema }));
+        else jobs.push(await this.#copyJobOf({ index, given }, { id, schema }));
       } else if (found === null || isAtLimit) {
         if (!coversJson(given.checksum)) {
           this.#results[index] = withWarning(this.#draftAt(index), unusedDecoded(part, names));
         }
-        const isEdited = hasEditedJson(given.checksum, given.json);
+        const isEdited = hasEditedJson(given.checksum, given.text);
         this.#set(index, isEdited ? editWithoutSchema(part, names) : given.fallback!);
       } else if (json === null) {
         const reason = `differs from the bytes of the ${part}, which cannot be decoded`;
@@ -207,7 +241,7 @@ class PartEncoder {
       } else {
         const { id, schema } = found;
         if (!writers.has(id)) writers.set(id, { id, schema });
-        jobs.push(await this.#jobOf({ index, given }, writers.get(id)!));
+        jobs.push(await this.#copyJobOf({ index, given }, writers.get(id)!));
       }
     }
     return jobs;
@@ -234,8 +268,9 @@ class PartEncoder {
   /** Encodes the jobs, and stores the results. Returns the failed jobs that have an alternative JSON text to try. */
   async #encode(jobs: readonly Job[]): Promise<Job[]> {
     const party = `writing ${this.#encoding.topic}`;
-    const compared = await compareCopies(jobs, party);
-    for (const { index, given, writer, isUnchanged, refusal } of compared) {
+    const copies = jobs.filter(({ original }) => original !== null);
+    if (copies.length > 0) await compareCopies(copies, party);
+    for (const { index, given, writer, isUnchanged, refusal } of copies) {
       if (refusal) {
         const isOfId = given.schema === "original";
         this.#set(
@@ -248,18 +283,19 @@ class PartEncoder {
       if (given.schema !== "caller" && given.fallback !== null) this.#set(index, given.fallback);
       else this.#setEncoded(index, withId(writer.id!, given.original!.data));
     }
-    const changed = compared.filter(({ isUnchanged, refusal }) => !isUnchanged && !refusal);
+    const changed = jobs.filter(({ isUnchanged, refusal }) => !isUnchanged && !refusal);
     const retries: Job[] = [];
     let done = 0;
-    const parts = changed.map(({ writer, json }) => ({ writer, json: encodeUtf8(json) }));
-    for await (const some of encoded(parts, party)) {
+    for await (const some of encoded(changed, party)) {
       for (const result of some) {
         const job = changed[done++]!;
         const { otherwise } = job.given;
         if (!(result instanceof SchemaError)) this.#setEncoded(job.index, result);
         else if (otherwise !== null && !(result instanceof LimitError)) {
           const given = new JsonPart(otherwise, { ...job.given, otherwise: null });
-          retries.push({ ...job, given, json: otherwise, original: isJson(otherwise) ? job.original : null });
+          retries.push(
+            jobOf(job.index, given, job.writer, job.original && isJson(given.text) ? job.original : null),
+          );
         } else {
           this.#set(job.index, this.#mismatch(job, result));
           if (this.#encoding.stopsAtError) return [];
@@ -307,25 +343,22 @@ class PartEncoder {
   }
 
   #set(index: number, result: Uint8Array | Error): void {
-    this.#results[index] = result instanceof Error
-      ? result
-      : { ...this.#draftAt(index), [this.#part]: result };
+    if (result instanceof Error) return void (this.#results[index] = result);
+    const draft = this.#draftAt(index);
+    this.#results[index] = this.#part === "key" ? { ...draft, key: result } : { ...draft, value: result };
   }
 
   /** New bytes do not have the previous schema or type, so a header that names it is removed. */
   #setEncoded(index: number, bytes: Uint8Array): void {
+    this.#set(index, bytes);
     const draft = this.#draftAt(index);
-    const headers =
-      draft.headers?.filter(({ key }) =>
-        key !== SCHEMA_HEADERS[this.#part] && key !== TYPE_HEADERS[this.#part]
-      ) ?? [];
-    this.#results[index] = { ...draft, headers, [this.#part]: bytes };
+    if (draft.headers === undefined || draft.headers.length === 0) return;
+    const isKept = ({ key }: RecordHeader) =>
+      key !== SCHEMA_HEADERS[this.#part] && key !== TYPE_HEADERS[this.#part];
+    if (!draft.headers.every(isKept)) {
+      this.#results[index] = { ...draft, headers: draft.headers.filter(isKept) };
+    }
   }
-}
-
-/** Whether the target's subject has several Protobuf messages, and no exported bytes tell which one to write. */
-async function isProtobufTypeUnknown({ schema, original }: JsonPart, writer: Writer): Promise<boolean> {
-  return schema === "topic" && original === null && (await writer.schema.facts()).hasSeveralMessages === true;
 }
 
 function isJson(text: string): boolean {
@@ -352,7 +385,7 @@ function choosesOriginal(given: JsonPart): boolean {
 // Protobuf message type, and is refused if it would lose a part of the original.
 
 /** The stored form of a key or value. */
-export interface Original {
+interface Original {
   /** The data, without the schema id. */
   readonly data: Uint8Array;
   /** The schema that the data name; null if the registry does not have it. */
@@ -361,40 +394,21 @@ export interface Original {
   readonly hasSameSchema: boolean;
 }
 
-export interface ImportedRecord {
-  readonly writer: Writer;
-  readonly json: string;
-  /** Null for a new key or value. */
-  readonly original: Original | null;
-  /** Whether no JSON library has changed the JSON, so that every difference from the original is meant. */
-  readonly isExact?: boolean | undefined;
-}
+/** Whether no JSON library has changed the JSON, so that every difference from the original is meant. */
+const isExact = ({ given }: Job) => choiceOf(given)?.exact === true;
 
-export interface Comparison {
-  /** Whether the JSON, the schema and the message type are those of the original, so that its bytes can be stored. */
-  isUnchanged: boolean;
-  /** Why the copy must not be stored. */
-  refusal?: InvalidValue;
-}
-
-type Compared = ImportedRecord & Comparison & { writer: Writer };
-
-/** Returns each copy with the writer to encode it with. `party` names the caller to the schema sandbox. */
-async function compareCopies<Part extends ImportedRecord>(
-  parts: readonly Part[],
-  party: string,
-): Promise<(Part & Comparison)[]> {
-  const all = parts.map((one): Part & Compared => ({ ...one, isUnchanged: false }));
-  const decoded: Compared[] = [];
-  const known = all.filter(({ original }) => original?.schema);
+/** Sets the writer and the verdict of each copy. `party` names the caller to the schema sandbox. */
+async function compareCopies(all: readonly Job[], party: string): Promise<void> {
+  const decoded: Job[] = [];
+  const known = all.filter(({ original }) => original!.schema);
   await eachOriginal(known, { kind: "decode", maxJsonBytes: MAX_JSON_BYTES }, party, (copy, { bytes }) => {
     if (bytes === null) return;
-    const stored = decodeUtf8(bytes, 0, bytes.length);
     decoded.push(copy);
     try {
-      const isSame = copy.isExact
-        ? printExact(parseGiven(stored)) === copy.json
-        : isUnedited(stored, copy.json);
+      const isSame = isSameList(bytes, copy.json) ||
+        (isExact(copy)
+          ? printExact(parseGiven(decodeUncached(bytes))) === copy.given.text
+          : isUnedited(decodeUncached(bytes), copy.given.text));
       copy.isUnchanged = isSame && copy.original!.hasSameSchema;
     } catch (error) {
       if (!(error instanceof InvalidValue)) throw error;
@@ -402,23 +416,22 @@ async function compareCopies<Part extends ImportedRecord>(
     }
   });
   await keepMessageTypes(all, new Set(decoded), party);
-  const changed = decoded.filter(({ isUnchanged, isExact }) => !isUnchanged && !isExact);
+  const changed = decoded.filter((copy) => !copy.isUnchanged && !isExact(copy));
   await eachOriginal(changed, { kind: "editLoss" }, party, (copy, { problem }) => {
     if (problem?.kind !== "remark") return;
     copy.refusal ??= new InvalidValue(
       `would lack a part of the original (${problem.text}); to accept that, send the JSON without the other fields of the export`,
     );
   });
-  return all;
 }
 
 /** Gives each Protobuf copy whose writer names no message type that of its original. */
-async function keepMessageTypes(all: readonly Compared[], decoded: ReadonlySet<Compared>, party: string) {
-  const copies = all.filter(({ writer, original }) => original && writer.schema.source.type === "PROTOBUF");
-  const names = new Map<Compared, string>();
+async function keepMessageTypes(all: readonly Job[], decoded: ReadonlySet<Job>, party: string) {
+  const copies = all.filter(({ writer }) => writer.schema.source.type === "PROTOBUF");
+  const names = new Map<Job, string>();
   const named = copies.filter((one) => decoded.has(one) && one.original!.schema!.source.type === "PROTOBUF");
   await eachOriginal(named, { kind: "inspect", checksData: false }, party, (copy, { bytes }) => {
-    if (bytes !== null) names.set(copy, decodeUtf8(bytes, 0, bytes.length));
+    if (bytes !== null) names.set(copy, decodeUncached(bytes));
   });
   const writers = new Map<Writer, Map<string, Writer | null>>();
   for (const copy of copies) {
@@ -455,10 +468,10 @@ async function withMessage(writer: Writer, message: string, party: string): Prom
 }
 
 async function eachOriginal(
-  copies: readonly Compared[],
+  copies: readonly Job[],
   task: ItemTask,
   party: string,
-  visit: (copy: Compared, outcome: Outcome) => void,
+  visit: (copy: Job, outcome: Outcome) => void,
 ): Promise<void> {
   const items = copies.map(({ original }) => ({ schema: original!.schema!, bytes: original!.data }));
   let done = 0;

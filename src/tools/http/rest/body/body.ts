@@ -3,14 +3,11 @@
  * as JSON.
  */
 
-import { charged } from "../../../../common/core/work/meter.ts";
 import { messageOf } from "../../../../common/core/errors.ts";
 import { textOfFile } from "../../../../common/core/text/text_file.ts";
 import { type HttpRequest, ReceivedRequest } from "../../../../common/platform/http_messages.ts";
 import type { Clock, Timer, Timers } from "../../../../common/platform/platform.ts";
-import { parseExact, parseGiven } from "../../../../common/core/text/exact_json.ts";
-import { jsonSteps } from "../../../../common/core/text/json_steps.ts";
-import { type Loop, runSteps } from "../../../../common/core/work/runner.ts";
+import { parseExact } from "../../../../common/core/text/exact_json.ts";
 import { encodingsOf, unpacked } from "./content_encoding.ts";
 import { FREE_BYTES, type HttpLoad } from "../../load.ts";
 import { type Sender, userOf } from "../../sender.ts";
@@ -26,9 +23,6 @@ const PROGRESS_BYTES = 16_384;
 const SLOW_MS = 1_000;
 /** The interval of the check for slow senders, in milliseconds. */
 const CHECK_INTERVAL_MS = 1_000;
-
-/** Texts up to this length are parsed in one step, which takes about a millisecond. Most bodies are this short. */
-const SHORT_LENGTH = 65_536;
 
 /** The media type of a request without its parameters, in lower case. */
 export function contentTypeOf(request: HttpRequest): string {
@@ -250,24 +244,14 @@ async function readBounded(
 }
 
 /** Parses a JSON body. Throws a {@link Problem} if it is invalid. */
-export function parseJson(text: string, parse = parseExact): unknown {
+export function parseJson(text: string): unknown {
   try {
-    return parse(text);
+    return parseExact(text);
   } catch (error) {
     throw noJson(error);
   }
 }
 
-/** Parses a body with records, which may be large: other requests are served while it is parsed. */
-export async function parseLargeJson(text: string, loop: Loop): Promise<unknown> {
-  if (text.length <= SHORT_LENGTH) return charged(loop.meter, () => parseJson(text, parseGiven));
-  try {
-    return await runSteps(jsonSteps(text), { loop, what: "parsing JSON" });
-  } catch (error) {
-    throw noJson(error);
-  }
-}
-
-function noJson(error: unknown): Problem {
+export function noJson(error: unknown): Problem {
   return new Problem(400, `the body is not JSON: ${messageOf(error)}`);
 }

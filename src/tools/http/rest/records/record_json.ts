@@ -1,20 +1,9 @@
 /** The JSON form of records in the REST interface. */
 
-import { type Draft, type InputRecord, NO_SCHEMAS } from "../../../admin/records/input_record.ts";
 import type { FetchedRecord } from "../../../../client/consumer/fetched.ts";
 import { TRANSACTION_STATES } from "../../../admin/records/fetch_with_states.ts";
 import { type ExportedPartition, recordFields } from "../../../admin/records/record_fields.ts";
-import {
-  base64,
-  checksum,
-  header,
-  keyHash,
-  mustBeCommitted,
-  type NewRecord,
-  storedText,
-} from "../../../admin/records/new_record.ts";
-import { draftOf, type OptionNames } from "../../../admin/records/input/draft.ts";
-import type { Long } from "../../../../common/core/bytes/long.ts";
+import { base64, checksum, header, keyHash, storedText } from "../../../admin/records/new_record.ts";
 import { SCHEMA_TYPES } from "../../../../common/schemas/schema.ts";
 import { partitionIndex } from "../../../admin/fields.ts";
 import {
@@ -30,25 +19,6 @@ import {
   struct,
 } from "../../../admin/schema.ts";
 import { shownBytes, type ValueFormat } from "./write/json_values.ts";
-
-/** A record that an HTTP client has sent to be produced, with its timestamp. */
-export type SentRecord = InputRecord & { readonly timestamp: Long };
-
-export const OPTION_NAMES: OptionNames = {
-  key: "keySchema",
-  value: "valueSchema",
-  partitioner: "?partitioner=",
-};
-const READING = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, encodesJson: false };
-
-/**
- * Reads a record of a request, and gives it the timestamp `nowMs` if it has none. Throws `InvalidValue` if its original
- * is not committed, or if its fields conflict.
- */
-export function recordOf(given: NewRecord, nowMs: number): Draft {
-  mustBeCommitted(given);
-  return { ...draftOf(given, READING), timestamp: given.timestamp ?? nowMs };
-}
 
 const usedSchema = named(
   "UsedSchema",

@@ -6,17 +6,17 @@ import { encodeUtf8, textOf } from "../../../../../src/common/core/bytes/bytes.t
 import { concatenate } from "../../../../../src/common/core/bytes/byte_writer.ts";
 import { finish } from "../../../../../src/common/core/work/steps.ts";
 import { chunksOf, jsonPieceSteps } from "../../../../../src/tools/http/json.ts";
-import { newRecord } from "../../../../../src/tools/admin/records/new_record.ts";
+import { JsonScanner } from "../../../../../src/common/core/text/json_scanner.ts";
+import { draftOf } from "../../../../../src/tools/admin/records/input/draft.ts";
+import { parseRecord } from "../../../../../src/tools/admin/records/input/record_parser.ts";
+import { type InputRecord, NO_SCHEMAS } from "../../../../../src/tools/admin/records/input_record.ts";
+import { OPTION_NAMES } from "../../../../../src/tools/http/rest/records/write/topic_writers.ts";
 import {
   shownBytes,
   type ValueFormat,
 } from "../../../../../src/tools/http/rest/records/write/json_values.ts";
-import {
-  recordJson,
-  recordOf,
-  type SentRecord,
-} from "../../../../../src/tools/http/rest/records/record_json.ts";
-import { parseExact, printExact } from "../../../../../src/common/core/text/exact_json.ts";
+import { recordJson } from "../../../../../src/tools/http/rest/records/record_json.ts";
+import { printExact } from "../../../../../src/common/core/text/exact_json.ts";
 import { indexOfBytes } from "../../../../../src/common/core/collections/lists.ts";
 import { recordFilter, type SearchTerms } from "../../../../../src/tools/admin/records/search_terms.ts";
 import { InvalidValue, type Json } from "../../../../../src/tools/admin/schema.ts";
@@ -25,8 +25,16 @@ function shown(bytes: Uint8Array | null, format: ValueFormat): Record<string, un
   return shownBytes("value", bytes, format);
 }
 
+/** Reads a record from its JSON text, or from a value that is printed first. */
+function recordOf(given: string | object, nowMs: number): InputRecord {
+  const scanner = new JsonScanner();
+  scanner.restart(encodeUtf8(typeof given === "string" ? given : JSON.stringify(given)));
+  const reading = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, encodesJson: false, nowMs };
+  return draftOf(parseRecord(scanner), reading) as InputRecord;
+}
+
 const bytesOf = (_: "value", value: Json | undefined, valueBase64: string | undefined) =>
-  (recordOf({ value, valueBase64 }, 0) as SentRecord).value;
+  recordOf({ value, valueBase64 }, 0).value;
 
 Deno.test("a string is stored as its bytes, null as null, and any other value as its JSON text", () => {
   assert.deepEqual(bytesOf("value", "é", undefined), encodeUtf8("é"));
@@ -55,8 +63,8 @@ Deno.test("a value shown as text or base64 round-trips to the same bytes", async
 Deno.test("JSON numbers in a record's key, value and headers keep their exact text, such as 10.50, in requests and responses", () => {
   const text =
     `{"id":12345678901234567890,"small":-7,"amount":1234567890.123456789,"total":10.50,"huge":1E400}`;
-  const whole = newRecord.read(parseExact(`{"key":2.0,"value":${text},"headers":{"h":-0.0,"i":[1.0]}}`));
-  const { key, value, headers } = recordOf(whole, 0) as SentRecord;
+  const whole = `{"key":2.0,"value":${text},"headers":{"h":-0.0,"i":[1.0]}}`;
+  const { key, value, headers } = recordOf(whole, 0);
   assert.deepEqual([key, value, ...headers!.map((one) => one.value)].map((bytes) => textOf(bytes!)), [
     ...["2.0", text],
     ...["-0.0", "[1.0]"],
@@ -67,12 +75,12 @@ Deno.test("JSON numbers in a record's key, value and headers keep their exact te
 
 Deno.test("a record's partition and timestamp accept whole numbers written as 3.0 or 1.7e12, and reject fractions and int64 overflow", () => {
   const { partition, timestamp } = recordOf(
-    newRecord.read(parseExact(`{"value":1,"partition":3.0,"timestamp":1.7e12}`)),
+    `{"value":1,"partition":3.0,"timestamp":1.7e12}`,
     0,
   );
   assert.deepEqual([partition, timestamp], [3, 1_700_000_000_000]);
-  const nanoseconds = parseExact(`{"value":1,"timestamp":1700000000123456789}`);
-  assert.equal(recordOf(newRecord.read(nanoseconds), 0).timestamp, 1700000000123456789n);
+  const nanoseconds = `{"value":1,"timestamp":1700000000123456789}`;
+  assert.equal(recordOf(nanoseconds, 0).timestamp, 1700000000123456789n);
   for (
     const wrong of [
       `{"value":1,"partition":0.50}`,
@@ -81,7 +89,7 @@ Deno.test("a record's partition and timestamp accept whole numbers written as 3.
       "1.50",
     ]
   ) {
-    assert.throws(() => newRecord.read(parseExact(wrong)), InvalidValue, wrong);
+    assert.throws(() => recordOf(wrong, 0), InvalidValue, wrong);
   }
 });
 
@@ -115,7 +123,7 @@ Deno.test("a literal replacement character does not make a value count as binary
 });
 
 Deno.test("a record's headers are accepted as an object or as a list of key-value pairs, and malformed records are rejected", () => {
-  const read = (value: unknown) => recordOf(newRecord.read(value), 77);
+  const read = (value: object) => recordOf(value, 77);
   assert.deepEqual(read({ key: "k", value: "v", headers: { a: "1", b: null }, partition: 2, timestamp: 5 }), {
     key: encodeUtf8("k"),
     value: encodeUtf8("v"),
@@ -124,6 +132,9 @@ Deno.test("a record's headers are accepted as an object or as a list of key-valu
     timestamp: 5,
     origin: undefined,
     keyHash: undefined,
+    hash: undefined,
+    warnings: undefined,
+    rawParts: undefined,
   });
   const twice = read({ value: null, headers: [{ key: "a", value: 1 }, { key: "a", valueBase64: "AA==" }] });
   assert.deepEqual(twice.headers, [{ key: "a", value: encodeUtf8("1") }, {

@@ -3,9 +3,8 @@
  * the status is 207.
  */
 
-import { charged } from "../../../../../common/core/work/meter.ts";
 import { type SendResult } from "../../../../admin/records/send.ts";
-import { contentTypeOf, parseLargeJson } from "../../body/body.ts";
+import { contentTypeOf } from "../../body/body.ts";
 import { partitionIndex, topicName } from "../../../../admin/fields.ts";
 import { problemBody, problemOf } from "../../../../admin/problem.ts";
 import { problemSchema } from "../../../../admin/problem_schema.ts";
@@ -24,11 +23,9 @@ import {
   withDefault,
 } from "../../../../admin/schema.ts";
 import { acksNames, type ProduceTarget } from "./producers.ts";
-import { newRecords, recordsOf, recordsOfLines } from "../read_records.ts";
-import { newRecord } from "../../../../admin/records/new_record.ts";
-import { partitionerChoice } from "../../../../admin/records/input/target.ts";
+import { newRecord, newRecords, recordsOf, recordsOfLines, type SentRecord } from "./read_records.ts";
+import { partitionerChoice } from "../../../../admin/records/input/topic_writer.ts";
 import type { PartitionerChoice } from "../../../../../client/partitioner.ts";
-import type { SentRecord } from "../record_json.ts";
 import { produceRecords } from "../../../../admin/records/operations.ts";
 import type { RestContext } from "../../context.ts";
 import type { Sender } from "../../../sender.ts";
@@ -101,9 +98,7 @@ export const produceRoute = route({
   async handle({ params: { topic }, query: { acks, partitioner }, request, sender }, rest) {
     const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
     const to = { rest, sender, topic };
-    const isLines = contentTypeOf(request) === LINES_TYPE;
-    const body = isLines ? undefined : await parseLargeJson(text, rest.http);
-    const records = charged(rest.http.meter, () => isLines ? recordsOfLines(text, to) : recordsOf(body, to));
+    const records = contentTypeOf(request) === LINES_TYPE ? recordsOfLines(text, to) : recordsOf(text, to);
     return await produceAll(rest, { topic, acks, partitioner, sender }, await records);
   },
 });
@@ -118,7 +113,7 @@ export async function produceAll(
   // With acks=0 a broker sends no response, so its refusal would not reach the sender.
   if (target.acks === "0") sender.demand(TopicPermission.WRITE, topic);
   const given = isList(records) ? records : [records];
-  const placed = rest.partitioners.place(topic, given, target.partitioner);
+  const placed = rest.writers.place(topic, given, target.partitioner);
   const { records: all, followed } = placed instanceof Promise ? await placed : placed;
   const note = followed !== null && { partitioner: followed };
   const results = await rest.producers.use(

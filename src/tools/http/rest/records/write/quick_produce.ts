@@ -4,16 +4,13 @@
  * take the normal route, which gives the same responses.
  */
 
-import { parseGiven } from "../../../../../common/core/text/exact_json.ts";
-import { charged } from "../../../../../common/core/work/meter.ts";
 import type { App } from "../../../app.ts";
 import { jsonResponse } from "../../../json.ts";
 import type { UserContexts } from "../../user_contexts.ts";
-import { parseJson } from "../../body/body.ts";
 import { errorResponse } from "../../serve.ts";
 import { type AcksName, acksNames, type ProduceTarget } from "./producers.ts";
 import { produceAll } from "./produce.ts";
-import { recordsOf } from "../read_records.ts";
+import { recordsOf } from "./read_records.ts";
 import type { Destination } from "./schema_writer.ts";
 import type { HttpRequest, HttpResponse } from "../../../../../common/platform/http_messages.ts";
 
@@ -70,7 +67,7 @@ async function handleProduce(
   try {
     rest.checkServing();
     const text = await rest.bodies.read(request, MAX_BYTES, to.sender);
-    const read = charged(rest.http.meter, () => recordsOf(parseJson(text, parseGiven), to));
+    const read = recordsOf(text, to);
     const records = read instanceof Promise ? await read : read;
     const { status, body } = await produceAll(rest, {
       topic: target.topic,

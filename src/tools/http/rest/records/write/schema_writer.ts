@@ -22,7 +22,7 @@ import type { RestContext } from "../../context.ts";
 import { Problem } from "../../../../admin/problem.ts";
 import { type Encoding, SchemaResolver } from "../../../../admin/records/input/encode.ts";
 import { remoteSchema, type SchemaChoice } from "../../../../admin/records/schema_choice.ts";
-import { OPTION_NAMES } from "../record_json.ts";
+import { OPTION_NAMES } from "./topic_writers.ts";
 
 /** The maximum number of different schemas that the records of one request may use. */
 const MAX_SCHEMAS = 100;

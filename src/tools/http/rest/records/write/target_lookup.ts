@@ -5,10 +5,9 @@
  */
 
 import { readableTopicConfigs } from "../../../../admin/configs/operations.ts";
-import { Target } from "../../../../admin/records/input/target.ts";
+import type { TopicWriter } from "../../../../admin/records/input/topic_writer.ts";
 import { Cluster, type ClusterOptions } from "../../../../../client/cluster.ts";
 import { type MetadataImage, topicConfigs } from "../../../../../common/metadata/image.ts";
-import { OPTION_NAMES } from "../record_json.ts";
 
 export class TargetLookup {
   readonly #options: () => ClusterOptions;
@@ -28,23 +27,18 @@ export class TargetLookup {
     return this.#image && topicConfigs(this.#image(), topic).get("key.partitioner");
   }
 
-  /**
-   * Returns an unexamined `Target` if the topic does not exist, or if `user`, the sender's Kafka client, may not
-   * describe it.
-   */
-  async examine(user: Cluster, topic: string): Promise<Target> {
-    await user.lookUp([topic]);
-    const target = new Target(user, topic, OPTION_NAMES);
-    if (user.known(topic) === undefined) return target;
+  /** Reads nothing if the topic does not exist, or if `user`, the sender's Kafka client, may not describe it. */
+  async examine(user: Cluster, writer: TopicWriter): Promise<void> {
+    const { topic } = writer;
+    if (user.known(topic) === undefined) return await writer.examine(new Map());
     const client = this.#clientLike(user);
     const [configs] = await Promise.all([readableTopicConfigs(client, topic), client.lookUp([topic])]);
     // The broker that has described the configs may lag behind this node.
     const partitioner = this.configuredPartitioner(topic);
-    await target.examine(
+    await writer.examine(
       partitioner ? new Map(configs).set("key.partitioner", partitioner) : configs,
       client,
     );
-    return target;
   }
 
   /**

@@ -6,9 +6,7 @@
  */
 
 import { sum } from "../../../../../common/core/collections/lists.ts";
-import { repeatedName } from "../../../../../common/core/text/exact_json.ts";
 import type { Sender } from "../../../sender.ts";
-import { parseLargeJson } from "../../body/body.ts";
 import { MAX_BATCH_RECORDS, type RestContext } from "../../context.ts";
 import { partitionIndex } from "../../../../admin/fields.ts";
 import { Problem } from "../../../../admin/problem.ts";
@@ -27,11 +25,9 @@ import {
 } from "../../../../admin/schema.ts";
 import { readValue } from "../../serve.ts";
 import { MAX_RECORD_BYTES } from "./producers.ts";
-import { newRecord } from "../../../../admin/records/new_record.ts";
-import { partitionerChoice } from "../../../../admin/records/input/target.ts";
+import { partitionerChoice } from "../../../../admin/records/input/topic_writer.ts";
 import type { PartitionerChoice } from "../../../../../client/partitioner.ts";
-import type { SentRecord } from "../record_json.ts";
-import { encodedRecords } from "../read_records.ts";
+import { bodyWithRecords, encodedRecords, newRecord, type SentRecord } from "./read_records.ts";
 import { produceAtomically } from "../../../../admin/records/operations.ts";
 import { declaredBy } from "../../mount.ts";
 
@@ -76,11 +72,7 @@ export const transactionRoute = route({
   problems: [404, 413, 422],
   async handle({ request, sender, query: { partitioner } }, rest) {
     const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
-    const body = await parseLargeJson(text, rest.http);
-    const repeated = repeatedName(text, 2);
-    if (repeated !== null) {
-      throw new Problem(422, `the body has "${repeated}" twice; send one list of records for each topic`);
-    }
+    const body = await bodyWithRecords(text, 2, rest.http);
     const records = await choosePartitions(
       await parseAndEncodeRecords(body, rest, sender),
       rest,
@@ -118,12 +110,12 @@ export const transactionRoute = route({
 
 async function choosePartitions(
   records: readonly TopicRecord[],
-  { partitioners }: RestContext,
+  { writers }: RestContext,
   chosen: PartitionerChoice | undefined,
 ): Promise<TopicRecord[]> {
   const placed = new Map<TopicRecord, SentRecord>();
   for (const [topic, all] of Map.groupBy(records, ({ topic }) => topic)) {
-    const ofTopic = await partitioners.place(topic, all.map(({ record }) => record), chosen);
+    const ofTopic = await writers.place(topic, all.map(({ record }) => record), chosen);
     for (const [index, record] of ofTopic.records.entries()) placed.set(all[index]!, record);
   }
   return records.map((one) => ({ topic: one.topic, record: placed.get(one)! }));

@@ -1,7 +1,8 @@
 /**
- * Chooses the partition of each record, for `sluice produce` and REST, from the target topic's config and a sample of
- * its records. No input record affects the choice for another. A record that the topic cannot take as it is meant is
- * refused with an `OperationError`.
+ * The way into a topic for the commands, REST and the client library. It applies the rules of the topic to each record:
+ * its schemas, its partitioner, and what compaction and retention would do with the record. The rules come from the
+ * topic's subjects, its configs and a sample of its records. No record affects the partition of another. A record that
+ * the topic cannot take as it is meant is refused with an `OperationError`.
  */
 
 import type { Cluster } from "../../../../client/cluster.ts";
@@ -20,14 +21,16 @@ import {
   type PartitionerName,
   PARTITIONERS,
 } from "../../../../client/partitioner.ts";
-import type { SchemaParts } from "../../../../client/topic_schemas.ts";
+import { partsWithSubject, type SchemaParts } from "../../../../client/topic_schemas.ts";
 import type { Long } from "../../../../common/core/bytes/long.ts";
+import { OPEN_OBJECT } from "../../../../common/core/text/json_scanner.ts";
 import { latin1Of } from "../../../../common/core/text/text_file.ts";
 import { isInternalTopic } from "../../../../common/core/topic_names.ts";
 import {
   hasSchema,
   isPlainText,
   RECORD_PARTS,
+  type RecordPart,
   schemaDataOf,
 } from "../../../../common/schemas/wire_format.ts";
 import { OperationError } from "../../errors.ts";
@@ -41,47 +44,64 @@ export const partitionerChoice = optional(oneOf(PARTITIONER_CHOICES, {
     "that of `keyHash`, then `java`. With `keep`, records stay in the partitions that they name.",
 }));
 
-export const OPEN_BRACE = 0x7b;
+type Configs = ReadonlyMap<string, string | null>;
 
-export function isCompacted(configs: ReadonlyMap<string, string | null>): boolean {
-  return configs.get("cleanup.policy")?.includes("compact") ?? false;
+/** The first byte of a key in the wire format of the schema registry. */
+const SCHEMA_MAGIC_BYTE = 0;
+
+/** What a refusal tells the user to do, in the terms of their interface. */
+export interface Advice {
+  /** How to encode a key or value with the subject of `topic`, or to store its bytes. */
+  schema(part: RecordPart, topic: string): string;
+  /** How to choose one of these partitioners. */
+  partitioner(names: string): string;
 }
 
-/** Whether a value is a JSON object without a schema. */
-export function isPlainJson({ value, headers = [] }: InputRecord): boolean {
-  return value?.[0] === OPEN_BRACE && schemaDataOf("value", value, headers) === null;
-}
-
-/**
- * Throws if one of the `parts` that have a schema in `topic` is plain text. Bytes in Base64, and the records of a
- * topic's own export, are stored as they are.
- */
-export function mustBeEncoded(
-  record: InputRecord,
-  { topic, parts, names }: {
-    readonly topic: string;
-    readonly parts: SchemaParts;
-    readonly names: OptionNames;
-  },
-): void {
-  const part = parts.find((part) => !record.rawParts?.includes(part) && isPlainText(record, part));
-  if (part === undefined || (record.origin !== undefined && (record.origin.topic ?? topic) === topic)) return;
-  throw new OperationError(
-    "invalid",
-    `the ${part} is plain JSON or text, but the ${part}s of "${topic}" have a schema; to encode it, pass ` +
-      `${
+/** Returns the advice for an interface that takes records in JSON. `partitioner` is followed by a name. */
+export function adviceFor(names: OptionNames, partitioner: string): Advice {
+  return {
+    schema: (part, topic) =>
+      `pass ${
         names[part]
       } with a subject such as ${topic}-${part}, or send its bytes in the JSON field ${part}Base64`,
-  );
+    partitioner: (choices) => `pass ${partitioner}${choices}`,
+  };
+}
+
+export interface WriterOptions {
+  readonly advice: Advice;
+  /** Queries a registry that the user has named. By default the cluster's own is queried. */
+  readonly hasSubject?: ((subject: string) => Promise<boolean>) | undefined;
+  /**
+   * Whether a record that names a partition which the topic lacks gets another. Otherwise the producer refuses it, so
+   * that its sender learns of the mistake. By default only an exported record gets another.
+   */
+  readonly replacesMissingPartitions?: boolean;
+  /** Whether the user has chosen to write without schema ids, so that plain text is meant. */
+  readonly ignoresSchemas?: boolean;
+}
+
+/** Whether a value is a JSON object without a schema. {@link TopicWriter.examine} shows whether it needs one. */
+export function isPlainJson({ value, headers = [] }: InputRecord): boolean {
+  return value !== null && value[0] === OPEN_OBJECT && schemaDataOf("value", value, headers) === null;
+}
+
+/** Whether the partitioner of the topic decides where a record goes. */
+export function needsPartitioner({ key = null, partition }: { key?: unknown; partition?: unknown }): boolean {
+  return key !== null && partition === undefined;
+}
+
+export function isExported({ origin, keyHash }: InputRecord): boolean {
+  return origin !== undefined || keyHash !== undefined;
 }
 
 /** Explains why Java's partitioner may be the wrong default for a topic; null if nothing speaks against it. */
 function whyUnknown(
   partitioning: Partitioning,
   topic: string,
-  names: OptionNames,
+  advice: Advice,
 ): string | null {
-  const option = `pass ${names.partitioner}NAME`;
+  const option = advice.partitioner("NAME");
   if (partitioning.isHidden) {
     return `you may not read the keys of "${topic}"; ${option}, or ask for DESCRIBE_CONFIGS and the topic config key.partitioner`;
   }
@@ -90,34 +110,60 @@ function whyUnknown(
   return `the sampled keys of "${topic}" do not show its partitioner; set the topic config key.partitioner, or ${option}`;
 }
 
-/** The topic that records are written to, as it was before the first of them. */
-export class Target {
+/** A topic as it was before the first record. Until it is examined, only its subjects are known. */
+export class TopicWriter {
   readonly topic: string;
   readonly #cluster: Cluster;
-  readonly #names: OptionNames;
+  readonly #options: WriterOptions;
+  /** The parts that have a subject. */
+  readonly #subjects: SchemaParts;
+  /** The parts that have a subject, or a schema in a sampled record. */
+  #encodedParts: SchemaParts;
   #partitioning: Partitioning = NO_KEYS;
-  /** The parts that have a schema in a sampled record. */
-  #encodedParts: SchemaParts = [];
   #isCompacted = false;
   /** Throws if retention may delete a record with this timestamp at once. */
-  checkExpiry = expiryCheckOf(new Map());
+  #checkExpiry: ((timestamp: Long, nowMs: number) => void) | null = null;
   /** Whether the topic is compacted, and no single partitioner finds its keys. */
   #isMixed = false;
   /** Why the partitioner of the topic is unknown, with advice; null if it is known or makes no difference. */
   #whyUnknown: string | null = null;
+  readonly #newest = new NewestCopies();
 
-  constructor(cluster: Cluster, topic: string, names: OptionNames) {
+  private constructor(
+    cluster: Cluster,
+    topic: string,
+    options: WriterOptions & { readonly subjects: SchemaParts },
+  ) {
     this.#cluster = cluster;
     this.topic = topic;
-    this.#names = names;
+    this.#options = options;
+    this.#subjects = this.#encodedParts = options.subjects;
   }
 
-  /** Reads the partitioner and a sample of the topic. `client` sends the requests, and must have its metadata. */
-  async examine(
-    configs: ReadonlyMap<string, string | null>,
-    client = this.#cluster,
-  ): Promise<void> {
+  static async open(cluster: Cluster, topic: string, options: WriterOptions): Promise<TopicWriter> {
+    const subjects = await partsWithSubject(cluster, topic, options.hasSubject);
+    return new TopicWriter(cluster, topic, { ...options, subjects });
+  }
+
+  /**
+   * Reads only the partitioner. That suffices for an application, whose code states its formats and its timestamps.
+   * The cluster must have the metadata of the topic.
+   */
+  async findPartitioner(): Promise<void> {
+    if (this.count > 1) {
+      this.#usePartitioning(await partitioningOf(this.#cluster, this.topic, { part: "keyed" }));
+    }
+  }
+
+  /**
+   * Applies the configs, and reads the partitioner and a sample of the topic unless that does not exist yet. `client`
+   * sends the requests, and must have its metadata.
+   */
+  async examine(configs: Configs, client = this.#cluster): Promise<void> {
     const topic = this.topic;
+    this.#isCompacted = configs.get("cleanup.policy")?.includes("compact") ?? false;
+    this.#checkExpiry = expiryCheckOf(configs);
+    if (this.count === Infinity) return;
     const config = configs.get("key.partitioner") ?? undefined;
     const onRecord = (record: FetchedRecord) => {
       // The records of Kafka's own topics begin with a version, which looks like a schema id.
@@ -126,21 +172,22 @@ export class Target {
         this.#encodedParts.includes(part) || hasSchema(record, part)
       );
     };
-    const sampling = { config, part: "keyed", needsSample: true, onRecord } as const;
-    const newest = this.#partitioning = await partitioningOf(client, topic, sampling);
-    this.useConfigs(configs);
-    if (this.count === 1) return;
-    this.#whyUnknown = whyUnknown(newest, topic, this.#names);
-    if (!this.#isCompacted || !this.#hasKeys) return;
+    const newest = await partitioningOf(client, topic, {
+      config,
+      part: "keyed",
+      needsSample: true,
+      onRecord,
+    });
+    this.#usePartitioning(newest);
+    if (this.count === 1 || !this.#isCompacted || !this.#hasKeys) return;
     // The oldest keys do not select the partitioner. They may contradict the config, as after partitions were added.
     const oldest = await partitioningOf(client, topic, { config: "auto", part: "oldest", needsSample: true });
     this.#isMixed = placementOf(newest) === "other" || !oldest.hashes.includes(this.partitionerOf({}));
   }
 
-  /** Applies the rules that need no records of the topic, which may not exist yet. */
-  useConfigs(configs: ReadonlyMap<string, string | null>): void {
-    this.#isCompacted = isCompacted(configs);
-    this.checkExpiry = expiryCheckOf(configs);
+  #usePartitioning(partitioning: Partitioning): void {
+    this.#partitioning = partitioning;
+    if (this.count > 1) this.#whyUnknown = whyUnknown(partitioning, this.topic, this.#options.advice);
   }
 
   /** The number of partitions; infinite while the topic does not exist. */
@@ -148,11 +195,7 @@ export class Target {
     return this.#cluster.known(this.topic)?.partitions.length ?? Infinity;
   }
 
-  get isCompacted(): boolean {
-    return this.#isCompacted;
-  }
-
-  /** Whether a sampled key or value has a schema. */
+  /** Whether the topic has a subject, or a sampled key or value has a schema. */
   get hasSchemas(): boolean {
     return this.#encodedParts.length > 0;
   }
@@ -166,11 +209,6 @@ export class Target {
     return partition ?? PARTITIONERS[hash](key!, this.count);
   }
 
-  /** Whether all sampled keys begin with a zero byte, as keys with a schema do. */
-  get hasBinaryKeys(): boolean {
-    return this.#hasKeys && this.#partitioning.keys.every(({ key }) => key[0] === 0);
-  }
-
   /** The partitioner that an exported record names, unless the topic's keys follow another; else that of the topic. */
   partitionerOf({ keyHash }: Pick<InputRecord, "keyHash">): PartitionerName {
     const { hashes } = this.#partitioning;
@@ -179,19 +217,23 @@ export class Target {
   }
 
   /**
-   * Returns the record for the producer: with a partition, or without one if the producer is to choose. A keyed record
-   * keeps the partition that it names, unless
+   * Checks a record, and returns it for the producer: with a partition, or without one if the producer is to choose. A
+   * keyed record keeps the partition that it names, unless
    * - `chosen` names a partitioner,
    * - that partition does not exist, or
    * - `keyHash` states that the key selected it in the source topic, and `chosen` is not "keep".
    */
   placed<T extends InputRecord>(record: T, chosen: PartitionerChoice | undefined): T {
-    const { key, partition, keyHash } = record;
-    // The sample may consist of the earlier records of the same import, so only a subject refuses an exported record.
-    if (record.origin === undefined) {
-      mustBeEncoded(record, { topic: this.topic, parts: this.#encodedParts, names: this.#names });
-    }
+    const { key, value, partition, timestamp, keyHash } = record;
+    if (this.hasSchemas && !this.#options.ignoresSchemas) this.#mustBeEncoded(record);
+    if (value === null && this.#isCompacted) this.#mustDeleteKey(record);
+    if (timestamp !== undefined) this.#checkExpiry?.(timestamp, this.#cluster.options.clock.wallMs());
     const exists = partition !== undefined && partition < this.count;
+    if (
+      partition !== undefined && !exists && !(this.#options.replacesMissingPartitions ?? isExported(record))
+    ) {
+      return record;
+    }
     if (key === null) return exists || partition === undefined ? record : { ...record, partition: undefined };
     if (chosen !== undefined && chosen !== "keep") return { ...record, partition: undefined, hash: chosen };
     const { config, hashes, isHidden } = this.#partitioning;
@@ -201,14 +243,14 @@ export class Target {
       throw new OperationError(
         "invalid",
         `"${this.topic}" has key.partitioner=custom, so the partition of a key is unknown; name a partition, or ` +
-          `pass ${this.#names.partitioner}NAME`,
+          this.#options.advice.partitioner("NAME"),
       );
     }
     const hash = this.partitionerOf(record);
     const byKey = partition === undefined && hash === "java"
       ? record
       : { ...record, partition: undefined, hash };
-    if (this.#isMixed && record.value === null) {
+    if (this.#isMixed && value === null) {
       // Compaction works per partition, and the key may be in any of them.
       const own = this.partitionOf(byKey);
       return { ...byKey, alsoIn: [...Array(this.count).keys()].filter((one) => one !== own) };
@@ -216,6 +258,45 @@ export class Target {
     return this.#whyUnknown === null || (hash !== "java" && !isHidden && hashes.includes(hash))
       ? byKey
       : withWarning(byKey, `the key was partitioned by ${hash}, because ${this.#whyUnknown}`);
+  }
+
+  /**
+   * Whether a placed record would replace a newer one of the same import in a compacted topic. The caller must then drop
+   * it, or send it before that one. Call it in the order of the input.
+   */
+  isSuperseded(record: InputRecord): boolean {
+    return this.#isCompacted && this.#newest.isSuperseded(record, this);
+  }
+
+  /**
+   * Throws if a part with a schema is plain text. Raw bytes, and the records of the topic's own export, are stored as
+   * they are. The sample may consist of the earlier records of the same import, so only a subject refuses an export.
+   */
+  #mustBeEncoded(record: InputRecord): void {
+    const { topic } = this;
+    const { origin, rawParts } = record;
+    if (origin !== undefined && (origin.topic ?? topic) === topic) return;
+    for (const part of origin === undefined ? this.#encodedParts : this.#subjects) {
+      if (rawParts?.includes(part) || !isPlainText(record, part)) continue;
+      throw new OperationError(
+        "invalid",
+        `the ${part} is plain JSON or text, but the ${part}s of "${topic}" have a schema; to encode it, ` +
+          this.#options.advice.schema(part, topic),
+      );
+    }
+  }
+
+  /** Throws if a new tombstone has a text key, while all sampled keys begin as keys with a schema do. */
+  #mustDeleteKey({ key, origin, rawParts }: InputRecord): void {
+    if (key === null || key[0] === SCHEMA_MAGIC_BYTE || origin !== undefined || rawParts?.includes("key")) {
+      return;
+    }
+    if (!this.#hasKeys || this.#partitioning.keys.some(({ key }) => key[0] !== SCHEMA_MAGIC_BYTE)) return;
+    throw new OperationError(
+      "invalid",
+      `this tombstone would delete nothing, because the keys of "${this.topic}" are not text; ` +
+        this.#options.advice.schema("key", this.topic),
+    );
   }
 
   /**
@@ -229,13 +310,11 @@ export class Target {
     const names = proven !== null ? [proven] : origin.isOfOtherTool ? PARTITIONER_NAMES : null;
     if (names === null || this.count === Infinity) return record;
     if (names.some((name) => PARTITIONERS[name](key, this.count) === partition)) return record;
-    const option = this.#names.partitioner;
+    const { partitioner } = this.#options.advice;
     throw new OperationError(
       "invalid",
-      `the field "partition" is not the partition that the key has in "${this.topic}"; pass ${option}${
-        names.join("|")
-      } to ` +
-        `partition all records by key, or ${option}keep`,
+      `the field "partition" is not the partition that the key has in "${this.topic}"; ` +
+        `${partitioner(names.join("|"))} to partition all records by key, or ${partitioner("keep")}`,
     );
   }
 }
@@ -255,7 +334,7 @@ export function mayBeExpired(timestamp: Long | undefined, nowMs: number): boolea
  * Returns a function that throws `OperationError` for an expired timestamp. `configs` are those of the topic, or empty if
  * they cannot be read. The message omits the retention, which the sender may not be authorized to read.
  */
-function expiryCheckOf(configs: ReadonlyMap<string, string | null>) {
+function expiryCheckOf(configs: Configs) {
   const known = configs.get("retention.ms") ?? null;
   const retentionMs = Number(known ?? DEFAULT_RETENTION_MS);
   const deletes = retentionMs >= 0 && (configs.get("cleanup.policy") ?? "delete").includes("delete") &&
@@ -263,8 +342,8 @@ function expiryCheckOf(configs: ReadonlyMap<string, string | null>) {
   const limit = known === null
     ? "the default retention of 7 days (the topic's retention.ms could not be read)"
     : "the topic's retention.ms";
-  return (timestamp: Long | undefined, nowMs: number): void => {
-    if (!deletes || !mayBeExpired(timestamp, nowMs) || timestamp! >= nowMs - retentionMs) return;
+  return (timestamp: Long, nowMs: number): void => {
+    if (!deletes || !mayBeExpired(timestamp, nowMs) || timestamp >= nowMs - retentionMs) return;
     throw new OperationError(
       "invalid",
       `the field "timestamp" is older than ${limit}, so the record may be deleted at once; raise the retention, ` +
@@ -281,22 +360,17 @@ function expiryCheckOf(configs: ReadonlyMap<string, string | null>) {
 const MAX_BYTES = 128 * 1024 * 1024;
 const ENTRY_BYTES = 100;
 
-export class NewestCopies {
+class NewestCopies {
   /** The newest record so far, by its source topic, target partition and key. */
   readonly #newest = new Map<string, { readonly partition: number; readonly timestamp: number | bigint }>();
   #bytes = 0;
 
-  /**
-   * Whether a newer record with this key, from another source partition, came earlier in the input. The caller must
-   * then drop this record, or send it before that one. Otherwise remembers this record, so call it in the order of the
-   * input.
-   */
-  isSuperseded(record: InputRecord, target: Pick<Target, "partitionOf" | "isCompacted">): boolean {
-    if (!target.isCompacted) return false;
+  /** Whether a newer record with this key, from another source partition, came earlier. Otherwise remembers this one. */
+  isSuperseded(record: InputRecord, writer: TopicWriter): boolean {
     const { key, origin } = record;
     const { topic = "", partition, timestamp } = origin ?? {};
     if (key === null || partition === undefined || timestamp === undefined) return false;
-    const name = `${topic}/${target.partitionOf(record)}/${latin1Of(key)}`;
+    const name = `${topic}/${writer.partitionOf(record)}/${latin1Of(key)}`;
     const last = this.#newest.get(name);
     if (last !== undefined && last.partition !== partition && last.timestamp > timestamp) return true;
     if (last === undefined) this.#bytes += ENTRY_BYTES + name.length;

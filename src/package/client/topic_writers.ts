@@ -1,0 +1,94 @@
+/**
+ * Keeps a `TopicWriter` for each topic that a client sends to. A client opens it before its first record for the topic,
+ * and again after a refusal or an admin operation.
+ */
+
+import type { Cluster } from "../../client/cluster.ts";
+import type { ProducerRecord } from "../../client/producer/options.ts";
+import { UsageError } from "../../common/core/errors.ts";
+import { RECORD_PARTS } from "../../common/schemas/wire_format.ts";
+import { OperationError } from "../../tools/admin/errors.ts";
+import type { InputRecord } from "../../tools/admin/records/input_record.ts";
+import {
+  type Advice,
+  TopicWriter,
+  type WriterOptions,
+} from "../../tools/admin/records/input/topic_writer.ts";
+import type { Encoding } from "./encoding.ts";
+
+/** The formats that write text. An application that names another format has stated its bytes. */
+const TEXT_FORMATS: readonly unknown[] = [undefined, "text", "json", "json-bigint"];
+
+const ADVICE: Advice = {
+  schema: (part) => `pass { ${part}: "schema" }`,
+  partitioner: () => "pass a partitioner to connect",
+};
+
+interface Options extends Pick<WriterOptions, "hasSubject"> {
+  /** Whether the application has chosen a partitioner, so that the topic's does not matter. */
+  readonly hasPartitioner: boolean;
+}
+
+interface Opened {
+  readonly writer: TopicWriter;
+  /** Whether records with keys can be sent. Only they need the topic's partitioner. */
+  readonly takesKeys: boolean;
+  hasWarned: boolean;
+}
+
+export class TopicWriters {
+  readonly #cluster: Cluster;
+  readonly #options: Options;
+  readonly #opened = new Map<string, Opened>();
+
+  constructor(cluster: Cluster, options: Options) {
+    this.#cluster = cluster;
+    this.#options = options;
+  }
+
+  isReadyFor(topic: string, hasKeys: boolean): boolean {
+    const opened = this.#opened.get(topic);
+    return opened !== undefined && (opened.takesKeys || !hasKeys);
+  }
+
+  /** The cluster must have the metadata of the topic. */
+  async open(topic: string, hasKeys: boolean): Promise<void> {
+    const { hasPartitioner, hasSubject } = this.#options;
+    const writer = await TopicWriter.open(this.#cluster, topic, { advice: ADVICE, hasSubject });
+    if (hasKeys && !hasPartitioner) await writer.findPartitioner();
+    if (this.isReadyFor(topic, true)) return;
+    this.#opened.set(topic, { writer, takesKeys: hasKeys || hasPartitioner, hasWarned: false });
+  }
+
+  /** Forgets one topic, or all. */
+  forget(topic?: string): void {
+    if (topic === undefined) this.#opened.clear();
+    else this.#opened.delete(topic);
+  }
+
+  /** Returns the records for the producer. Throws {@link UsageError} if the topic cannot take one of them. */
+  placed(records: readonly ProducerRecord[], { topic, formats }: Encoding): readonly ProducerRecord[] {
+    const opened = this.#opened.get(topic)!;
+    const { writer } = opened;
+    const rawParts = writer.hasSchemas
+      ? RECORD_PARTS.filter((part) => !TEXT_FORMATS.includes(formats[part]))
+      : null;
+    try {
+      return records.map((given) => {
+        const record = writer.placed<InputRecord>(
+          rawParts === null ? given : { ...given, rawParts },
+          undefined,
+        );
+        if (record.warnings !== undefined && !opened.hasWarned) {
+          opened.hasWarned = true;
+          this.#cluster.options.logger.warn(record.warnings.join("; "));
+        }
+        return record;
+      });
+    } catch (error) {
+      if (!(error instanceof OperationError)) throw error;
+      this.forget(topic);
+      throw new UsageError(`send: ${error.message}`);
+    }
+  }
+}
