@@ -40,17 +40,21 @@ __sluice_resource_configs() { words="cleanup.policy compression.gzip.level compr
 
 # The names of all topics, groups and the like, one a line.
 __sluice_names() {
+  # An alias cannot be run here, but an executable that is named by its path can.
+  local program=${all[0]}
+  if [[ $program != */* ]]; then program=sluice; fi
+  if [[ $program == "~/"* ]]; then program=$HOME${program:1}; fi
   if [[ $1 == context ]]; then
-    sluice context list 2>/dev/null | cut -f2
+    "$program" context list 2>/dev/null | cut -f2
     return
   fi
   local i name value verb=list options=()
   if [[ $1 == mirror ]]; then verb=status; fi
-  for ((i = 1; i < ${#typed[@]} - 1; i++)); do
-    case ${typed[i]} in
-      --*=*) name=${typed[i]%%=*} value=${typed[i]#*=} ;;
-      -b?*) name=-b value=${typed[i]#-b} ;;
-      *) name=${typed[i]} value=${typed[i + 1]} ;;
+  for ((i = 1; i < ${#all[@]} - 1; i++)); do
+    case ${all[i]} in
+      --*=*) name=${all[i]%%=*} value=${all[i]#*=} ;;
+      -b?*) name=-b value=${all[i]#-b} ;;
+      *) name=${all[i]} value=${all[i + 1]} ;;
     esac
     if [[ "$name $value" == "--config "*=* || ($name == --registry && $1 != schema) ]]; then continue; fi
     if [[ $value == "~/"* ]]; then value=$HOME${value:1}; fi
@@ -58,7 +62,7 @@ __sluice_names() {
       -b | --bootstrap | --context | --config | --command-config | --set | --ca | --cert | --user | --password-file | --registry) options+=("$name" "$value") ;;
     esac
   done
-  sluice "$1" $verb --timeout 500ms "${options[@]}" </dev/null 2>/dev/null | cut -f1 | uniq
+  "$program" "$1" $verb --timeout 500ms "${options[@]}" </dev/null 2>/dev/null | cut -f1 | uniq
 }
 
 # Offers those lines of standard input that begin with what is typed. Names are untrusted, so they are quoted for the shell.
@@ -79,10 +83,35 @@ __sluice_offer() {
   done
 }
 
+# Copies typed to all, and removes the connection options before the command from typed. If the cursor is at the value
+# of one, it becomes an option of a command that has them all.
+__sluice_skip_leading() {
+  all=("${typed[@]}")
+  while ((${#typed[@]} > 2)); do
+    case ${typed[1]} in
+      --*=* | -b?*) typed=(sluice "${typed[@]:2}") ;;
+      -b | --bootstrap | --context | --config | --command-config | --set | --ca | --cert | --user | --password-file | --timeout)
+        if ((${#typed[@]} > 3)); then typed=(sluice "${typed[@]:3}"); else typed=(sluice topic list "${typed[@]:1}"); fi ;;
+      *) break ;;
+    esac
+  done
+}
+
+# Whether the cursor is at the first argument. $1 is its position without options, and the rest are options with values.
+__sluice_is_first() {
+  local i=$1
+  shift
+  while ((i < last)) && [[ ${typed[i]} == -* ]]; do
+    if [[ " $* " == *" ${typed[i]} "* ]]; then ((i += 2)); else ((i += 1)); fi
+  done
+  ((i >= last))
+}
+
 _sluice() {
-  local typed open kept last cur prev option= words= names=
+  local all typed open kept last cur prev option= words= names=
   COMPREPLY=()
   __sluice_read
+  __sluice_skip_leading
   last=$((${#typed[@]} - 1))
   cur=${typed[last]} prev=${typed[last - 1]}
   if [[ $cur == --*=* ]]; then
@@ -141,7 +170,7 @@ __sluice_words() {
         --read-only-from) : ;;
         --roles) : ;;
         *) case $cur in
-          -*) words="--config --set --node-id --listen --advertise --tls --users --controller-listen --join --controllers --data-dir --ephemeral --http --add-scram --rack --log-level --log-format --check -o --output --cores --apply --mirror --read-only-from --roles -h --help" ;;
+          -*) words="--config --set --node-id --listen --advertise --tls --users --controller-listen --join --controllers --data-dir --ephemeral --http --add-scram --rack --log-level --log-format --check -o --output --cores --apply --mirror --read-only-from --roles --detach -h --help" ;;
         esac ;;
       esac ;;
     "controller "*)
@@ -164,7 +193,7 @@ __sluice_words() {
         --log-format) words="text json" ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--config --set --node-id --listen --advertise --tls --users --controller-listen --join --controllers --data-dir --ephemeral --http --add-scram --rack --log-level --log-format --check -o --output -h --help" ;;
+          -*) words="--config --set --node-id --listen --advertise --tls --users --controller-listen --join --controllers --data-dir --ephemeral --http --add-scram --rack --log-level --log-format --check -o --output --detach -h --help" ;;
         esac ;;
       esac ;;
     "topic create")
@@ -408,6 +437,8 @@ __sluice_words() {
         --rate) : ;;
         --value) : ;;
         --key) : ;;
+        --key-field) : ;;
+        --record-delimiter) : ;;
         --template) : ;;
         -n | --count) : ;;
         --key-column) : ;;
@@ -423,8 +454,8 @@ __sluice_words() {
         --password-file) : ;;
         --cert) : ;;
         *) case $cur in
-          -*) words="-f --file -o --format -k --key-separator --null --tombstone -H --header --schema --key-schema --no-register --message --key-message --registry -p --partition --partitioner --delay --acks -z --compression --transaction --rate --value --key --whole --template -n --count --key-column --json-column --delimiter --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
-          *) names=$(__sluice_names topic) ;;
+          -*) words="-f --file -o --format -k --key-separator --null --tombstone -H --header --schema --key-schema --no-register --message --key-message --registry -p --partition --partitioner --delay --acks -z --compression --transaction --rate --value --key --key-field --record-delimiter --whole --template -n --count --key-column --json-column --delimiter --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
+          *) __sluice_is_first 2 -f --file -o --format -k --key-separator --null -H --header --schema --key-schema --message --key-message --registry -p --partition --partitioner --delay --acks -z --compression --rate --value --key --key-field --record-delimiter --template -n --count --key-column --json-column --delimiter --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert && names=$(__sluice_names topic) ;;
         esac ;;
       esac ;;
     "consume "*)
@@ -1030,7 +1061,7 @@ __sluice_words() {
         -o | --output) words="table json" ;;
         *) case $cur in
           -*) words="--type --reference --normalize --dry-run --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
-          *) : ;;
+          *) __sluice_is_first 3 --type --reference --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output && names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
     "schema check")
@@ -1049,7 +1080,7 @@ __sluice_words() {
         --cert) : ;;
         *) case $cur in
           -*) words="--type --reference --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -h --help" ;;
-          *) : ;;
+          *) __sluice_is_first 3 --type --reference --registry --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert && names=$(__sluice_names schema) ;;
         esac ;;
       esac ;;
     "schema compatibility")
@@ -1799,7 +1830,7 @@ __sluice_words() {
         -o | --output) words="text json" ;;
         *) case $cur in
           -*) words="--deep --config --set -o --output -h --help" ;;
-          *) : ;;
+          *) compopt +o default -o dirnames 2>/dev/null ;;
         esac ;;
       esac ;;
     "stream run")

@@ -1,14 +1,32 @@
 # Completions of sluice for fish. Written by "sluice completions fish".
 
+# The words before the cursor, without the connection options before the command. At the value of such an option, the
+# words of a command that has them all.
+function __sluice_words
+    set -l words (commandline -opc)
+    while set -q words[2]
+        if string match -qr -- '^(--[^=]+=|-b.)' $words[2]
+            set -e words[2]
+        else if not contains -- $words[2] -b --bootstrap --context --config --command-config --set --ca --cert --user --password-file --timeout
+            break
+        else if set -q words[3]
+            set -e words[2..3]
+        else
+            set words sluice topic list $words[2]
+        end
+    end
+    printf '%s\n' $words
+end
+
 # Whether the words before the cursor are these and no others.
 function __sluice_at
-    set -l words (commandline -opc)
+    set -l words (__sluice_words)
     test "$words[2..]" = "$argv"
 end
 
 # Whether the words before the cursor begin with these.
 function __sluice_in
-    set -l words (commandline -opc)
+    set -l words (__sluice_words)
     test (count $words) -gt (count $argv); and test "$words[2..$(math (count $argv) + 1)]" = "$argv"
 end
 
@@ -20,11 +38,13 @@ set -g __sluice_resource_configs cleanup.policy compression.gzip.level compressi
 
 # The names of all topics, groups and the like.
 function __sluice_names
+    set -l words (commandline -opc)
+    set -l program sluice
+    string match -q -- '*/*' $words[1]; and set program (string replace -r -- '^~/' "$HOME/" $words[1])
     if test $argv[1] = context
-        sluice context list 2>/dev/null | string split -f2 \t
+        $program context list 2>/dev/null | string split -f2 \t
         return
     end
-    set -l words (commandline -opc)
     set -l options
     set -l verb list
     test $argv[1] = mirror; and set verb status
@@ -43,7 +63,7 @@ function __sluice_names
             set -a options $pair[1] (string replace -r -- '^~/' "$HOME/" "$pair[2]")
         end
     end
-    sluice $argv[1] $verb --timeout 500ms $options </dev/null 2>/dev/null | string split -f1 \t
+    $program $argv[1] $verb --timeout 500ms $options </dev/null 2>/dev/null | string split -f1 \t
 end
 
 complete -c sluice -f
@@ -208,6 +228,7 @@ complete -c sluice -n '__sluice_in broker' -l apply -r -F -d 'Make topics'
 complete -c sluice -n '__sluice_in broker' -l mirror -x -d 'Mirror all topics of another cluster'
 complete -c sluice -n '__sluice_in broker' -l read-only-from -x -d 'Serve the tiered storage of another running cluster'
 complete -c sluice -n '__sluice_in broker' -l roles -x -d 'The roles of this node'
+complete -c sluice -n '__sluice_in broker' -l detach -d 'Run in the background'
 complete -c sluice -n '__sluice_in broker' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in controller' -l config -r -F -d 'Read configs from a YAML file'
 complete -c sluice -n '__sluice_in controller' -l set -x -a '$__sluice_broker_configs' -d 'Set a config by its Kafka name'
@@ -228,6 +249,7 @@ complete -c sluice -n '__sluice_in controller' -l log-level -x -a 'trace debug i
 complete -c sluice -n '__sluice_in controller' -l log-format -x -a 'text json' -d 'The format of log messages and of the startup line'
 complete -c sluice -n '__sluice_in controller' -l check -d 'Check the configs and certificates'
 complete -c sluice -n '__sluice_in controller' -s o -l output -x -a 'table json' -d 'The output format of --check'
+complete -c sluice -n '__sluice_in controller' -l detach -d 'Run in the background'
 complete -c sluice -n '__sluice_in controller' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in topic create' -s p -l partitions -x -d 'The number of partitions'
 complete -c sluice -n '__sluice_in topic create' -s r -l replication-factor -x -d 'The number of replicas per partition'
@@ -445,6 +467,8 @@ complete -c sluice -n '__sluice_in produce' -l transaction -d 'Write all records
 complete -c sluice -n '__sluice_in produce' -l rate -x -d 'Send at most this many records per second'
 complete -c sluice -n '__sluice_in produce' -l value -x -d 'Send this text as one record'
 complete -c sluice -n '__sluice_in produce' -l key -x -d 'The key of every record'
+complete -c sluice -n '__sluice_in produce' -l key-field -x -d 'Take the key from this field of each JSON value'
+complete -c sluice -n '__sluice_in produce' -l record-delimiter -x -d 'End each record with this text instead of a line break'
 complete -c sluice -n '__sluice_in produce' -l whole -d 'Send the whole file or input as one record'
 complete -c sluice -n '__sluice_in produce' -l template -x -d 'Generate the lines from a template with the placeholders {{n}}'
 complete -c sluice -n '__sluice_in produce' -s n -l count -x -d 'How many records --template makes'
@@ -462,6 +486,7 @@ complete -c sluice -n '__sluice_in produce' -l password-file -r -F -d 'Read the 
 complete -c sluice -n '__sluice_in produce' -l cert -r -F -d 'Use TLS with this client certificate'
 complete -c sluice -n '__sluice_in produce' -s h -l help -d 'Show help for the command'
 complete -c sluice -n '__sluice_in produce' -a '(__sluice_names topic)'
+complete -c sluice -n '__sluice_in produce; and not __sluice_at produce' -F
 complete -c sluice -n '__sluice_in consume' -l from -x -a 'start end' -d 'Where to begin in each partition'
 complete -c sluice -n '__sluice_in consume' -l until -x -a 'start end' -d 'Where to stop in each partition'
 complete -c sluice -n '__sluice_in consume' -s p -l partition -x -d 'Only this partition'
@@ -477,8 +502,8 @@ complete -c sluice -n '__sluice_in consume' -s o -x -a 'json raw start end' -d '
 complete -c sluice -n '__sluice_in consume' -l json-values -d 'With --format json'
 complete -c sluice -n '__sluice_in consume' -l null -x -d 'The text to print for a null key or value'
 complete -c sluice -n '__sluice_in consume' -l no-decode -d 'Do not decode keys and values that were written with a schema'
-complete -c sluice -n '__sluice_in consume' -l key-as -x -d 'Decode keys as long'
-complete -c sluice -n '__sluice_in consume' -l value-as -x -d 'Decode values'
+complete -c sluice -n '__sluice_in consume' -l key-as -r -F -d 'Decode keys as long'
+complete -c sluice -n '__sluice_in consume' -l value-as -r -F -d 'Decode values'
 complete -c sluice -n '__sluice_in consume' -l message -x -d 'The Protobuf message type of the values'
 complete -c sluice -n '__sluice_in consume' -l key-message -x -d 'The Protobuf message type of the keys'
 complete -c sluice -n '__sluice_in consume' -l registry -x -d 'The URL of the schema registry'
@@ -977,7 +1002,8 @@ complete -c sluice -n '__sluice_in schema register' -l cert -r -F -d 'Use TLS wi
 complete -c sluice -n '__sluice_in schema register' -s o -l output -x -a 'table json' -d 'The output format'
 complete -c sluice -n '__sluice_in schema register' -l heads -d 'Print table headers in a pipe'
 complete -c sluice -n '__sluice_in schema register' -s h -l help -d 'Show help for the command'
-complete -c sluice -n '__sluice_in schema register' -f
+complete -c sluice -n '__sluice_in schema register' -a '(__sluice_names schema)'
+complete -c sluice -n '__sluice_in schema register; and not __sluice_at schema register' -F
 complete -c sluice -n '__sluice_in schema check' -l type -x -a 'AVRO JSON PROTOBUF' -d 'The schema type'
 complete -c sluice -n '__sluice_in schema check' -l reference -x -d 'A referenced schema'
 complete -c sluice -n '__sluice_in schema check' -l registry -x -d 'The URL of the schema registry'
@@ -991,7 +1017,8 @@ complete -c sluice -n '__sluice_in schema check' -l user -x -d 'Authenticate as 
 complete -c sluice -n '__sluice_in schema check' -l password-file -r -F -d 'Read the password from the first line of a file'
 complete -c sluice -n '__sluice_in schema check' -l cert -r -F -d 'Use TLS with this client certificate'
 complete -c sluice -n '__sluice_in schema check' -s h -l help -d 'Show help for the command'
-complete -c sluice -n '__sluice_in schema check' -f
+complete -c sluice -n '__sluice_in schema check' -a '(__sluice_names schema)'
+complete -c sluice -n '__sluice_in schema check; and not __sluice_at schema check' -F
 complete -c sluice -n '__sluice_in schema compatibility' -l to -x -a 'NONE BACKWARD BACKWARD_TRANSITIVE FORWARD FORWARD_TRANSITIVE FULL FULL_TRANSITIVE' -d 'The new level'
 complete -c sluice -n '__sluice_in schema compatibility' -l unset -d 'Remove the setting'
 complete -c sluice -n '__sluice_in schema compatibility' -l dry-run -d 'Only show what would change'
@@ -1624,7 +1651,7 @@ complete -c sluice -n '__sluice_in log verify' -l config -r -F -d 'A broker conf
 complete -c sluice -n '__sluice_in log verify' -l set -x -a '$__sluice_broker_configs' -d 'Set a config to access the bucket'
 complete -c sluice -n '__sluice_in log verify' -s o -l output -x -a 'text json' -d 'The output format'
 complete -c sluice -n '__sluice_in log verify' -s h -l help -d 'Show help for the command'
-complete -c sluice -n '__sluice_in log verify' -f
+complete -c sluice -n '__sluice_in log verify' -a '(__fish_complete_directories)'
 complete -c sluice -n '__sluice_in stream run' -l application-id -x -d 'The application id that all instances share'
 complete -c sluice -n '__sluice_in stream run' -l state-dir -x -a '(__fish_complete_directories)' -d 'The directory of the state stores'
 complete -c sluice -n '__sluice_in stream run' -l guarantee -x -a 'exactly-once at-least-once' -d 'The processing guarantee'
@@ -1653,7 +1680,7 @@ complete -c sluice -n '__sluice_in stream test' -l advance -x -d 'How far to adv
 complete -c sluice -n '__sluice_in stream test' -l order -d 'Read no records'
 complete -c sluice -n '__sluice_in stream test' -l idle-timeout -x -d 'After this idle time'
 complete -c sluice -n '__sluice_in stream test' -l registry -x -d 'The URL of the schema registry'
-complete -c sluice -n '__sluice_in stream test' -l schema -x -a '(__sluice_names schema)' -d 'The schema file of a subject'
+complete -c sluice -n '__sluice_in stream test' -l schema -r -F -a '(__sluice_names schema)' -d 'The schema file of a subject'
 complete -c sluice -n '__sluice_in stream test' -l format -x -a 'json raw' -d 'The output format'
 complete -c sluice -n '__sluice_in stream test' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'
 complete -c sluice -n '__sluice_in stream test' -s b -l bootstrap -x -d 'Bootstrap brokers'

@@ -66,6 +66,14 @@ export async function bundle(
     plugins: [
       esmExternalRequirePlugin({ external: [/^(node|bun):/, ...builtinModules] }),
       supplying(Object.fromEntries(names.map((name) => [`sluice:${name}`, entries[name]!]))),
+      // The script for zsh has no extension, so `moduleTypes` cannot name it.
+      {
+        name: "completions",
+        load: (id) =>
+          id.startsWith(`${root}completions/`)
+            ? { code: Deno.readTextFileSync(id), moduleType: "text" }
+            : null,
+      },
       ...plugins,
     ],
     onLog(_, { code, message }) {

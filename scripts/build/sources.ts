@@ -32,7 +32,10 @@ export async function fingerprint(): Promise<string> {
       .map((name) => `${folder}/${name.replaceAll("\\", "/")}`);
   const written: readonly string[] = Object.values(DECLARATIONS);
   const hash = createHash("sha256").update(await commit());
-  for (const path of ["main.ts", ...filesIn("src"), ...filesIn("scripts/build")].sort()) {
+  for (
+    const path of ["main.ts", ...filesIn("src"), ...filesIn("completions"), ...filesIn("scripts/build")]
+      .sort()
+  ) {
     const file = statSync(root + path);
     if (file.isFile() && !written.includes(path)) hash.update(`${path} ${file.size} ${file.mtimeMs}\n`);
   }

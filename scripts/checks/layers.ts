@@ -78,6 +78,8 @@ export function importProblem({ from, to, typeOnly }: Import): string | null {
   }
   // `start` of the library is an entry point: it loads the code that connects and runs an application.
   if (from === "src/stream/service.ts" && to === "src/stream/launch/embedded.ts") return null;
+  // The generated completion scripts are bundled as text.
+  if (from === "src/cli/completions.ts" && to.startsWith("completions/")) return null;
   if (!inSrc(from)) return null;
   if (!inSrc(to)) return `src imports ${to}, which does not ship`;
   if (isHandler(from) && isHandler(to)) return `a handler imports another one (${to})`;

@@ -1,27 +1,21 @@
-/** Writes what `sluice completions SHELL` prints into completions/. `--check` only says what is stale. */
+/** Writes the scripts in completions/, which `sluice completions SHELL` prints. `--check` only says what is stale. */
 
-import { root } from "../checks/check.ts";
+import { catalog } from "../../src/cli/catalog.ts";
 import { writeOrCheck } from "./generated_files.ts";
-
-const paths: Readonly<Record<string, string>> = {
-  bash: "completions/sluice.bash",
-  zsh: "completions/_sluice",
-  fish: "completions/sluice.fish",
-};
-
-async function printedFor(shell: string): Promise<string> {
-  const child = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", `${root}main.ts`, "completions", shell],
-    stdout: "piped",
-    stderr: "inherit",
-  });
-  const { success, stdout } = await child.output();
-  if (!success) throw new Error(`sluice completions ${shell} failed`);
-  return new TextDecoder().decode(stdout);
-}
+import { bashScript } from "./shells/bash.ts";
+import { fishScript } from "./shells/fish.ts";
+import { powershellScript } from "./shells/powershell.ts";
+import { wordTree } from "./shells/tree.ts";
+import { zshScript } from "./shells/zsh.ts";
 
 if (import.meta.main) {
-  const files = new Map<string, string>();
-  for (const [shell, path] of Object.entries(paths)) files.set(path, await printedFor(shell));
-  writeOrCheck(files);
+  const tree = await wordTree(catalog);
+  writeOrCheck(
+    new Map([
+      ["completions/sluice.bash", bashScript(tree)],
+      ["completions/_sluice", zshScript(tree)],
+      ["completions/sluice.fish", fishScript(tree)],
+      ["completions/sluice.ps1", powershellScript(tree)],
+    ]),
+  );
 }

@@ -463,7 +463,7 @@ export const catalog: Group = {
     {
       name: "completions",
       brief: "Print completions for a shell",
-      load: async () => (await import("./completions/command.ts")).completionsCommand(catalog),
+      load: async () => (await import("./completions.ts")).completionsCommand,
     },
   ],
 };

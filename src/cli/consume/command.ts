@@ -148,11 +148,11 @@ const flags = {
     "--no-decode",
     message`Do not decode keys and values that were written with a schema. By default they are printed as JSON, except with --format raw.`,
   ),
-  keyAs: optional(option("--key-as", string({ metavar: "TYPE" }), {
+  keyAs: optional(option("--key-as", string({ metavar: "TYPE|FILE" }), {
     description:
       message`Decode keys as long, int, short, double, uuid, hex or string, as Java's serializers write them, or with a schema file: .avsc, .proto or .json.`,
   })),
-  valueAs: optional(option("--value-as", string({ metavar: "TYPE" }), {
+  valueAs: optional(option("--value-as", string({ metavar: "TYPE|FILE" }), {
     description: message`Decode values; takes the same types as --key-as.`,
   })),
   message: optional(option("--message", string({ metavar: "NAME" }), {

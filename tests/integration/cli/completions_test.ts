@@ -77,6 +77,13 @@ const cases: readonly (readonly [line: string, wanted: readonly string[], unwant
     ["orders"],
   ],
   ["sluice topic alter --config retention.ms=1 --command-config c ", ["configured"], ["orders"]],
+  ["sluice --context trial ", ["consume", "topic"], ["create"]],
+  ["sluice --context ", ["production", "trial"], ["consume"]],
+  ["sluice --context=trial -b h topic ", ["create", "describe"], ["broker"]],
+  ["sluice --context trial schema show ", ["bills-value"], ["orders-value"]],
+  ["sluice produce --format json ", ["orders", "payments"], ["create"]],
+  ["sluice schema register ", ["orders-value"], ["orders"]],
+  ["./download/sluice consume ", ["downloaded"], ["orders"]],
   ["sluice completions ", ["bash", "fish", "powershell", "zsh"], ["orders"]],
 ];
 
@@ -84,6 +91,8 @@ async function inShell(shell: string, script: string): Promise<string> {
   const directory = await Deno.makeTempDir({ prefix: "sluice-test-" });
   try {
     await Deno.writeTextFile(`${directory}/sluice`, stub, { mode: 0o755 });
+    await Deno.mkdir(`${directory}/download`);
+    await Deno.writeTextFile(`${directory}/download/sluice`, "#!/bin/sh\necho downloaded\n", { mode: 0o755 });
     await Deno.writeTextFile(`${directory}/script`, script);
     const { stdout, stderr } = await new Deno.Command(shell, {
       cwd: directory,
@@ -96,7 +105,7 @@ async function inShell(shell: string, script: string): Promise<string> {
     const errors = new TextDecoder().decode(stderr);
     assert.equal(errors, "", `${shell} says`);
     const left = [...Deno.readDirSync(directory)].map((one) => one.name).sort();
-    assert.deepEqual(left, ["script", "sluice"], `${shell} ran a command that stands in a name`);
+    assert.deepEqual(left, ["download", "script", "sluice"], `${shell} ran a command that stands in a name`);
     return new TextDecoder().decode(stdout);
   } finally {
     await Deno.remove(directory, { recursive: true });
@@ -210,6 +219,46 @@ requires(debianPackage("zsh")).test({
   name: "completions: zsh offers commands, options, values and topics",
   fn: async () => {
     await Promise.all(cases.map(async (one) => assertOffers(await inShell("zsh", zshScript(one)), one)));
+  },
+});
+
+/** Lines whose last word is the beginning of the file "script". */
+const AT_FILES = [
+  "sluice produce orders scr",
+  "sluice produce -k : orders first.txt scr",
+  "sluice schema register orders-value scr",
+  "sluice consume orders --value-as scr",
+  "sluice stream test app.ts --schema orders-value=scr",
+];
+
+requires(debianPackage("bash")).test({
+  name: "completions: bash leaves the word to its own completion of files wherever a command takes a file",
+  fn: async () => {
+    for (const line of [...AT_FILES, "sluice produce orders ord"]) {
+      assert.equal(await bashReplies(line), "\n", line);
+    }
+  },
+});
+
+requires(debianPackage("fish")).test({
+  name: "completions: fish offers a file wherever a command takes one",
+  fn: async () => {
+    for (const line of AT_FILES) {
+      assert.match(
+        await inShell("fish", `source ${completions}sluice.fish; complete -C "${line}"`),
+        /script/,
+        line,
+      );
+    }
+  },
+});
+
+requires(debianPackage("zsh")).test({
+  name: "completions: zsh offers a file wherever a command takes one",
+  fn: async () => {
+    for (const line of AT_FILES) {
+      assert.match(await inShell("zsh", zshScript([line, ["ipt"], []])), /ipt/, line);
+    }
   },
 });
 

@@ -4,12 +4,12 @@
  * start the executable for every completion, even that of an option's name.
  */
 
-import { clientTable } from "../../common/config/client_config.ts";
-import { streamTable } from "../../common/config/stream_config.ts";
-import { brokerTable, groupTable, topicTable } from "../../common/config/table.ts";
-import type { Group, Leaf } from "../command_tree.ts";
-import { FORMAT_NAMES } from "../shared/records/format_values.ts";
-import { docsOf, type OptionDocs } from "../shared/parser_docs.ts";
+import { clientTable } from "../../../src/common/config/client_config.ts";
+import { streamTable } from "../../../src/common/config/stream_config.ts";
+import { brokerTable, groupTable, topicTable } from "../../../src/common/config/table.ts";
+import { type Group, LEADING_OPTIONS, type Leaf } from "../../../src/cli/command_tree.ts";
+import { FORMAT_NAMES } from "../../../src/cli/shared/records/format_values.ts";
+import { docsOf, type OptionDocs } from "../../../src/cli/shared/parser_docs.ts";
 
 /** How to complete the value of an option or an argument. */
 export type Values =
@@ -58,19 +58,9 @@ const SUGGESTED: Readonly<Record<string, readonly string[]>> = {
  * The options that the scripts pass on to the command that lists names. They leave out a `--config` that sets a topic
  * config, and pass `--registry` only to `schema list`.
  */
-export const CONNECTION_OPTIONS = [
-  "-b",
-  "--bootstrap",
-  "--context",
-  "--config",
-  "--command-config",
-  "--set",
-  "--ca",
-  "--cert",
-  "--user",
-  "--password-file",
-  "--registry",
-];
+export const CONNECTION_OPTIONS = [...LEADING_OPTIONS.filter((name) => name !== "--timeout"), "--registry"];
+
+export { LEADING_OPTIONS };
 
 export interface WordOption {
   readonly names: readonly string[];
@@ -89,6 +79,8 @@ export interface WordLeaf {
   readonly options: readonly WordOption[];
   /** How to complete the command's positional argument; null if the command has none. */
   readonly argument: Values | null;
+  /** Whether files follow that argument, which is no file itself. */
+  readonly hasLaterFiles: boolean;
 }
 
 export interface WordGroup {
@@ -135,14 +127,16 @@ async function leafWords({ name, brief, load }: Leaf): Promise<WordLeaf> {
   const [argument, ...others] = docs.arguments;
   const values = argument === undefined ? null : valuesNamed(argument.metavar, argument.choices, "resource");
   // Existing resource names are not offered as completions in two cases: the command is `create`, which needs a new
-  // name, or the command has a second required argument.
-  const omitsExistingNames = values?.kind === "names" &&
+  // name, or the command has a second required argument other than a file.
+  const hasLaterFiles = values?.kind !== "files" && others.at(-1)?.metavar === "FILE";
+  const omitsExistingNames = values?.kind === "names" && !hasLaterFiles &&
     (name === "create" || others.some((one) => !one.isOptional));
   return {
     name,
     brief,
     options: [...options, help],
     argument: omitsExistingNames ? { kind: "anything" } : values,
+    hasLaterFiles,
   };
 }
 
@@ -167,12 +161,12 @@ function optionWords(
 function valuesNamed(metavar: string, choices: readonly string[], configs: ConfigList): Values {
   if (choices.length > 0) return { kind: "choices", choices };
   if (Object.hasOwn(SUGGESTED, metavar)) return { kind: "choices", choices: SUGGESTED[metavar]! };
-  if (metavar === "FILE") return { kind: "files" };
-  if (metavar === "DIR" || metavar === "DIRECTORY") return { kind: "directories" };
+  if (/^DIR(ECTORY)?\b/.test(metavar)) return { kind: "directories" };
   if (metavar.startsWith("CONFIG")) return { kind: "configs", of: configs };
   // A placeholder such as TOPIC:PARTITION begins with a name.
   const of = LISTED[/^[A-Z]*/.exec(metavar)![0]];
-  return of === undefined ? { kind: "anything" } : { kind: "names", of, orFiles: metavar.endsWith("|FILE") };
+  const orFiles = metavar.endsWith("FILE");
+  return of === undefined ? { kind: orFiles ? "files" : "anything" } : { kind: "names", of, orFiles };
 }
 
 /** The configs that `--set` takes in a command. Those that connect to a cluster have `--bootstrap`. */

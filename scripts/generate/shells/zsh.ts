@@ -4,6 +4,7 @@ import {
   CONFIG_LISTS,
   CONNECTION_OPTIONS,
   groupsOf,
+  LEADING_OPTIONS,
   type LeafPath,
   leavesOf,
   type Values,
@@ -31,14 +32,14 @@ ${configs.join("\n")}
 _sluice_names() {
   local -a names connection
   if [[ $argv[-1] == context ]]; then
-    names=(\${(f)"$(sluice context list 2>/dev/null | cut -f2)"})
+    names=(\${(f)"$($program context list 2>/dev/null | cut -f2)"})
     compadd -a names
     return
   fi
   local at name value verb=list
   [[ $argv[-1] == mirror ]] && verb=status
-  for ((at = 1; at <= $#words; at++)); do
-    name=\${(Q)words[at]} value=\${(Q)words[at + 1]}
+  for ((at = 1; at <= $#all; at++)); do
+    name=\${(Q)all[at]} value=\${(Q)all[at + 1]}
     case $name in
       --*=*) value=\${name#*=} name=\${name%%=*} ;;
       -b?*) value=\${name#-b} name=-b ;;
@@ -49,12 +50,24 @@ _sluice_names() {
       ${CONNECTION_OPTIONS.join(" | ")}) connection+=("$name" "$value") ;;
     esac
   done
-  names=(\${(f)"$(sluice $argv[-1] $verb --timeout 500ms "$connection[@]" </dev/null 2>/dev/null | cut -f1 | uniq)"})
+  names=(\${(f)"$($program $argv[-1] $verb --timeout 500ms "$connection[@]" </dev/null 2>/dev/null | cut -f1 | uniq)"})
   compadd -a names
 }
 
 _sluice() {
-  local -a commands
+  local -a commands all=("$words[@]")
+  local program=\${(Q)words[1]}
+  [[ $program == */* ]] || program=sluice
+  [[ $program == "~/"* ]] && program=$HOME$program[2,-1]
+  # Skips the connection options before the command. At the value of one, completes a command that has them all.
+  while ((CURRENT > 2)); do
+    case $words[2] in
+      --*=* | -b?*) words[2]=(); ((CURRENT -= 1)) ;;
+      ${LEADING_OPTIONS.join(" | ")})
+        if ((CURRENT > 3)); then words[2,3]=(); ((CURRENT -= 2)); else words[1]=(sluice topic list); ((CURRENT += 2)); fi ;;
+      *) break ;;
+    esac
+  done
   if ((CURRENT == 2)); then
 ${commandList(tree)}
     return
@@ -79,7 +92,11 @@ function commandList({ commands }: WordGroup): string {
 function leafCase({ path, leaf }: LeafPath): string {
   const pattern = path.length === 1 ? `"${path[0]} "*` : `"${path.join(" ")}"`;
   const specs = leaf.options.map(optionSpec);
-  if (leaf.argument !== null) specs.push(quoted(`*:${leaf.argument.kind}:${action(leaf.argument)}`));
+  const { argument, hasLaterFiles } = leaf;
+  if (argument !== null) {
+    specs.push(quoted(`${hasLaterFiles ? "1" : "*"}:${argument.kind}:${action(argument)}`));
+  }
+  if (hasLaterFiles) specs.push(quoted("*:files:_files"));
   // The generated code removes the words before the subcommand from zsh's `words` array, because `_arguments` treats
   // the first word as the command name.
   return `    ${pattern})
@@ -110,7 +127,9 @@ function action(values: Values): string {
     case "configs":
       return `_sluice_${values.of}_configs`;
     case "names":
-      return values.orFiles ? `{_sluice_names ${values.of}; _files}` : `_sluice_names ${values.of}`;
+      return values.orFiles
+        ? `{compset -P "*=" || _sluice_names ${values.of}; _files}`
+        : `_sluice_names ${values.of}`;
     case "anything":
       return " ";
   }

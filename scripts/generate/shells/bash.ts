@@ -4,6 +4,7 @@ import {
   CONFIG_LISTS,
   CONNECTION_OPTIONS,
   groupsOf,
+  LEADING_OPTIONS,
   type LeafPath,
   leavesOf,
   type Values,
@@ -58,17 +59,21 @@ ${configs.join("\n")}
 
 # The names of all topics, groups and the like, one a line.
 __sluice_names() {
+  # An alias cannot be run here, but an executable that is named by its path can.
+  local program=\${all[0]}
+  if [[ $program != */* ]]; then program=sluice; fi
+  if [[ $program == "~/"* ]]; then program=$HOME\${program:1}; fi
   if [[ $1 == context ]]; then
-    sluice context list 2>/dev/null | cut -f2
+    "$program" context list 2>/dev/null | cut -f2
     return
   fi
   local i name value verb=list options=()
   if [[ $1 == mirror ]]; then verb=status; fi
-  for ((i = 1; i < \${#typed[@]} - 1; i++)); do
-    case \${typed[i]} in
-      --*=*) name=\${typed[i]%%=*} value=\${typed[i]#*=} ;;
-      -b?*) name=-b value=\${typed[i]#-b} ;;
-      *) name=\${typed[i]} value=\${typed[i + 1]} ;;
+  for ((i = 1; i < \${#all[@]} - 1; i++)); do
+    case \${all[i]} in
+      --*=*) name=\${all[i]%%=*} value=\${all[i]#*=} ;;
+      -b?*) name=-b value=\${all[i]#-b} ;;
+      *) name=\${all[i]} value=\${all[i + 1]} ;;
     esac
     if [[ "$name $value" == "--config "*=* || ($name == --registry && $1 != schema) ]]; then continue; fi
     if [[ $value == "~/"* ]]; then value=$HOME\${value:1}; fi
@@ -76,7 +81,7 @@ __sluice_names() {
       ${CONNECTION_OPTIONS.join(" | ")}) options+=("$name" "$value") ;;
     esac
   done
-  sluice "$1" $verb --timeout 500ms "\${options[@]}" </dev/null 2>/dev/null | cut -f1 | uniq
+  "$program" "$1" $verb --timeout 500ms "\${options[@]}" </dev/null 2>/dev/null | cut -f1 | uniq
 }
 
 # Offers those lines of standard input that begin with what is typed. Names are untrusted, so they are quoted for the shell.
@@ -97,10 +102,35 @@ __sluice_offer() {
   done
 }
 
+# Copies typed to all, and removes the connection options before the command from typed. If the cursor is at the value
+# of one, it becomes an option of a command that has them all.
+__sluice_skip_leading() {
+  all=("\${typed[@]}")
+  while ((\${#typed[@]} > 2)); do
+    case \${typed[1]} in
+      --*=* | -b?*) typed=(sluice "\${typed[@]:2}") ;;
+      ${LEADING_OPTIONS.join(" | ")})
+        if ((\${#typed[@]} > 3)); then typed=(sluice "\${typed[@]:3}"); else typed=(sluice topic list "\${typed[@]:1}"); fi ;;
+      *) break ;;
+    esac
+  done
+}
+
+# Whether the cursor is at the first argument. $1 is its position without options, and the rest are options with values.
+__sluice_is_first() {
+  local i=$1
+  shift
+  while ((i < last)) && [[ \${typed[i]} == -* ]]; do
+    if [[ " $* " == *" \${typed[i]} "* ]]; then ((i += 2)); else ((i += 1)); fi
+  done
+  ((i >= last))
+}
+
 _sluice() {
-  local typed open kept last cur prev option= words= names=
+  local all typed open kept last cur prev option= words= names=
   COMPREPLY=()
   __sluice_read
+  __sluice_skip_leading
   last=$((\${#typed[@]} - 1))
   cur=\${typed[last]} prev=\${typed[last - 1]}
   if [[ $cur == --*=* ]]; then
@@ -132,7 +162,9 @@ function leafCase({ path, leaf }: LeafPath): string[] {
   const valued = leaf.options.filter((one) => one.values !== null).map(optionCase);
   const names = leaf.options.flatMap((one) => one.names).join(" ");
   const options = `words="${names}"`;
-  const argument = leaf.argument === null ? [] : [`          *) ${action(leaf.argument)} ;;`];
+  const valuedNames = leaf.options.flatMap(({ names, values }) => values === null ? [] : names).join(" ");
+  const guard = leaf.hasLaterFiles ? `__sluice_is_first ${path.length + 1} ${valuedNames} && ` : "";
+  const argument = leaf.argument === null ? [] : [`          *) ${guard}${action(leaf.argument)} ;;`];
   return [
     `    ${pattern})`,
     "      case $prev in",

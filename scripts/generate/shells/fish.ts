@@ -4,6 +4,7 @@ import {
   CONFIG_LISTS,
   CONNECTION_OPTIONS,
   groupsOf,
+  LEADING_OPTIONS,
   type LeafPath,
   leavesOf,
   type Values,
@@ -23,15 +24,33 @@ export function fishScript(tree: WordTree): string {
   );
   return `# Completions of sluice for fish. Written by "sluice completions fish".
 
+# The words before the cursor, without the connection options before the command. At the value of such an option, the
+# words of a command that has them all.
+function __sluice_words
+    set -l words (commandline -opc)
+    while set -q words[2]
+        if string match -qr -- '^(--[^=]+=|-b.)' $words[2]
+            set -e words[2]
+        else if not contains -- $words[2] ${LEADING_OPTIONS.join(" ")}
+            break
+        else if set -q words[3]
+            set -e words[2..3]
+        else
+            set words sluice topic list $words[2]
+        end
+    end
+    printf '%s\\n' $words
+end
+
 # Whether the words before the cursor are these and no others.
 function __sluice_at
-    set -l words (commandline -opc)
+    set -l words (__sluice_words)
     test "$words[2..]" = "$argv"
 end
 
 # Whether the words before the cursor begin with these.
 function __sluice_in
-    set -l words (commandline -opc)
+    set -l words (__sluice_words)
     test (count $words) -gt (count $argv); and test "$words[2..$(math (count $argv) + 1)]" = "$argv"
 end
 
@@ -39,11 +58,13 @@ ${configs.join("\n")}
 
 # The names of all topics, groups and the like.
 function __sluice_names
+    set -l words (commandline -opc)
+    set -l program sluice
+    string match -q -- '*/*' $words[1]; and set program (string replace -r -- '^~/' "$HOME/" $words[1])
     if test $argv[1] = context
-        sluice context list 2>/dev/null | string split -f2 \\t
+        $program context list 2>/dev/null | string split -f2 \\t
         return
     end
-    set -l words (commandline -opc)
     set -l options
     set -l verb list
     test $argv[1] = mirror; and set verb status
@@ -62,7 +83,7 @@ function __sluice_names
             set -a options $pair[1] (string replace -r -- '^~/' "$HOME/" "$pair[2]")
         end
     end
-    sluice $argv[1] $verb --timeout 500ms $options </dev/null 2>/dev/null | string split -f1 \\t
+    $program $argv[1] $verb --timeout 500ms $options </dev/null 2>/dev/null | string split -f1 \\t
 end
 
 complete -c sluice -f
@@ -80,7 +101,9 @@ function line(condition: string, rest: string): string {
 function leafLines({ path, leaf }: LeafPath): string[] {
   const condition = `__sluice_in ${path.join(" ")}`;
   const lines = leaf.options.map((one) => line(condition, optionSpec(one)));
-  return leaf.argument === null ? lines : [...lines, line(condition, argumentSpec(leaf.argument))];
+  if (leaf.argument !== null) lines.push(line(condition, argumentSpec(leaf.argument)));
+  if (leaf.hasLaterFiles) lines.push(line(`${condition}; and not __sluice_at ${path.join(" ")}`, "-F"));
+  return lines;
 }
 
 function optionSpec({ names, brief, values }: WordOption): string {
