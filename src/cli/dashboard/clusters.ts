@@ -112,7 +112,7 @@ async function accessOf(
       ask: (method, path, body) => registry().then((one) => one.ask(method, path, body)).catch(asProblem),
     },
     openSchemas(cluster) {
-      const schemas = openSchemasLazily(cluster, options, context);
+      const schemas = openSchemasLazily(cluster, { ...options, isServer: true }, context);
       return {
         ...schemas,
         newest: (subject) => schemas.newest(subject).catch(asProblem),

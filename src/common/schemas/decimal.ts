@@ -31,7 +31,7 @@ export class Decimal {
       throw new SchemaError(`invalid decimal "${text.slice(0, 40)}"; expected up to ${MAX_DIGITS} digits`);
     }
     const scale = fraction.length - Number(exponent);
-    this.unscaled = BigInt(whole + fraction) * 10n ** BigInt(Math.max(0, -scale));
+    this.unscaled = shifted(BigInt(whole + fraction), -scale);
     this.scale = Math.max(0, scale);
   }
 
@@ -94,8 +94,12 @@ export function decimalText(unscaled: bigint, scale: number): string {
 function aligned(one: Decimal, operand: Operand): [bigint, bigint, scale: number] {
   const other = new Decimal(operand);
   const scale = Math.max(one.scale, other.scale);
-  const scaled = (decimal: Decimal) => decimal.unscaled * 10n ** BigInt(scale - decimal.scale);
-  return [scaled(one), scaled(other), scale];
+  return [shifted(one.unscaled, scale - one.scale), shifted(other.unscaled, scale - other.scale), scale];
+}
+
+/** Appends zeros. A large power of ten is slow, so none is computed for a text as short as "0e9999". */
+function shifted(digits: bigint, zeros: number): bigint {
+  return zeros <= 0 || digits === 0n ? digits : digits * 10n ** BigInt(zeros);
 }
 
 /** Whether the nearest JavaScript number is printed with the same value as the number in `text`. */

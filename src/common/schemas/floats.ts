@@ -7,6 +7,9 @@ import { typeOf } from "./typed.ts";
 /** Returns the number with the fewest digits that rounds to the same 32-bit float. */
 export function shortestFloat(float: number): number {
   if (float === 0) return float;
+  // Two numbers of up to 6 digits never round to the same float, so a price needs no search.
+  const thousandths = Math.round(float * 1000) / 1000;
+  if (Math.abs(float) < 1000 && Math.fround(thousandths) === float) return thousandths;
   // Trying fewer than 6 digits is normally needless: `Number` drops trailing zeros, so 1.50000 becomes 1.5.
   for (let digits = Math.abs(float) < 2 ** -126 ? 1 : 6; digits < 9; digits++) {
     const short = Number(float.toPrecision(digits));
@@ -37,6 +40,7 @@ export function roundingOf(given: unknown, type: "float" | "double"): Rounding |
   if (shown === value) return null;
   // Protobuf's JSON allows texts such as ".5", which are no decimals.
   if (!isDecimal(String(value))) return null;
+  if (shown === Number(value) && fitsNumber(String(value))) return null;
   const exact = new Decimal(value);
   const forms = [shown, stored, Number.isInteger(stored) ? BigInt(stored) : stored];
   if (forms.some((form) => exact.compare(form) === 0)) return null;

@@ -1,9 +1,8 @@
 /** The common interface of Avro, JSON and Protobuf schemas, used by the registry, the tools and the broker. */
 
 import type { ByteReader } from "../core/bytes/byte_reader.ts";
-import { messageOf } from "../core/errors.ts";
-import { lacksMember, parseExact, repeatedName } from "../core/text/exact_json.ts";
 import type { CellTypes } from "./cell_types.ts";
+import type { Sink } from "./encoding.ts";
 import type { JsonOutput } from "./json_output.ts";
 import type { EditTags } from "./tags.ts";
 
@@ -19,6 +18,9 @@ export const MAX_JSON_BYTES = 64 * 1024 * 1024;
  */
 export const CHEAP_COST = 100_000;
 
+/** The cost of data is estimated only for a schema of up to this length, together with its references. */
+export const MAX_ESTIMATED_LENGTH = 64 * 1024;
+
 /** The length of a schema's text, together with those of its references. */
 export function totalLength(text: string, references: ReadonlyMap<string, string>): number {
   return [...references.values()].reduce((length, one) => length + one.length, text.length);
@@ -27,20 +29,6 @@ export function totalLength(text: string, references: ReadonlyMap<string, string
 /** A schema is invalid, or data do not match their schema. The message says what is wrong and what was expected. */
 export class SchemaError extends Error {
   override readonly name = "SchemaError";
-}
-
-/** Parses the JSON text of a key or value that is to be encoded. */
-export function parsedJson(json: string): unknown {
-  let value: unknown;
-  try {
-    value = parseExact(json);
-  } catch (error) {
-    throw new SchemaError(`The value is not JSON: ${messageOf(error)}`);
-  }
-  if (!lacksMember(json, value)) return value;
-  throw new SchemaError(
-    `The value has the name ${JSON.stringify(repeatedName(json, Infinity))} twice in one object`,
-  );
 }
 
 /** Why data that was written with one schema cannot be read with another one. */
@@ -95,7 +83,7 @@ export interface Schema<Model = unknown> {
   /** For Protobuf: whether the file has more than one top-level message. */
   readonly hasSeveralMessages?: boolean | undefined;
   /** For Protobuf: the message indexes that precede the data of a message type. Throws if there is no such type. */
-  indexesOf?(message: string): Uint8Array;
+  indexesOf?(message?: string): Uint8Array;
   /** For Protobuf: returns the full name of the message type that `data` uses. Throws for invalid data. */
   recordNameIn?(data: Uint8Array): string;
   /** For Protobuf: returns the full name of a message, whose given name may omit the package; null if there is none. */
@@ -117,10 +105,11 @@ export interface Schema<Model = unknown> {
   /** Encodes a JSON text as record data, without the schema id prefix. Throws {@link SchemaError}. */
   encode(json: string, onRounding?: OnRounding): Uint8Array;
   /**
-   * For Protobuf: returns a function like {@link encode} for the message type `message`. The name may omit the package.
-   * Throws {@link SchemaError} if the schema has no such message.
+   * Compiles the function that validates a JSON text and appends its data to a sink, without Protobuf's message indexes.
+   * `message` selects a Protobuf message other than the first, and may omit the package. Throws {@link SchemaError} if
+   * the schema has no such message.
    */
-  encoderOf?(message: string): (json: string, onRounding?: OnRounding) => Uint8Array;
+  jsonEncoderOf(message?: string): (json: string, sink: Sink) => void;
   /**
    * Decodes record data to a typed value: a lossless JavaScript value that may contain a bigint, Decimal, Date, Map or
    * Uint8Array. Throws if the data violate the schema.
@@ -132,11 +121,10 @@ export interface Schema<Model = unknown> {
   encodeMixed?(value: unknown, onRounding?: OnRounding): Uint8Array;
   /** Returns a function that rewrites data of `writer`, a schema of the same type, as data of this schema. */
   converterFrom(writer: Schema<Model>): (data: Uint8Array) => Uint8Array;
-  /**
-   * The size up to which decoding any data is cheap, and so is parsing the schema; negative if there is no such size.
-   * That work needs no helper process.
-   */
+  /** The size up to which decoding any data costs at most {@link CHEAP_COST}; negative if there is no such size. */
   readonly maxCheapBytes: number;
+  /** The same for the JSON to encode, if it differs. */
+  readonly maxCheapJsonBytes?: number | undefined;
   /** A sentence about a field whose JSON has another name or type than the schema says; null if there is none. */
   readonly jsonSurprise?: string | null;
 }

@@ -31,7 +31,8 @@ export const TYPE_HINT = "convert the value in the application, or give the fiel
 
 /** Whether a value has named fields, unlike arrays, maps, dates, bytes and numbers of any kind. */
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeOf(value) === "Object" && !(value instanceof WrittenNumber);
+  return typeof value === "object" && Object.prototype.toString.call(value) === "[object Object]" &&
+    !(value instanceof WrittenNumber);
 }
 
 /** Returns the entries of a `Map` or of an object; null for any other value. */

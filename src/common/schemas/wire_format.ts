@@ -3,9 +3,10 @@
  * the message indexes follow the id in both cases.
  */
 
-import { ByteReader, concatenate, textOf } from "../core/bytes/bytes.ts";
+import { concatenate, textOf } from "../core/bytes/bytes.ts";
 import { javaUuid } from "../core/bytes/uuid.ts";
-import { type Schema, SchemaError, type SchemaType } from "./schema.ts";
+import { bytesFrom, type Sink } from "./encoding.ts";
+import { type Schema, SchemaError } from "./schema.ts";
 
 /** The parts of a record that can have a schema. */
 export const RECORD_PARTS = ["key", "value"] as const;
@@ -117,19 +118,43 @@ export function encoderOf(id: number, schema: Schema, message?: string): Encode 
 
 /** Like {@link encoderOf}, but without the schema id prefix. */
 export function dataEncoderOf(schema: Schema, message?: string): Schema["encode"] {
-  if (message === undefined) return (json, onRounding) => schema.encode(json, onRounding);
-  if (schema.encoderOf !== undefined) return schema.encoderOf(message);
+  const write = prefixedEncoderOf(schema, { message });
+  return (json, onRounding) => bytesFrom(write, json, { onRounding });
+}
+
+/** How JSON is written with a schema. */
+export interface Framing {
+  /**
+   * The schema id to write before the data. With null, Protobuf's message indexes are omitted too, as by programs that
+   * use no registry.
+   */
+  readonly id?: number | null | undefined;
+  /** The Protobuf message type. Defaults to the schema's first message. */
+  readonly message?: string | undefined;
+}
+
+/** Like `Schema.jsonEncoderOf`, but the function first writes the schema id and the message indexes. */
+export function prefixedEncoderOf(
+  schema: Schema,
+  { id, message }: Framing,
+): (json: string, sink: Sink) => void {
+  const indexes = indexesOf(schema, message);
+  const write = schema.jsonEncoderOf(message);
+  if (id === null) return write;
+  const prefix = id === undefined ? indexes : withId(id, indexes);
+  return (json, sink) => {
+    for (let at = 0; at < prefix.length; at++) sink.writer.writeUint8(prefix[at]!);
+    write(json, sink);
+  };
+}
+
+/** The bytes between the schema id and the data. Throws {@link SchemaError} if there is no such Protobuf message. */
+export function indexesOf(schema: Schema, message: string | undefined): Uint8Array {
+  if (schema.indexesOf !== undefined) return schema.indexesOf(message);
+  if (message === undefined) return new Uint8Array(0);
   throw new SchemaError(`a message type can be chosen only for Protobuf; the schema is ${schema.type}`);
 }
 
 export function withId(id: number, data: Uint8Array): Uint8Array {
   return concatenate([Uint8Array.of(ID, id >>> 24, id >>> 16, id >>> 8, id), data]);
-}
-
-/** Returns the data in the format of programs that use no registry. For Protobuf, removes the message indexes. */
-export function bareData(type: SchemaType, data: Uint8Array): Uint8Array {
-  if (type !== "PROTOBUF") return data;
-  const reader = new ByteReader(data);
-  for (let count = reader.readVarint(); count > 0; count--) reader.readVarint();
-  return data.slice(reader.position);
 }

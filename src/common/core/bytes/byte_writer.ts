@@ -244,6 +244,12 @@ export class ByteWriter {
     if (typeof value === "number" && value >= -0x40000000 && value < 0x40000000) {
       return this.writeVarint(value);
     }
+    if (typeof value === "number" && Number.isInteger(value) && Math.abs(value) < 2 ** 52) {
+      // Avoids a bigint for a timestamp. The operator & is exact for the low bits of any safe integer.
+      let rest = value < 0 ? -2 * value - 1 : 2 * value;
+      for (; rest > 127; rest = Math.floor(rest / 128)) this.writeUint8((rest & 127) | 128);
+      return this.writeUint8(rest);
+    }
     let rest = BigInt.asUintN(64, (BigInt(value) << 1n) ^ (BigInt(value) >> 63n));
     while (rest > 127n) {
       this.writeUint8(Number(rest & 127n) | 128);

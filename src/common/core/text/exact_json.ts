@@ -268,24 +268,6 @@ export function repeatedName(text: string, levels: number): string | null {
   return null;
 }
 
-/** Whether `value`, which was parsed from `text`, has lost a member. This is much faster than {@link repeatedName}. */
-export function lacksMember(text: string, value: unknown): boolean {
-  let written = 0;
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at);
-    if (code === 0x22) at = endOfString(text, at + 1); // "
-    else if (code === 0x3a) written++; // :
-  }
-  return written > memberCount(value);
-}
-
-function memberCount(value: unknown): number {
-  let count = 0;
-  if (Array.isArray(value)) { for (const item of value) count += memberCount(item); }
-  else if (isFields(value)) { for (const name in value) count += 1 + memberCount(value[name]); }
-  return count;
-}
-
 /**
  * Returns whether JSON text is nested deeper than {@link MAX_NESTING}. It only scans the text, because parsing very
  * deep nesting would take seconds.

@@ -4,20 +4,18 @@ import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { isFields, parseExact } from "../../core/text/exact_json.ts";
 import type { CellType, CellTypes } from "../cell_types.ts";
-import { parsedJson, type Schema, totalLength } from "../schema.ts";
+import { parsedJson } from "../json/input.ts";
+import { MAX_ESTIMATED_LENGTH, type Schema, totalLength } from "../schema.ts";
 import { editObject, type EditTags } from "../tags.ts";
 import { findIncompatibilities } from "./compatibility.ts";
 import { maxCheapBytes } from "./data/cost.ts";
-import { encodeValue } from "./data/encode.ts";
+import { encoderOf, encodeValue } from "./data/encode.ts";
 import { printerOf, readerOf, readTyped, TypedReader } from "./data/typed.ts";
 import { readableBytes, readableNumber } from "./data/logical.ts";
 import { resolve } from "./data/resolve.ts";
 import { Parser } from "./parse.ts";
 import { printJson, printNormalized, printType } from "./print.ts";
 import { type AvroType, isNamed, nameOf, partsOf } from "./types.ts";
-
-/** The longest text that is cheap to parse. */
-const MAX_CHEAP_LENGTH = 16_384;
 
 export function parseAvro(text: string, references: ReadonlyMap<string, string>): Schema<AvroType> {
   const parser = new Parser();
@@ -26,6 +24,7 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
   parser.flaw = null;
   const root = parser.parse(text);
   const canonical = printType(root, referred);
+  const isEstimated = totalLength(text, references) <= MAX_ESTIMATED_LENGTH;
   return {
     type: "AVRO",
     model: root,
@@ -45,12 +44,19 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     incompatibilitiesWith: (writer) => findIncompatibilities(root, writer.model),
     writeJson: (data, output) => printerOf(root)(new TypedReader(data, output).whole(readerOf(root)), output),
     encode: (json, onRounding) => encodeValue(root, parsedJson(json), "json", onRounding),
+    jsonEncoderOf() {
+      const write = encoderOf(root, "json");
+      return (json, sink) => write(parsedJson(json), sink);
+    },
     encodeMixed: (value, onRounding) => encodeValue(root, value, "mixed", onRounding),
     readTyped: (data) => readTyped(root, data),
     typedEncoderOf: () => (value, onRounding) => encodeValue(root, value, "typed", onRounding),
     converterFrom: (writer) => (data) => resolve(root, writer.model, new TypedReader(new ByteReader(data))),
     get maxCheapBytes() {
-      return totalLength(text, references) > MAX_CHEAP_LENGTH ? -1 : maxCheapBytes(root);
+      return isEstimated ? maxCheapBytes(root, "decode") : -1;
+    },
+    get maxCheapJsonBytes() {
+      return isEstimated ? maxCheapBytes(root, "encode") : -1;
     },
     get jsonSurprise() {
       const hasBytes = [...reachable([root], partsOf)]

@@ -1,13 +1,14 @@
 /**
- * Validates data with the library @cfworker/json-schema, and describes the errors. That library interprets schemas
- * instead of compiling them. Ajv is not used, because it needs almost a minute to compile 3,000 properties. Ajv also
- * handles `unevaluatedItems` incorrectly.
+ * Validates data with a compiled schema, and describes the errors with the library @cfworker/json-schema, which
+ * interprets schemas. Ajv is not used, because it generates code from a schema, and needs almost a minute for 3,000
+ * properties. Ajv also handles `unevaluatedItems` incorrectly.
  */
 
 import { type OutputUnit, type Schema, Validator } from "@cfworker/json-schema";
 
 import { messageOf } from "../../core/errors.ts";
 import { SchemaError } from "../schema.ts";
+import { compileSchema } from "./compile.ts";
 import { KEYWORDS } from "./keywords.ts";
 import { finderOf } from "./pattern.ts";
 import { pointerSteps, quoted } from "./text.ts";
@@ -33,14 +34,25 @@ function isHostName(name: string): boolean {
 export function checkerOf(definitions: Definitions): Check {
   const schemas = definitions.map((one) => mapSubschemas(one, withKnownFormat));
   const patterns = new Map<string, { test(text: string): boolean }>();
-  const validator = new Validator({ $defs: Object.fromEntries(schemas.entries()) } as Schema, {
+  const options = {
     formats: { hostname: isHostName },
-    regExp: (pattern) => patterns.getOrInsertComputed(pattern, () => ({ test: finderOf(pattern)! })),
+    regExp: (pattern: string) => patterns.getOrInsertComputed(pattern, () => ({ test: finderOf(pattern)! })),
+  };
+  let validator: Validator | undefined;
+  const interpret = (value: unknown, schema: Subschema) =>
+    (validator ??= new Validator({ $defs: Object.fromEntries(schemas.entries()) } as Schema, options))
+      .validateAt(value, schema as Schema);
+  const isValid = compileSchema(schemas, {
+    ofSubschema: (schema) => (value) => interpret(value, schema).valid,
+    ofKeyword(schema) {
+      const own = new Validator(schema as Schema, options);
+      return (value) => own.is(value);
+    },
   });
   return (value, shown = { definitions, data: value }) => {
     try {
-      const { valid, errors } = validator.validateAt(value, schemas[0] as Schema);
-      if (valid) return null;
+      if (isValid(value)) return null;
+      const { errors } = interpret(value, schemas[0]!);
       const lookup = Object.fromEntries(shown.definitions.map((one, index) => [`#/$defs/${index}`, one]));
       return describe(errors, lookup, shown.data);
     } catch (error) {

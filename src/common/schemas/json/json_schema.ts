@@ -7,8 +7,9 @@ import { messageOf } from "../../core/errors.ts";
 import { checkNesting, isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
 import { placeOfError } from "../../core/text/json_syntax.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../cell_types.ts";
+import { bytesFrom, type Sink } from "../encoding.ts";
 import { decodeText } from "../json_output.ts";
-import { CHEAP_COST, type Schema, SchemaError } from "../schema.ts";
+import { CHEAP_COST, MAX_ESTIMATED_LENGTH, type Schema, SchemaError, totalLength } from "../schema.ts";
 import { editObject, type EditTags, type EntityName } from "../tags.ts";
 import { findIncompatibilities } from "./compatibility.ts";
 import { Defaults, inShapeOf } from "./convert.ts";
@@ -34,6 +35,12 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
     return (check ??= exactCheckerOf(unified, definitions))(json, value);
   }
 
+  function write(json: string, sink: Sink): void {
+    const problem = problemOf(json);
+    if (problem !== null) throw new SchemaError(problem);
+    sink.text(compactJson(json), 0);
+  }
+
   const schema: Schema<Definitions> = {
     type: "JSON",
     model: definitions,
@@ -54,7 +61,7 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
       output.json(compactJson(json));
     },
     get maxCheapBytes() {
-      return maxCheapBytes(schema.canonical, references);
+      return totalLength(text, references) > MAX_ESTIMATED_LENGTH ? -1 : maxCheapBytes(definitions);
     },
     readTyped: (data) => exactValueOf(decodeText(schema, data)),
     converterFrom(writer) {
@@ -63,11 +70,8 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
       return (data) =>
         encodeUtf8(printExact(inShapeOf(root, defaults.addTo(parseExact(decodeText(writer, data))))));
     },
-    encode(json) {
-      const problem = problemOf(json);
-      if (problem !== null) throw new SchemaError(problem);
-      return encodeUtf8(compactJson(json));
-    },
+    encode: (json) => bytesFrom(write, json),
+    jsonEncoderOf: () => write,
   };
   return schema;
 }
@@ -128,20 +132,28 @@ function cellTypeFor(types: readonly string[]): CellType {
 // millisecond or two) are "cheap": they need no sandboxed helper process. One unit of cost is about the work of writing
 // one byte of JSON.
 
-/** The longest text that is cheap to parse. A record with long numbers may have it indexed again. */
-const MAX_LENGTH = 4_096;
 /** The cost of applying one keyword to one byte of data. */
 const KEYWORD_COST = 4;
-/** The keywords that can repeat work, run a pattern, or compare items with each other. */
-const COSTLY = /"(?:\$\w*[rR]ef|pattern\w*|format|uniqueItems|unevaluated\w+)":/;
+/** The keywords that can repeat work, run a pattern that may backtrack, or compare items with each other. */
+const COSTLY = /"(?:pattern\w*|uniqueItems|unevaluated\w+)":|"format":"(?:email|hostname|ipv6|uri|regex)"/;
+const REFERENCE = /"\$ref":"#\/\$defs\/(\d+)"/g;
 
 /**
- * Returns the size up to which all data are cheap to validate; negative if there is none. Without references, a schema
- * is a tree, so each keyword meets each value at most once.
+ * Returns the size up to which all data are cheap to validate; negative if there is none. With its references expanded,
+ * a schema that is not recursive is a tree, so each keyword meets each value at most once.
  */
-function maxCheapBytes(canonical: string, references: ReadonlyMap<string, string>): number {
-  if (references.size > 0 || canonical.length > MAX_LENGTH || COSTLY.test(canonical)) return -1;
-  return Math.floor(CHEAP_COST / (KEYWORD_COST * canonical.split(/[,:[]/).length));
+function maxCheapBytes(definitions: Definitions): number {
+  const counts: number[] = [];
+  const keywordsIn = (index: number): number => {
+    if (counts[index] !== undefined) return counts[index];
+    // A recursive definition finds this placeholder.
+    counts[index] = Infinity;
+    const text = JSON.stringify(definitions[index] ?? true);
+    let count = COSTLY.test(text) ? Infinity : text.split(/[,:[]/).length;
+    for (const [, target] of text.matchAll(REFERENCE)) count += keywordsIn(Number(target));
+    return counts[index] = count;
+  };
+  return Math.floor(CHEAP_COST / (KEYWORD_COST * keywordsIn(0))) || -1;
 }
 
 // Reads and edits tags in JSON Schema. A tag's path has one segment per nesting level. For example, if the array

@@ -2,18 +2,26 @@
 
 import { endOfString, isFields, printExact } from "../../core/text/exact_json.ts";
 
-/** Removes white space from JSON. It avoids JSON.parse, which would move keys such as `200` to the front. */
+/** Removes white space from valid JSON. It avoids JSON.parse, which would move keys such as `200` to the front. */
 export function compactJson(text: string): string {
-  if (!/[\s\\]/.test(text)) return text;
+  const hasEscapes = text.includes("\\");
   let compact = "";
-  for (let from = 0;;) {
-    const quote = text.indexOf('"', from);
-    compact += text.slice(from, quote < 0 ? undefined : quote).replace(/\s+/g, "");
-    if (quote < 0) return compact;
-    from = endOfString(text, quote + 1) + 1;
-    const string = text.slice(quote, from);
-    compact += string.includes("\\") ? JSON.stringify(JSON.parse(string)) : string;
+  let from = 0;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code <= 0x20) {
+      compact += text.slice(from, at);
+      from = at + 1;
+    } else if (code === 0x22) {
+      const start = at;
+      at = endOfString(text, at + 1);
+      const string = hasEscapes ? text.slice(start, at + 1) : "";
+      if (!string.includes("\\")) continue;
+      compact += text.slice(from, start) + JSON.stringify(JSON.parse(string));
+      from = at + 1;
+    }
   }
+  return compact + text.slice(from);
 }
 
 /** Serializes a value as JSON. `printLeaf` formats everything that is not an array or an object. */

@@ -11,12 +11,13 @@ import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { ByteWriter } from "../../core/bytes/byte_writer.ts";
 import { reachable } from "../../core/collections/reachable.ts";
+import { bytesFrom, type Write } from "../encoding.ts";
 import type { JsonOutput } from "../json_output.ts";
-import { type OnRounding, parsedJson, SchemaError } from "../schema.ts";
-import { JsonInput, printMessage } from "./json.ts";
+import { type OnRounding, SchemaError } from "../schema.ts";
+import { typedEncoders } from "./encode.ts";
+import { printMessage } from "./json.ts";
 import { resolve } from "./resolve.ts";
 import { TypedReader } from "./typed_reader.ts";
-import { TypedWriter } from "./typed_writer.ts";
 
 /** The maximum number of message type names listed in an error. */
 const MAX_NAMED = 20;
@@ -53,21 +54,15 @@ export function indexesOf(type: DescMessage): Uint8Array {
   return writerFor(type).toBytes();
 }
 
-/** Encodes a JSON text as a message of `type`, prefixed with the message indexes. Throws {@link SchemaError}. */
-export function encodeData(
-  type: DescMessage,
-  types: Registry,
-  json: string,
-  onRounding?: OnRounding,
-): Uint8Array {
-  return encodeTyped(type, new JsonInput(types, onRounding).message(type, parsedJson(json)), onRounding);
-}
-
-/** Like {@link encodeData}, for a typed value. */
-export function encodeTyped(type: DescMessage, value: unknown, onRounding?: OnRounding): Uint8Array {
-  const writer = writerFor(type);
-  writer.writeRaw(TypedWriter.bytesOf(type, value, onRounding));
-  return writer.toBytes();
+/** Returns the function that encodes a typed value as a message of `type`, prefixed with the message indexes. */
+export function typedEncoderOf(type: DescMessage): (value: unknown, onRounding?: OnRounding) => Uint8Array {
+  const indexes = indexesOf(type);
+  const writeMessage = typedEncoders.of(type);
+  const write: Write = (value, sink) => {
+    sink.writer.writeRaw(indexes);
+    writeMessage(value, sink);
+  };
+  return (value, onRounding) => bytesFrom(write, value, { onRounding });
 }
 
 /** The records of a batch share their reader, because creating one costs more than decoding a record. */

@@ -17,13 +17,13 @@ import {
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../cell_types.ts";
-import { CHEAP_COST, type Schema, totalLength } from "../schema.ts";
+import { parsedJson } from "../json/input.ts";
+import { CHEAP_COST, MAX_ESTIMATED_LENGTH, type Schema, totalLength } from "../schema.ts";
 import type { EditTags, EntityName } from "../tags.ts";
+import { dataEncoderOf } from "../wire_format.ts";
 import { incompatibilities } from "./compatibility.ts";
 import {
   convertData,
-  encodeData,
-  encodeTyped,
   findMessage,
   indexesOf,
   jsonSurpriseOf,
@@ -31,8 +31,10 @@ import {
   partsOf,
   readType,
   readTyped,
+  typedEncoderOf,
   writeJson,
 } from "./data.ts";
+import { Encoders } from "./encode.ts";
 import { linkFile, typesOf } from "./files.ts";
 import { inScope } from "./names.ts";
 import { normalize, printFile, withoutExtensions } from "./text/print.ts";
@@ -40,14 +42,12 @@ import { indent, parseFile, setOptions, type WrittenOption } from "./text/parser
 import { withMeaning } from "./text/options.ts";
 import { escapeString, unescapeString } from "./text/tokens.ts";
 
-/** The longest text that is cheap to parse. */
-const MAX_CHEAP_LENGTH = 8_192;
-
 export function parseProtobuf(text: string, references: ReadonlyMap<string, string>): Schema<DescFile> {
   const { canonical, descriptor: file, flaw } = linkFile(text, references);
   let types: Registry | undefined;
   const allTypes = () => types ??= typesOf(file);
-  return {
+  let encoders: Encoders | undefined;
+  const schema: Schema<DescFile> = {
     type: "PROTOBUF",
     model: file,
     canonical,
@@ -71,24 +71,22 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
     fullNameOf: (message) => messageNamed(file, message)?.typeName ?? null,
     incompatibilitiesWith: (writer) => incompatibilities(file, writer.model),
     writeJson: (data, output) => writeJson(file, allTypes(), data, output),
-    encode: (json, onRounding) => encodeData(findMessage(file), allTypes(), json, onRounding),
-    encoderOf(message) {
-      const type = findMessage(file, message);
-      return (json, onRounding) => encodeData(type, allTypes(), json, onRounding);
+    encode: (json, onRounding) => dataEncoderOf(schema)(json, onRounding),
+    jsonEncoderOf(message) {
+      const write = (encoders ??= new Encoders(allTypes())).of(findMessage(file, message));
+      return (json, sink) => write(parsedJson(json), sink);
     },
     readTyped: (data) => readTyped(file, data),
-    typedEncoderOf(message) {
-      const type = findMessage(file, message);
-      return (value, onRounding) => encodeTyped(type, value, onRounding);
-    },
+    typedEncoderOf: (message) => typedEncoderOf(findMessage(file, message)),
     converterFrom: (writer) => (data) => convertData(file, writer.model, data),
     get maxCheapBytes() {
-      return totalLength(text, references) > MAX_CHEAP_LENGTH ? -1 : maxCheapBytes(file);
+      return totalLength(text, references) > MAX_ESTIMATED_LENGTH ? -1 : maxCheapBytes(file);
     },
     get jsonSurprise() {
       return jsonSurpriseOf(file);
     },
   };
+  return schema;
 }
 
 const JSON_CELL: CellType = { isText: false, empty: "missing" };
@@ -111,7 +109,7 @@ function cellTypeOf(field: DescField): CellType {
   return field.oneof === undefined ? TEXT_CELL : { isText: true, empty: "missing" };
 }
 
-// Estimates the worst-case cost of decoding Protobuf data, from the schema alone. Data that cost at most `CHEAP_COST`
+// Estimates the worst-case cost of decoding or encoding Protobuf data, from the schema alone. Data that cost at most `CHEAP_COST`
 // (a millisecond or two) are "cheap": they need no sandboxed helper process. One unit of cost is about the work of
 // writing one byte of JSON.
 
@@ -122,9 +120,16 @@ const LIBRARY_COST = 200;
 /** Returns the size up to which all data of `file` are cheap to decode; negative if there is none. */
 function maxCheapBytes(file: DescFile): number {
   const types = [...reachable([...nestedTypes(file)].filter((type) => type.kind === "message"), partsOf)];
-  const canNest = (type: DescMessage) =>
-    type.typeName === "google.protobuf.Any" || type.proto.extensionRange.length > 0 ||
-    reachable(partsOf(type), partsOf).has(type);
+  const nesting = new Map<DescMessage, boolean>();
+  const canNest = (type: DescMessage): boolean => {
+    if (nesting.has(type)) return nesting.get(type)!;
+    // A recursive type finds this entry.
+    nesting.set(type, true);
+    if (type.typeName === "google.protobuf.Any" || type.proto.extensionRange.length > 0) return true;
+    for (const part of partsOf(type)) if (canNest(part)) return true;
+    nesting.set(type, false);
+    return false;
+  };
   if (types.some(canNest)) return -1;
   const costOf = ({ fields, typeName }: DescMessage) =>
     typeName.startsWith("google.protobuf.")

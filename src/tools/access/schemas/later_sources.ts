@@ -12,10 +12,10 @@ import type { RegistryOptions } from "./registry.ts";
 /** Returns a `SchemaFinder` that connects on its first request. If connecting fails, the next request tries again. */
 export function openSchemasLazily(
   cluster: Cluster,
-  options: RegistryOptions,
+  options: RegistryOptions & SandboxOptions,
   context: Caller,
 ): SchemaFinder & { readonly sandbox: Sandbox } {
-  const sandbox = openSandbox(context);
+  const sandbox = openSandbox(context, options);
   let source: Promise<SchemaFinder> | null = null;
   const open = async () => {
     try {
@@ -41,11 +41,19 @@ export function openSchemasLazily(
 // Creates the `Sandbox` of a command, which runs schema jobs in a helper process with time and memory limits. The
 // limits come from the same environment variables as on a broker.
 
+interface SandboxOptions {
+  /** Whether the command serves clients, as the dashboard does. It then does as little work itself as a broker. */
+  readonly isServer?: boolean;
+}
+
 /**
- * Creates a `Sandbox`, which runs schema jobs in a helper process. That process starts with the first job. The caller
- * must close the sandbox.
+ * Creates a `Sandbox`, whose helper process starts with the first job that can be expensive. The caller must close the
+ * sandbox.
  */
-export function openSandbox({ platform, process }: Caller): Sandbox {
+export function openSandbox(
+  { platform, process }: Caller,
+  { isServer = false }: SandboxOptions = {},
+): Sandbox {
   const limit = (name: "schema.job.max.ms" | "schema.job.max.memory.bytes") => {
     const variable = `SLUICE_${name.replaceAll(".", "_").toUpperCase()}`;
     const definition = schemaRegistryConfigs[name];
@@ -56,5 +64,5 @@ export function openSandbox({ platform, process }: Caller): Sandbox {
     return parsed.value as number;
   };
   const limits = { maxMs: limit("schema.job.max.ms"), maxMemoryBytes: limit("schema.job.max.memory.bytes") };
-  return new Sandbox({ platform, limits });
+  return new Sandbox({ platform, limits, isCommand: !isServer });
 }

@@ -9,6 +9,7 @@ import { JsonOutput } from "../../../common/schemas/json_output.ts";
 import type { ParserOf } from "../../../common/schemas/parse.ts";
 import { type Schema, SchemaError, type SchemaSource } from "../../../common/schemas/schema.ts";
 import type { EntityName } from "../../../common/schemas/tags.ts";
+import { indexesOf } from "../../../common/schemas/wire_format.ts";
 import type { Job, Message, Problems, RecordTask, Reply, Task } from "./messages.ts";
 import { attempt, prepareOutput, reasonOf, TURN_BYTES, workOf } from "./record_work.ts";
 
@@ -94,18 +95,27 @@ function isForRecords(task: Task): task is RecordTask {
   return ["decode", "inspect", "editLoss", "encode"].includes(task.kind);
 }
 
-function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema): unknown {
+export function resultOf(task: Exclude<Task, RecordTask>, schema: Schema, other: Schema): unknown {
   switch (task.kind) {
     case "facts": {
-      const { canonical, recordName, hasSeveralMessages, fieldNames, flaw, maxCheapBytes } = schema;
-      return { canonical, recordName, hasSeveralMessages, fieldNames, flaw, maxCheapBytes };
+      const { canonical, recordName, hasSeveralMessages, fieldNames, flaw } = schema;
+      const { maxCheapBytes, maxCheapJsonBytes } = schema;
+      return {
+        canonical,
+        recordName,
+        hasSeveralMessages,
+        fieldNames,
+        flaw,
+        maxCheapBytes,
+        maxCheapJsonBytes,
+      };
     }
     case "form":
       return schema[task.form] ?? null;
     case "cellTypes":
       return schema.cellTypes(task.message);
     case "indexes":
-      return [...schema.indexesOf!(task.message)];
+      return [...indexesOf(schema, task.message)];
     case "tags":
       return tagsIn(schema);
     case "editTags":

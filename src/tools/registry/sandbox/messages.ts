@@ -4,13 +4,14 @@ import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { VERSION } from "../../../common/core/version.ts";
 import type { InputStream } from "../../../common/platform/process.ts";
 import type { Schema, SchemaSource } from "../../../common/schemas/schema.ts";
+import type { Framing } from "../../../common/schemas/wire_format.ts";
 import type { TagEdit } from "./job_runner.ts";
 
 /**
  * The first line that a helper process prints. It includes the version, because an upgrade may have replaced the
  * executable since the parent process started.
  */
-export const GREETING = `sluice ${VERSION} schema helper 2\n`;
+export const GREETING = `sluice ${VERSION} schema helper 3\n`;
 /**
  * A helper process that exceeds its time or memory limit prints a line with this prefix on standard error, and exits.
  */
@@ -28,7 +29,13 @@ export type Form = "normalized" | "resolved" | "serialized" | "withoutExtensions
 /** The fields of a parsed schema that are plain data, so that the helper process can send them as JSON. */
 export type SchemaFacts = Pick<
   Schema,
-  "canonical" | "recordName" | "hasSeveralMessages" | "fieldNames" | "flaw" | "maxCheapBytes"
+  | "canonical"
+  | "recordName"
+  | "hasSeveralMessages"
+  | "fieldNames"
+  | "flaw"
+  | "maxCheapBytes"
+  | "maxCheapJsonBytes"
 >;
 
 /**
@@ -45,8 +52,8 @@ export type RecordTask =
   | { readonly kind: "inspect"; readonly checksData: boolean }
   /** Returns nothing. The problem says what the item loses when it is decoded to JSON and encoded again. */
   | { readonly kind: "editLoss" }
-  /** Encodes the item from JSON. `messages` names the Protobuf message type for each schema of the job. */
-  | { readonly kind: "encode"; readonly messages: readonly (string | null)[] };
+  /** Encodes the item from JSON. `framings` has an entry for each schema of the job. */
+  | { readonly kind: "encode"; readonly framings: readonly Framing[] };
 
 /** The work that a job does. Most tasks use the job's first schema. Comparisons use its first and second schemas. */
 export type Task =

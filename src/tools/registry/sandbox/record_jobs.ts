@@ -1,6 +1,6 @@
 /**
  * Decodes, inspects and encodes many keys and values in sandboxed helper processes, or in this process if an item is
- * cheap, which means below a size limit of its schema. Encoding always uses a helper. Each key or value succeeds or
+ * cheap, which means below a size limit of its schema. Each key or value succeeds or
  * fails on its own.
  */
 
@@ -10,10 +10,10 @@ import type { WorkMeter } from "../../../common/core/work/meter.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
 import { JsonOutput } from "../../../common/schemas/json_output.ts";
 import { SchemaError } from "../../../common/schemas/schema.ts";
-import { bareData, withId } from "../../../common/schemas/wire_format.ts";
+import type { Framing } from "../../../common/schemas/wire_format.ts";
 import { HelperError, LimitError } from "./helper.ts";
 import type { Problem, Problems, RecordTask } from "./messages.ts";
-import { attempt, prepareOutput, TURN_BYTES, type Work, workOf } from "./record_work.ts";
+import { attempt, encodingWork, prepareOutput, TURN_BYTES, type Work, workOf } from "./record_work.ts";
 import type { SandboxedSchema } from "./sandboxed_schema.ts";
 
 /** The maximum number of items and bytes in a job. A larger item gets a job of its own. */
@@ -21,14 +21,13 @@ const JOB_ITEMS = 4_096;
 export const JOB_BYTES = 256 * 1024;
 const JOB_SCHEMAS = 100;
 
-export interface Item {
+/** The `Framing` is for the task "encode". */
+export interface Item extends Framing {
   readonly schema: SandboxedSchema;
   /**
    * The key or value to process. The caller must not modify these bytes until the item's {@link Outcome} is available.
    */
   readonly bytes: Uint8Array;
-  /** The Protobuf message to encode with. Omitted for the first message of the schema. */
-  readonly message?: string | undefined;
 }
 
 export type ItemTask = Exclude<RecordTask, { readonly kind: "encode" }> | { readonly kind: "encode" };
@@ -60,13 +59,11 @@ export async function* outcomesOf(
     } else {
       try {
         const first = items[done]!;
-        if (task.kind !== "encode" && first.schema.cheap === null) await first.schema.prepare();
-        const cheap = task.kind === "encode" || first.schema.cheap === null
-          ? []
-          : await first.schema.sandbox.runHere(
-            cheapOutcomes(items, { task, from: done, to: itemAtLimit?.index }),
-            meter,
-          );
+        if (first.schema.cheap === null) await first.schema.prepare();
+        const cheap = first.schema.cheap === null ? [] : await first.schema.sandbox.runHere(
+          cheapOutcomes(items, { task, from: done, to: itemAtLimit?.index }),
+          meter,
+        );
         if (cheap.length > 0) {
           done += cheap.length;
           yield cheap;
@@ -100,7 +97,7 @@ export async function* outcomesOf(
 function* cheapOutcomes(
   items: readonly Item[],
   { task, from, to = items.length }: {
-    readonly task: RecordTask;
+    readonly task: ItemTask;
     readonly from: number;
     readonly to: number | undefined;
   },
@@ -112,14 +109,13 @@ function* cheapOutcomes(
   const outcomes: Outcome[] = [];
   for (let at = from; at < to && work.resultBytes < TURN_BYTES; at++) {
     if (at > from) yield;
-    const { schema, bytes } = items[at]!;
-    if (bytes.length > (schema.cheap?.maxBytes ?? -1)) break;
+    const item = items[at]!;
+    const { schema, bytes } = item;
+    if (bytes.length > work.maxBytesOf(schema)) break;
     input.position = 0;
     input.writeRaw(bytes);
     data.restart(input.buffer, 0, bytes.length);
-    const outcome = work.run(schema, data);
-    if (outcome === null) break;
-    outcomes.push(outcome);
+    outcomes.push(work.run(schema, data, item)!);
   }
   return outcomes;
 }
@@ -139,10 +135,10 @@ async function runJob(items: readonly Item[], task: ItemTask, party: string): Pr
   const writer = new ByteWriter(Math.min(JOB_BYTES, items.length * (items[0]!.bytes.length + 32)));
   const large: Uint8Array[] = [];
   for (const item of items) {
-    const { schema, bytes, message } = item;
+    const { schema, bytes } = item;
     const isFirst = writer.position === 0;
     if (!isFirst && writer.position + bytes.length > JOB_BYTES) break;
-    let index = distinctSchemas.findIndex((one) => one.schema === schema && one.message === message);
+    let index = distinctSchemas.findIndex((one) => one.schema === schema && isSameFraming(one, item));
     if (index < 0) {
       const problem = await problemOf(schema);
       if (problem !== null && isFirst) {
@@ -157,7 +153,7 @@ async function runJob(items: readonly Item[], task: ItemTask, party: string): Pr
     else if (large.push(bytes)) break;
   }
   const whole = task.kind === "encode"
-    ? { ...task, messages: distinctSchemas.map(({ message }) => message ?? null) }
+    ? { ...task, framings: distinctSchemas.map(({ id, message }) => ({ id, message })) }
     : task;
   const schemas = distinctSchemas.map(({ schema }) => schema.source);
   const { head, body } = await distinctSchemas[0]!.schema.sandbox.run(whole, {
@@ -175,6 +171,8 @@ async function runJob(items: readonly Item[], task: ItemTask, party: string): Pr
   return outcomes;
 }
 
+const isSameFraming = (one: Framing, other: Framing) => one.id === other.id && one.message === other.message;
+
 /** Counts the leading items that have the same schema as the first item. */
 function countWithFirstSchema(items: readonly Item[]): number {
   const other = items.findIndex(({ schema }) => schema !== items[0]!.schema);
@@ -186,12 +184,13 @@ async function problemOf(schema: SandboxedSchema): Promise<Problem | null> {
   return reason === null ? null : { kind: "invalid", text: `the schema cannot be used: ${reason}` };
 }
 
-// Decodes or inspects keys and values in this process, which saves the round trip to a sandboxed helper process. There
-// is no time or memory limit here, so an item must be cheap: no larger than the size that a helper has found safe for
-// its schema.
+// Processes keys and values in this process, which saves the round trip to a sandboxed helper process. There is no time
+// or memory limit here, so an item must be cheap: no larger than the size that is safe for its schema.
 
 /** Results share a buffer of this size, and so keep it alive. */
 const BUFFER_BYTES = 64 * 1024;
+
+const NO_FRAMING: Framing = {};
 
 export interface Outcome {
   /** The result. Null if the item is invalid or exceeded a time or memory limit. */
@@ -202,29 +201,36 @@ export interface Outcome {
 export class CheapWork {
   /** The size of all results so far. */
   resultBytes = 0;
-  readonly #task: RecordTask;
-  readonly #works = new Map<SandboxedSchema, Work>();
+  readonly #task: ItemTask;
+  readonly #works = new Map<SandboxedSchema, { readonly work: Work; readonly framing: Framing }>();
   #output: JsonOutput;
 
-  constructor(task: RecordTask) {
+  constructor(task: ItemTask) {
     this.#task = task;
     this.#output = this.#newOutput();
   }
 
-  /**
-   * Returns null if the item is not cheap, or its schema has not been prepared, and for the task "editLoss". The caller
-   * must then use a helper process.
-   */
-  run(schema: SandboxedSchema, data: ByteReader): Outcome | null {
-    const { cheap } = schema;
+  /** The size of the largest cheap item; negative if the schema has not been prepared, and for the task "editLoss". */
+  maxBytesOf({ cheap }: SandboxedSchema): number {
     const task = this.#task;
-    if (cheap === null || data.remaining > cheap.maxBytes || task.kind === "editLoss") return null;
-    if (task.kind === "decode" && data.remaining > task.maxJsonBytes) return null;
-    let work = this.#works.get(schema);
-    if (work === undefined) this.#works.set(schema, work = workOf(task, cheap.parsed));
+    if (cheap === null || task.kind === "editLoss") return -1;
+    if (task.kind === "encode") return cheap.maxJsonBytes;
+    return task.kind === "decode" ? Math.min(cheap.maxBytes, task.maxJsonBytes) : cheap.maxBytes;
+  }
+
+  /** Returns null if the item is not cheap. The caller must then use a helper process. */
+  run(schema: SandboxedSchema, data: ByteReader, framing = NO_FRAMING): Outcome | null {
+    if (data.remaining > this.maxBytesOf(schema)) return null;
+    let known = this.#works.get(schema);
+    if (known === undefined || !isSameFraming(known.framing, framing)) {
+      const task = this.#task;
+      const { parsed } = schema.cheap!;
+      const work = task.kind === "encode" ? encodingWork(parsed, framing) : workOf(task, parsed);
+      this.#works.set(schema, known = { work, framing });
+    }
     const output = this.#output;
     const start = output.position;
-    const problem = attempt(work, data, output);
+    const problem = attempt(known.work, data, output);
     const length = output.position - start;
     this.resultBytes += length;
     if (output.position + 2 * length > BUFFER_BYTES) this.#output = this.#newOutput(BUFFER_BYTES);
@@ -241,7 +247,7 @@ export class CheapWork {
   }
 }
 
-// Encodes keys and values from JSON with their schemas, in a sandboxed helper process. `party` names the owner of the
+// Encodes keys and values from JSON with their schemas. `party` names the owner of the
 // work, such as a topic; the sandbox limits how many helpers one owner uses.
 
 /** The schema and options for encoding a key or value. */
@@ -263,30 +269,31 @@ export interface Unwritten {
 }
 
 /** Throws `SchemaError` if the writer's schema cannot be parsed or lacks the requested Protobuf message. */
-export async function checkWriter({ schema, message }: Writer, party: string): Promise<void> {
+export async function checkWriter({ schema, message }: Writer, _party?: string): Promise<void> {
   await schema.facts();
-  if (message !== undefined) {
-    await schema.sandbox.run({ kind: "encode", messages: [message] }, { party, schemas: [schema.source] });
-  }
+  if (message !== undefined) await schema.indexesOf(message);
 }
 
 /**
  * Encodes `parts` and yields the results in order, in groups. Each result is the encoded bytes (with the schema id
- * prefix, if any), or a `SchemaError` if the JSON does not match the schema or exceeds a limit of the sandbox.
+ * prefix, if any), or a `SchemaError` if the JSON does not match the schema or exceeds a limit of the sandbox. Results
+ * share buffers, which are never reused.
  */
 export async function* encoded(
   parts: readonly Unwritten[],
   party: string,
 ): AsyncGenerator<(Uint8Array | SchemaError)[]> {
-  const items = parts.map(({ writer: { schema, message }, json }) => ({ schema, message, bytes: json }));
-  let index = 0;
+  const items = parts.map(({ writer: { schema, id, message }, json }) => ({
+    schema,
+    id,
+    message,
+    bytes: json,
+  }));
   for await (const outcomes of outcomesOf(items, { task: { kind: "encode" }, party })) {
-    yield outcomes.map(({ bytes, problem }) => {
-      const { id, schema } = parts[index++]!.writer;
-      if (problem?.kind === "limit") return new LimitError(problem.text, -1);
-      if (bytes === null) return new SchemaError(problem!.text);
-      return id === null ? bareData(schema.source.type, bytes) : withId(id, bytes);
-    });
+    yield outcomes.map(({ bytes, problem }) =>
+      bytes ??
+        (problem!.kind === "limit" ? new LimitError(problem!.text, -1) : new SchemaError(problem!.text))
+    );
   }
 }
 

@@ -1,15 +1,16 @@
 /**
- * Processes one key or value with a parsed schema. Both the sandboxed helper process (`JobRunner`) and the in-process
- * fast path (`CheapWork`) use this code.
+ * Processes one key or value with a parsed schema. Both the sandboxed helper process (`JobRunner`) and the calling
+ * process (`CheapWork`) use this code.
  */
 
 import type { ByteReader } from "../../../common/core/bytes/byte_reader.ts";
 import { encodeUtf8, textOf } from "../../../common/core/bytes/utf8.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { editLossOf } from "../../../common/schemas/edit_loss.ts";
+import { Sink } from "../../../common/schemas/encoding.ts";
 import type { JsonOutput } from "../../../common/schemas/json_output.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "../../../common/schemas/schema.ts";
-import { dataEncoderOf } from "../../../common/schemas/wire_format.ts";
+import { type Framing, prefixedEncoderOf } from "../../../common/schemas/wire_format.ts";
 import type { Problem, RecordTask } from "./messages.ts";
 
 /** A job returns the results that it has when they have this size, so that their reader can keep up. */
@@ -21,7 +22,7 @@ export const NEWLINE = 0x0a;
 /** Writes the result for one item. Throws if no result can be produced. */
 export type Work = (data: ByteReader, output: JsonOutput) => Problem | null;
 
-export function prepareOutput(output: JsonOutput, task: RecordTask): void {
+export function prepareOutput(output: JsonOutput, task: RecordTask | { readonly kind: "encode" }): void {
   output.maxBytes = task.kind === "decode" ? task.maxJsonBytes : MAX_JSON_BYTES;
   output.purpose = task.kind === "inspect" ? "check" : "text";
 }
@@ -70,15 +71,7 @@ export function workOf(task: RecordTask, schema: Schema, index = 0): Work {
       return loss === null ? null : { kind: "remark", text: loss.slice(0, MAX_MESSAGE_LENGTH) };
     };
   }
-  if (task.kind === "encode") {
-    const encode = dataEncoderOf(schema, task.messages[index] ?? undefined);
-    return (json, output) => {
-      const text = textOf(json.readView(json.remaining));
-      if (text === null) throw new SchemaError("The value is not JSON: it is not valid UTF-8");
-      output.writeRaw(encode(text));
-      return null;
-    };
-  }
+  if (task.kind === "encode") return encodingWork(schema, task.framings[index] ?? {});
   return (data, output) => {
     const start = output.position;
     const bytes = data.bytes.subarray(data.position, data.end);
@@ -86,6 +79,20 @@ export function workOf(task: RecordTask, schema: Schema, index = 0): Work {
     output.position = start;
     output.writeRaw(encodeUtf8(`${schema.recordNameIn?.(bytes) ?? schema.recordName}`));
     return problem;
+  };
+}
+
+/** Throws `SchemaError` if the schema lacks the Protobuf message of `framing`. */
+export function encodingWork(schema: Schema, framing: Framing): Work {
+  const encode = prefixedEncoderOf(schema, framing);
+  let sink: Sink | undefined;
+  return (json, output) => {
+    const text = textOf(json.readView(json.remaining));
+    if (text === null) throw new SchemaError("The value is not JSON: it is not valid UTF-8");
+    if (sink?.writer !== output) sink = new Sink(output);
+    sink.path.clear();
+    encode(text, sink);
+    return null;
   };
 }
 

@@ -4,6 +4,9 @@
  * Jobs run in helper processes. A helper starts on first use, is stopped when idle, and kills itself if it exceeds a
  * time or memory limit. If the platform cannot start processes, jobs run in this process without limits.
  *
+ * Work whose cost is bounded needs no helper. A server does it only if it takes a millisecond or two, and a command
+ * whenever it cannot exceed the limits.
+ *
  * Threads cannot replace the processes: only Node can limit a thread's memory, and even that limit covers only the
  * heap.
  */
@@ -16,7 +19,14 @@ import type { Steps } from "../../../common/core/work/steps.ts";
 import type { Clock, Platform, Timer, Timers } from "../../../common/platform/platform.ts";
 import { within } from "../../../common/platform/time/within.ts";
 import { type ParserOf, parserOf } from "../../../common/schemas/parse.ts";
-import { type Schema, SchemaError, type SchemaSource } from "../../../common/schemas/schema.ts";
+import {
+  CHEAP_COST,
+  MAX_ESTIMATED_LENGTH,
+  type Schema,
+  SchemaError,
+  type SchemaSource,
+  totalLength,
+} from "../../../common/schemas/schema.ts";
 import { type Helper, HelperError, HelperProcess, LimitError } from "./helper.ts";
 import type { Job, JobLimits, Message, Reply, Task } from "./messages.ts";
 
@@ -44,12 +54,21 @@ const DEADLINE = { factor: 4, extraMs: 8_000, maxMs: 2 ** 31 - 1 };
 const MAX_KEPT_SCHEMAS = 1_000;
 const MAX_KEPT_LENGTH = 4 * 1024 * 1024;
 
+/** The longest schemas, with their references, that a server parses itself. */
+const MAX_CHEAP_LENGTHS = { AVRO: 16_384, PROTOBUF: 8_192, JSON: 8_192 };
+/** The time that work of `CHEAP_COST` may take. */
+const CHEAP_MS = 2;
+/** The keywords that can make a short JSON Schema expensive to parse, and the escapes that could hide them. */
+const COSTLY_TO_PARSE = /"pattern|"\$(?:dynamic|recursive)|\\u00[2-7]/;
+
 export interface SandboxParts {
   readonly platform: Pick<Platform, "startHelper"> & {
     readonly clock: Pick<Clock, "monotonicMs">;
     readonly timers: Pick<Timers, "after" | "yield">;
   };
   readonly limits: JobLimits;
+  /** Whether this process works for one user and serves no clients, so that long work delays nobody else. */
+  readonly isCommand?: boolean;
   /** Called if the platform cannot start helper processes. Jobs then run in this process, without limits. */
   readonly onUnsandboxed?: () => void;
   /** Called when a job exceeds a limit or its deadline. `party` is the topic or subject that the job belongs to. */
@@ -119,7 +138,25 @@ export class Sandbox {
     return { ...this.#counts, helpers: this.#slots.size, waiting: this.#waiting.size };
   }
 
-  /** Parses a schema in this process. A helper must have found that this is cheap. */
+  get isCommand(): boolean {
+    return this.#parts.isCommand === true;
+  }
+
+  /** How many times `CHEAP_COST` one key or value may cost in this process. */
+  get costFactor(): number {
+    const { maxMs, maxMemoryBytes } = this.#parts.limits;
+    return this.isCommand ? Math.max(1, Math.min(maxMs / CHEAP_MS, maxMemoryBytes / CHEAP_COST)) : 1;
+  }
+
+  /** Whether the text alone shows that this process can afford to parse a schema. */
+  mayParseHere({ type, text, references }: SchemaSource): boolean {
+    const texts = new Map(references);
+    const maxLength = this.isCommand ? MAX_ESTIMATED_LENGTH : MAX_CHEAP_LENGTHS[type];
+    if (!(totalLength(text, texts) <= maxLength)) return false;
+    return type !== "JSON" || ![text, ...texts.values()].some((one) => COSTLY_TO_PARSE.test(one));
+  }
+
+  /** Parses a schema in this process; see {@link mayParseHere}. */
   async parseHere({ type, text, references }: SchemaSource): Promise<Schema> {
     return (await (this.#parts.parserOf ?? parserOf)(type))(text, new Map(references));
   }

@@ -1,10 +1,11 @@
 /**
- * A schema that is parsed in a sandboxed helper process (the `Sandbox`). Its methods throw `SchemaError`, or
- * `RegistryError` if no helper is available.
+ * A schema that is parsed in a sandboxed helper process (the `Sandbox`), unless a command can afford to parse it
+ * itself. Its methods throw `SchemaError`, or `RegistryError` if no helper is available.
  */
 
 import type { CellTypes } from "../../../common/schemas/cell_types.ts";
 import {
+  CHEAP_COST,
   type Incompatibility,
   type Schema,
   SchemaError,
@@ -12,7 +13,10 @@ import {
 } from "../../../common/schemas/schema.ts";
 import type { EntityTags, TagEdit } from "./job_runner.ts";
 import type { Sandbox } from "./sandbox.ts";
-import type { Form, SchemaFacts, Task } from "./messages.ts";
+import type { Form, RecordTask, SchemaFacts, Task } from "./messages.ts";
+
+/** Parsing JSON and converting its numbers costs up to 25 units for each byte, whatever the schema is. */
+const MAX_CHEAP_JSON_BYTES = CHEAP_COST / 25;
 
 export class SandboxedSchema {
   readonly source: SchemaSource;
@@ -24,9 +28,12 @@ export class SandboxedSchema {
   readonly failure: SchemaError | null;
   readonly #party: string;
   #facts: Promise<SchemaFacts> | null = null;
-  /** The schema as parsed in this process, and the size of the data that it may decode here; see {@link prepare}. */
-  cheap: { readonly parsed: Schema; readonly maxBytes: number } | null = null;
-  #prepared: Promise<void> | null = null;
+  /**
+   * The schema as parsed in this process, and the sizes of the data that it may decode and of the JSON that it may
+   * encode here; see {@link prepare}.
+   */
+  cheap: { readonly parsed: Schema; readonly maxBytes: number; readonly maxJsonBytes: number } | null = null;
+  #parsed: Promise<Schema> | null = null;
 
   /** Does not parse the schema; the first method call does that. */
   constructor(
@@ -42,20 +49,24 @@ export class SandboxedSchema {
 
   /** Parses the schema and returns its basic properties. Both the result and a parse error are cached. */
   facts(): Promise<SchemaFacts> {
-    return this.#facts ??= this.#runInSandbox<SchemaFacts>({ kind: "facts" }).catch((error) => {
+    return this.#facts ??= this.#lookUp<SchemaFacts>({ kind: "facts" }).catch((error) => {
       if (!(error instanceof SchemaError)) this.#facts = null;
       throw error;
     });
   }
 
-  /** Sets {@link cheap} if the helper process has found that parsing the schema is cheap. */
+  /** Sets {@link cheap} if the schema is cheap to parse, and bounds the cost of its data. */
   async prepare(): Promise<void> {
     if (await this.whyUnusable() !== null) return;
-    const { maxCheapBytes: maxBytes } = await this.facts();
-    if (maxBytes < 0) return;
-    await (this.#prepared ??= this.sandbox.parseHere(this.source).then((parsed) =>
-      void (this.cheap = { parsed, maxBytes })
-    ));
+    const { maxCheapBytes, maxCheapJsonBytes = maxCheapBytes } = await this.facts();
+    if (maxCheapBytes < 0 || !this.sandbox.mayParseHere(this.source)) return;
+    const { costFactor } = this.sandbox;
+    const parsed = await this.#parseHere();
+    this.cheap ??= {
+      parsed,
+      maxBytes: maxCheapBytes * costFactor,
+      maxJsonBytes: Math.min(maxCheapJsonBytes, MAX_CHEAP_JSON_BYTES) * costFactor,
+    };
   }
 
   /** Returns the schema's parse error message, or null if the schema is valid. */
@@ -72,12 +83,12 @@ export class SandboxedSchema {
   }
 
   cellTypes(message?: string): Promise<CellTypes> {
-    return this.#runInSandbox({ kind: "cellTypes", message });
+    return this.#lookUp({ kind: "cellTypes", message });
   }
 
-  /** For Protobuf only. Rejects with `SchemaError` if the schema has no such message. */
+  /** Rejects with `SchemaError` if the schema has no such Protobuf message. */
   async indexesOf(message: string): Promise<Uint8Array> {
-    return Uint8Array.from(await this.#runInSandbox<number[]>({ kind: "indexes", message }));
+    return Uint8Array.from(await this.#lookUp<number[]>({ kind: "indexes", message }));
   }
 
   tags(): Promise<EntityTags[]> {
@@ -95,6 +106,26 @@ export class SandboxedSchema {
 
   incompatibilitiesWith(writer: SandboxedSchema): Promise<Incompatibility[]> {
     return this.#runInSandbox({ kind: "incompatibilities" }, writer);
+  }
+
+  #parseHere(): Promise<Schema> {
+    return this.#parsed ??= this.sandbox.parseHere(this.source);
+  }
+
+  /** Runs a task that costs no more than parsing the schema. */
+  async #lookUp<T>(task: Exclude<Task, RecordTask>): Promise<T> {
+    const { sandbox, source, failure } = this;
+    if (failure !== null || !sandbox.isCommand || !sandbox.mayParseHere(source)) {
+      return await this.#runInSandbox(task);
+    }
+    const { reasonOf } = await import("./record_work.ts");
+    const { resultOf } = await import("./job_runner.ts");
+    try {
+      const parsed = await this.#parseHere();
+      return resultOf(task, parsed, parsed) as T;
+    } catch (error) {
+      throw new SchemaError(reasonOf(error));
+    }
   }
 
   async #runInSandbox<T>(task: Task, ...others: readonly SandboxedSchema[]): Promise<T> {

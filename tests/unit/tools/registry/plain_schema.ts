@@ -48,6 +48,10 @@ class PlainSchema implements Schema {
     throw new SchemaError("there is no data");
   }
 
+  jsonEncoderOf() {
+    return this.encode;
+  }
+
   encode(): Uint8Array {
     throw new SchemaError("there is no data");
   }

@@ -1,5 +1,5 @@
 /**
- * Estimates the worst-case cost of decoding Avro data, from the schema alone. Data that cost at most `CHEAP_COST` (a
+ * Estimates the worst-case cost of decoding or encoding Avro data, from the schema alone. Data that cost at most `CHEAP_COST` (a
  * millisecond or two) are "cheap": they need no sandboxed helper process. One unit of cost is about the work of writing
  * one byte of JSON.
  */
@@ -31,14 +31,17 @@ const maxOf = (costs: readonly Cost[], name: keyof Cost) =>
 const hasParts = (value: unknown) =>
   (Array.isArray(value) || isFields(value)) && Object.keys(value).length > 0;
 
-/** Returns the size up to which all data of `root` are cheap to decode; negative if there is none. */
-export function maxCheapBytes(root: AvroType): number {
+/** The input is Avro's binary encoding for "decode", and JSON for "encode". */
+type Direction = "decode" | "encode";
+
+/** Returns the size up to which all input for `root` is cheap; negative if there is none. */
+export function maxCheapBytes(root: AvroType, direction: Direction): number {
   const known = new Map<AvroType, Cost>();
   const costOf = (type: AvroType): Cost => {
     if (!known.has(type)) {
       // A recursive type finds this placeholder, so its cost is unbounded.
       known.set(type, UNBOUNDED);
-      known.set(type, computed(type, costOf));
+      known.set(type, direction === "decode" ? computed(type, costOf) : ofEncoding(type, costOf));
     }
     return known.get(type)!;
   };
@@ -89,4 +92,22 @@ function computed(type: AvroType, costOf: (type: AvroType) => Cost): Cost {
     default:
       return SCALAR;
   }
+}
+
+/** JSON can omit the fields that have defaults, so the two bytes of `{}` can stand for a large record. */
+function ofEncoding(type: AvroType, costOf: (type: AvroType) => Cost): Cost {
+  const cost = computed(type, costOf);
+  if (type.kind === "union") {
+    // Each branch is tried.
+    const branches = type.branches.map(costOf);
+    return { fixed: sumOf(branches, "fixed"), perByte: sumOf(branches, "perByte") + 1, minBytes: 1 };
+  }
+  if (type.kind !== "record") return { ...cost, minBytes: 1 };
+  let { fixed } = cost;
+  let minBytes = "{}".length;
+  for (const field of type.fields) {
+    if (field.default === undefined) minBytes += `"${field.name}":`.length + costOf(field.type).minBytes;
+    else if (typeof field.default === "string") fixed += field.default.length;
+  }
+  return { ...cost, fixed, minBytes };
 }

@@ -1,180 +1,231 @@
-/** Converts JSON and typed values to Avro's binary encoding (specification 1.12, "Binary Encoding"). */
+/** Compiles Avro types into encoders of JSON and typed values (specification 1.12, "Binary Encoding"). */
 
-import { ByteWriter } from "../../../core/bytes/byte_writer.ts";
 import type { Long } from "../../../core/bytes/long.ts";
-import { encodeUtf8 } from "../../../core/bytes/utf8.ts";
+import { memoized } from "../../../core/collections/maps.ts";
 import { WrittenNumber } from "../../../core/text/exact_json.ts";
-import { roundingOf } from "../../floats.ts";
+import { bytesFrom, type Sink, type Write } from "../../encoding.ts";
 import { quoted } from "../../json/text.ts";
-import { Path } from "../../path.ts";
 import type { OnRounding } from "../../schema.ts";
 import { entriesOf, isRecord, TYPE_HINT, typeOf } from "../../typed.ts";
-import { type AvroType, nameOf, type PrimitiveType, type RecordType, type UnionType } from "../types.ts";
-import { ambiguousDecimal, conversionOf, describe, type ScalarType, storedOf } from "./scalars.ts";
-import { choicesOf, closestChoice, defaultChoice, givenFields, typedChoice } from "./unions.ts";
+import {
+  type ArrayType,
+  type AvroType,
+  type MapType,
+  nameOf,
+  type PrimitiveType,
+  type RecordType,
+  type UnionType,
+} from "../types.ts";
+import {
+  ambiguousDecimal,
+  conversionOf,
+  defaultStoreOf,
+  describe,
+  type ScalarType,
+  storeOf,
+} from "./scalars.ts";
+import { type Choice, chooserOf, closestChoice, defaultChoice, typedChoice } from "./unions.ts";
 
 /** The maximum length of a list of names in an error message, in characters. */
 const MAX_SHOWN = 100;
 
+/**
+ * The form of the values that an encoder takes. Any form but the last may contain bytes, dates and decimals.
+ * - "json" is parsed JSON text, whose numbers stand for the digits that were written.
+ * - "mixed" is an application's value in the shape of JSON.
+ * - "typed" is a value whose JavaScript class also selects its union branch.
+ * - "default" is the default of a field: no type name around a union value, and no readable form of a logical type.
+ */
 type Form = "json" | "mixed" | "typed" | "default";
 
-/**
- * Encodes a value. `form` is "json" for parsed JSON text, "mixed" for an application's value in the shape of JSON,
- * "typed" for a value whose JavaScript class also selects its union branch, and "default" for the default of a field.
- * Any form may contain bytes, dates and decimals. `onRounding` receives warnings about values that are accepted but
- * changed or suspicious.
- */
-export function encodeValue(
-  type: AvroType,
-  value: unknown,
-  form: Form,
-  onRounding?: OnRounding,
-): Uint8Array {
-  const encoder = new Encoder(form, onRounding);
-  encoder.value(type, value, form === "default");
-  return encoder.writer.toBytes();
+/** Each type is compiled once for each form, however many paths lead to it. */
+const compiledFor = memoized((_: AvroType): Partial<Record<Form, Write>> => ({}));
+
+export function encoderOf(type: AvroType, form: Form): Write {
+  return compiledFor(type)[form] ??= compile(type, form);
 }
 
-class Encoder {
-  readonly writer = new ByteWriter();
-  readonly #path = new Path();
-  readonly #isTyped: boolean;
-  /** Whether numbers are an application's doubles. In parsed JSON, they stand for the digits that were written. */
-  readonly #hasDoubles: boolean;
-  readonly #onRounding: OnRounding | undefined;
+/** Encodes one value. `onRounding` receives warnings about values that are accepted but changed or suspicious. */
+export function encodeValue(type: AvroType, value: unknown, form: Form, onRounding?: OnRounding): Uint8Array {
+  return bytesFrom(encoderOf(type, form), value, { onRounding });
+}
 
-  constructor(form: Form, onRounding: OnRounding | undefined) {
-    this.#onRounding = onRounding;
-    this.#isTyped = form === "typed";
-    this.#hasDoubles = form === "typed" || form === "mixed";
+function compile(type: AvroType, form: Form): Write {
+  switch (type.kind) {
+    case "record":
+      return recordEncoder(type, form);
+    case "union":
+      return unionEncoder(type, form);
+    case "array":
+      return arrayEncoder(type, form);
+    case "map":
+      return mapEncoder(type, form);
+    default:
+      return scalarEncoder(type, form);
   }
+}
 
-  /**
-   * Encodes one value. `isDefault` is true for a default value from the schema. Defaults have a simpler syntax: no type
-   * name around a union value, and no readable form of a logical type, such as a date string.
-   */
-  value(type: AvroType, value: unknown, isDefault: boolean): void {
-    if (type.kind === "record") return this.#record(type, value, isDefault);
-    if (type.kind === "union") return this.#union(type, value, isDefault);
-    if (type.kind !== "array" && type.kind !== "map") return this.#scalar(type, value, isDefault);
-    const entries = type.kind === "map"
-      ? entriesOf(value)
-      : Array.isArray(value)
-      ? [...value.entries()]
-      : null;
-    if (entries === null) return this.#refuse(type, value);
-    if (entries.length > 0) this.writer.writeVarlong(entries.length);
-    for (const [key, item] of entries) {
-      this.#path.enter(type.kind === "map" ? String(key) : key as number);
-      if (type.kind === "map") this.#mapKey(key);
-      this.value(type.kind === "array" ? type.items : type.values, item, isDefault);
-      this.#path.leave();
-    }
-    this.writer.writeVarlong(0);
-  }
+function refuse(type: AvroType, value: unknown, { path }: Sink): never {
+  const hint = typeof value === "string" && !value.isWellFormed() ? ", which is not valid Unicode" : "";
+  return path.fail(`expected ${describe(type).slice(0, MAX_SHOWN)}, not ${quoted(value)}${hint}`);
+}
 
-  #record(type: RecordType, value: unknown, isDefault: boolean): void {
-    if (!isRecord(value)) return this.#refuse(type, value);
-    for (const field of type.fields) {
-      this.#path.enter(field.name);
-      if (Object.hasOwn(value, field.name)) this.value(field.type, value[field.name], isDefault);
-      else if (field.default !== undefined) this.value(field.type, field.default, true);
-      else this.#path.fail("the field is missing and has no default");
-      this.#path.leave();
+/** The encoders of the fields are created lazily, because a record can be recursive. */
+function recordEncoder(type: RecordType, form: Form): Write {
+  const compileFields = () =>
+    type.fields.map(({ name, type, default: fallback }) => ({
+      name,
+      write: encoderOf(type, form),
+      fallback,
+      writeFallback: fallback === undefined ? null : encoderOf(type, "default"),
+    }));
+  let fields: ReturnType<typeof compileFields> | undefined;
+  return (value, sink) => {
+    if (!isRecord(value)) return refuse(type, value, sink);
+    fields ??= compileFields();
+    const { path } = sink;
+    const keys = Object.keys(value);
+    let given = 0;
+    for (let at = 0; at < fields.length; at++) {
+      const { name, write, fallback, writeFallback } = fields[at]!;
+      path.enter(name);
+      if (keys[given] === name || Object.hasOwn(value, name)) {
+        given++;
+        write(value[name], sink);
+      } else if (writeFallback !== null) writeFallback(fallback, sink);
+      else path.fail("the field is missing and has no default");
+      path.leave();
     }
-    if (givenFields(type, value).length === Object.keys(value).length) return;
+    if (given === keys.length) return;
     const names = new Set(type.fields.map((field) => field.name));
-    const unknown = Object.keys(value).filter((name) => !names.has(name));
-    this.#path.fail(`${type.fullName} has no field ${unknown.join(", ").slice(0, MAX_SHOWN)}`);
-  }
+    const unknown = keys.filter((name) => !names.has(name));
+    path.fail(`${type.fullName} has no field ${unknown.join(", ").slice(0, MAX_SHOWN)}`);
+  };
+}
 
-  #union(type: UnionType, value: unknown, isDefault: boolean): void {
-    const known = isDefault
-      ? defaultChoice(type, value)
-      : this.#isTyped || value instanceof Date || ArrayBuffer.isView(value)
-      ? typedChoice(type, value)
-      : undefined;
-    const choices = known ? [known] : choicesOf(type, value);
+function arrayEncoder(type: ArrayType, form: Form): Write {
+  const write = encoderOf(type.items, form);
+  return (items, sink) => {
+    if (!Array.isArray(items)) return refuse(type, items, sink);
+    if (items.length > 0) sink.writer.writeVarlong(items.length);
+    for (let index = 0; index < items.length; index++) {
+      sink.path.enter(index);
+      write(items[index], sink);
+      sink.path.leave();
+    }
+    sink.writer.writeVarlong(0);
+  };
+}
+
+function mapEncoder(type: MapType, form: Form): Write {
+  const write = encoderOf(type.values, form);
+  return (value, sink) => {
+    const { path, writer } = sink;
+    const entries = entriesOf(value) ?? refuse(type, value, sink);
+    if (entries.length > 0) writer.writeVarlong(entries.length);
+    for (const [given, item] of entries) {
+      const key = String(given);
+      path.enter(key);
+      if (typeof given === "object") path.fail(`expected a string as a map key, not ${quoted(given)}`);
+      if (key !== given) sink.warn(`the map key ${key} is written as text`, TYPE_HINT);
+      if (!key.isWellFormed()) path.fail(`the map key ${quoted(key)} is not valid Unicode`);
+      sink.text(key, 2);
+      write(item, sink);
+      path.leave();
+    }
+    writer.writeVarlong(0);
+  };
+}
+
+function unionEncoder(type: UnionType, form: Form): Write {
+  const branches = type.branches.map((branch) => encoderOf(branch, form));
+  const choicesOf = chooserOf(type);
+  const choose = (value: unknown, sink: Sink): Choice => {
+    const hasClass = form === "typed" || value instanceof Date || ArrayBuffer.isView(value);
+    const known = hasClass ? typedChoice(type, value) : undefined;
+    if (known !== undefined) return known;
+    const choices = choicesOf(value);
+    if (choices.length < 2) return choices[0] ?? closestChoice(type, value) ?? refuse(type, value, sink);
     // A bigint or a decimal has a branch of its own. A number in the shape of JSON may stand for any numeric type.
-    const exact = choices.length > 1 && (typeof value === "bigint" || typeOf(value) === "SluiceDecimal")
-      ? typedChoice(type, value)
-      : undefined;
-    const [choice = closestChoice(type, value), second] = exact ? [exact] : choices;
-    if (choice === undefined) return this.#refuse(type, value);
-    if (second !== undefined) {
-      const names = [choice, second].map(({ index }) => `{"${nameOf(type.branches[index]!)}": ...}`);
-      this.#path.fail(`${quoted(value)} matches more than one union branch: write ${names.join(" or ")}`);
-    }
-    const isWrapped = choice.value !== value && !this.#isTyped;
-    const ambiguity = isWrapped ? ambiguousDecimal(type.branches[choice.index]!, choice.value) : null;
-    if (ambiguity !== null) this.#path.fail(`${quoted(value)} is ambiguous: ${ambiguity}`);
-    this.writer.writeVarlong(choice.index);
-    this.value(type.branches[choice.index]!, choice.value, isDefault);
-  }
+    const isExact = typeof value === "bigint" || typeOf(value) === "SluiceDecimal";
+    const exact = isExact ? typedChoice(type, value) : undefined;
+    if (exact !== undefined) return exact;
+    const names = choices.slice(0, 2).map(({ index }) => `{"${nameOf(type.branches[index]!)}": ...}`);
+    return sink.path.fail(`${quoted(value)} matches more than one union branch: write ${names.join(" or ")}`);
+  };
+  return (value, sink) => {
+    const { index, value: inner } = form === "default" ? defaultChoice(type, value) : choose(value, sink);
+    if (index < 0) return refuse(type, value, sink);
+    const isWrapped = inner !== value && form !== "typed";
+    const ambiguity = isWrapped ? ambiguousDecimal(type.branches[index]!, inner) : null;
+    if (ambiguity !== null) sink.path.fail(`${quoted(value)} is ambiguous: ${ambiguity}`);
+    sink.writer.writeVarlong(index);
+    branches[index]!(inner, sink);
+  };
+}
 
-  #scalar(type: ScalarType, value: unknown, isDefault: boolean): void {
-    const stored = storedOf(type, value, isDefault);
-    if (stored === undefined) return this.#refuse(type, value);
-    if (this.#onRounding && !isDefault && this.#isTyped) {
-      const conversion = conversionOf(type, value);
-      if (conversion !== null) this.#onRounding(this.#path.describe(conversion), TYPE_HINT);
+/** Each kind has a closure of its own, so that the engine can inline its conversion. */
+function scalarEncoder(type: ScalarType, form: Form): Write {
+  const store = form === "default" ? defaultStoreOf(type) : storeOf(type);
+  const checkConversion = (value: unknown, sink: Sink) => {
+    const conversion = form === "typed" && sink.onRounding ? conversionOf(type, value) : null;
+    if (conversion !== null) sink.warn(conversion, TYPE_HINT);
+  };
+  switch (type.kind) {
+    case "null":
+      return (value, sink) => void (value === null || refuse(type, value, sink));
+    case "boolean":
+      return (value, sink) => sink.writer.writeBool((store(value) ?? refuse(type, value, sink)) as boolean);
+    case "enum":
+      return (value, sink) => sink.writer.writeVarlong((store(value) ?? refuse(type, value, sink)) as number);
+    case "int":
+    case "long":
+      return (value, sink) => {
+        const stored = (store(value) ?? refuse(type, value, sink)) as Long;
+        if (sink.onRounding && form !== "default") checkInteger(type, { value, stored, form }, sink);
+        sink.writer.writeVarlong(stored);
+      };
+    case "float":
+    case "double": {
+      const { kind } = type;
+      return (value, sink) => {
+        const stored = (store(value) ?? refuse(type, value, sink)) as number;
+        if (form !== "default") sink.checkRounding(value, kind);
+        sink.float(stored, kind);
+      };
     }
-    if (!isDefault && (type.kind === "float" || type.kind === "double")) {
-      const rounding = roundingOf(value, type.kind);
-      if (rounding?.isRefused) this.#path.fail(rounding.text);
-      if (rounding !== null) this.#onRounding?.(this.#path.describe(rounding.text));
-    }
-    if (this.#onRounding && !isDefault && (type.kind === "int" || type.kind === "long")) {
-      const mistake = unitMistakeOf(type, value, this.#isTyped);
-      if (mistake !== null) this.#onRounding(this.#path.describe(mistake), UNIT_HINT);
-      if (
-        this.#hasDoubles && typeof value === "number" && typeof stored === "bigint" &&
-        BigInt(value) !== stored
-      ) {
-        const rounding = `the number ${BigInt(value)} is rounded to ${stored} in a long`;
-        this.#onRounding(this.#path.describe(rounding), "use a bigint for an integer beyond 2^53");
-      }
-    }
-    switch (type.kind) {
-      case "null":
-        return;
-      case "boolean":
-        return this.writer.writeBool(stored === true);
-      case "int":
-      case "long":
-        return this.writer.writeVarlong(stored as Long);
-      case "float":
-        return this.writer.writeRaw(new Uint8Array(Float32Array.of(stored as number).buffer));
-      case "double":
-        return this.writer.writeRaw(new Uint8Array(Float64Array.of(stored as number).buffer));
-      case "enum":
-        return this.writer.writeVarlong(type.symbols.indexOf(stored as string));
-      case "string":
-      case "bytes":
-        return this.#bytes(typeof stored === "string" ? encodeUtf8(stored) : stored as Uint8Array);
-      case "fixed":
-        return this.writer.writeRaw(stored as Uint8Array);
+    case "string":
+      return (value, sink) => {
+        const stored = (store(value) ?? refuse(type, value, sink)) as string;
+        checkConversion(value, sink);
+        sink.text(stored, 2);
+      };
+    case "bytes":
+    case "fixed": {
+      const isSized = type.kind === "bytes";
+      return (value, sink) => {
+        const stored = (store(value) ?? refuse(type, value, sink)) as Uint8Array;
+        checkConversion(value, sink);
+        if (isSized) sink.writer.writeVarlong(stored.length);
+        sink.writer.writeRaw(stored);
+      };
     }
   }
+}
 
-  #mapKey(given: unknown): void {
-    if (typeof given === "object") this.#path.fail(`expected a string as a map key, not ${quoted(given)}`);
-    const key = String(given);
-    if (key !== given) {
-      this.#onRounding?.(this.#path.describe(`the map key ${key} is written as text`), TYPE_HINT);
-    }
-    if (!key.isWellFormed()) this.#path.fail(`the map key ${quoted(key)} is not valid Unicode`);
-    this.#bytes(encodeUtf8(key));
-  }
-
-  #bytes(bytes: Uint8Array): void {
-    this.writer.writeVarlong(bytes.length);
-    this.writer.writeRaw(bytes);
-  }
-
-  #refuse(type: AvroType, value: unknown): never {
-    const hint = typeof value === "string" && !value.isWellFormed() ? ", which is not valid Unicode" : "";
-    return this.#path.fail(`expected ${describe(type).slice(0, MAX_SHOWN)}, not ${quoted(value)}${hint}`);
+/** Warns about a time in another unit, and about an application's double that is not the integer that it prints as. */
+function checkInteger(
+  type: PrimitiveType,
+  { value, stored, form }: { readonly value: unknown; readonly stored: Long; readonly form: Form },
+  sink: Sink,
+): void {
+  const mistake = unitMistakeOf(type, value, form === "typed");
+  if (mistake !== null) sink.warn(mistake, UNIT_HINT);
+  if (
+    form !== "json" && typeof value === "number" && typeof stored === "bigint" && BigInt(value) !== stored
+  ) {
+    const rounding = `the number ${BigInt(value)} is rounded to ${stored} in a long`;
+    sink.warn(rounding, "use a bigint for an integer beyond 2^53");
   }
 }
 

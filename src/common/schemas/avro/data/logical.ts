@@ -158,6 +158,7 @@ function unscaledOf(text: string, scale: number): bigint | null {
   const shift = scale - fraction.length + Number(parts[4] ?? 0);
   if (shift > MAX_DIGITS) return null;
   const digits = BigInt(`${parts[1]}${parts[2]}${fraction}`);
+  if (digits === 0n || -shift > text.length) return digits === 0n ? digits : null;
   const factor = 10n ** BigInt(Math.abs(shift));
   return shift >= 0 ? digits * factor : digits % factor === 0n ? digits / factor : null;
 }

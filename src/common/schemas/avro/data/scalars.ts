@@ -5,6 +5,7 @@
 
 import { Buffer } from "node:buffer";
 import type { Long } from "../../../core/bytes/long.ts";
+import { memoized } from "../../../core/collections/maps.ts";
 import { longOf, plainNumber, WrittenNumber } from "../../../core/text/exact_json.ts";
 import { isNotFinite } from "../../floats.ts";
 import { AS_BASE64, typeOf } from "../../typed.ts";
@@ -27,70 +28,91 @@ export function describe(type: AvroType): string {
   return typeof logical === "string" ? `${nameOf(type)} (${logical})` : nameOf(type);
 }
 
+/** Converts a value to the one that Avro stores; undefined if it does not match the type. */
+type Store = (value: unknown) => Stored;
+
+/** Compiles the conversion for `type`. It also takes the objects among typed values, such as dates and bytes. */
+export const storeOf = memoized((type: ScalarType): Store => {
+  const ofJson = jsonStoreOf(type, false);
+  const unitMs = type.kind === "int" || type.kind === "long" ? dateUnitOf(type) : null;
+  const ofObject: Store = (value) => {
+    switch (typeOf(value)) {
+      case "BigInt":
+      case "SluiceDecimal":
+        return ofJson(new WrittenNumber(String(value)));
+      case "Date":
+        if (Number.isNaN(Number(value))) return undefined;
+        return ofJson(unitMs === null ? (value as Date).toISOString() : Number(value) / unitMs);
+      case "Uint8Array": {
+        const bytes = value as Uint8Array;
+        if (type.kind === "bytes" || (type.kind === "fixed" && type.size === bytes.length)) return bytes;
+        return type.kind === "string" ? bytes.toBase64() : undefined;
+      }
+    }
+    return undefined;
+  };
+  return (value) =>
+    typeof value === "bigint" ||
+      (typeof value === "object" && value !== null && !(value instanceof WrittenNumber))
+      ? ofObject(value)
+      : ofJson(value);
+});
+
 /**
- * Converts a JSON value to the value that Avro stores; undefined if it does not match `type`. A field default
- * (`isDefault`) must give a logical type in its stored form: a date must be a number, for example, and not a text.
+ * Like {@link storeOf}, for the default of a field. It must give a logical type in its stored form: a date must be a
+ * number, for example, and not a text.
  */
-export function storedOf(type: ScalarType, value: unknown, isDefault = false): Stored {
-  if (typeof value === "bigint") return storedOf(type, new WrittenNumber(String(value)));
-  if (typeof value === "object" && value !== null && !(value instanceof WrittenNumber)) {
-    return storedOfObject(type, value);
-  }
+export const defaultStoreOf = memoized((type: ScalarType) => jsonStoreOf(type, true));
+
+function jsonStoreOf(type: ScalarType, isDefault: boolean): Store {
   switch (type.kind) {
     case "null":
-      return value === null ? null : undefined;
+      return (value) => value === null ? null : undefined;
     case "boolean":
-      return typeof value === "boolean" ? value : undefined;
+      return (value) => typeof value === "boolean" ? value : undefined;
     case "int":
     case "long": {
-      const stored = (isDefault ? null : readableNumber(type)?.read(value)) ?? longOf(value);
-      return stored === null || (type.kind === "int" && stored !== (Number(stored) | 0)) ? undefined : stored;
+      const readable = isDefault ? null : readableNumber(type);
+      const isInt = type.kind === "int";
+      return (value) => {
+        const stored = readable?.read(value) ?? longOf(value);
+        return stored === null || (isInt && stored !== (Number(stored) | 0)) ? undefined : stored;
+      };
     }
     case "float":
     case "double": {
-      const stored = isNotFinite(value) ? Number(value) : plainNumber(value);
-      if (typeof stored !== "number") return undefined;
-      const isTooLarge = Number.isFinite(stored)
-        ? type.kind === "float" && !Number.isFinite(Math.fround(stored))
-        : !isDefault && value instanceof WrittenNumber;
-      return isTooLarge ? undefined : stored;
+      const isFloat = type.kind === "float";
+      return (value) => {
+        const stored = isNotFinite(value) ? Number(value) : plainNumber(value);
+        if (typeof stored !== "number") return undefined;
+        const isTooLarge = Number.isFinite(stored)
+          ? isFloat && !Number.isFinite(Math.fround(stored))
+          : !isDefault && value instanceof WrittenNumber;
+        return isTooLarge ? undefined : stored;
+      };
     }
     case "string":
       // Rejects unpaired surrogates: JSON escapes can express them, but UTF-8 cannot encode them.
-      return typeof value === "string" && value.isWellFormed() ? value : undefined;
-    case "enum":
-      return typeof value === "string" && type.symbols.includes(value) ? value : undefined;
+      return (value) => typeof value === "string" && value.isWellFormed() ? value : undefined;
+    case "enum": {
+      const indexes = new Map<unknown, number>(type.symbols.map((symbol, index) => [symbol, index]));
+      return (value) => indexes.get(value);
+    }
     case "bytes":
     case "fixed": {
       const readable = isDefault ? null : readableBytes(type);
-      if (readable !== null) return readable.read(value) ?? undefined;
+      if (readable !== null) return (value) => readable.read(value) ?? undefined;
+      const size = type.kind === "fixed" ? type.size : null;
       // Each character stands for one byte.
-      if (typeof value !== "string" || /[\u0100-\uffff]/.test(value)) return undefined;
-      return type.kind === "fixed" && value.length !== type.size ? undefined : Buffer.from(value, "latin1");
+      return (value) =>
+        typeof value !== "string" || /[\u0100-\uffff]/.test(value) || value.length !== (size ?? value.length)
+          ? undefined
+          : Buffer.from(value, "latin1");
     }
   }
 }
 
-/** Like {@link storedOf}, for the objects among typed values. A `string` takes dates and bytes as JSON has them. */
-function storedOfObject(type: ScalarType, value: object): Stored {
-  switch (typeOf(value)) {
-    case "SluiceDecimal":
-      return storedOf(type, new WrittenNumber(String(value)));
-    case "Date": {
-      const unitMs = type.kind === "int" || type.kind === "long" ? dateUnitOf(type) : null;
-      if (Number.isNaN(Number(value))) return undefined;
-      return storedOf(type, unitMs === null ? (value as Date).toISOString() : Number(value) / unitMs);
-    }
-    case "Uint8Array": {
-      const bytes = value as Uint8Array;
-      if (type.kind === "bytes" || (type.kind === "fixed" && type.size === bytes.length)) return bytes;
-      return type.kind === "string" ? bytes.toBase64() : undefined;
-    }
-  }
-  return undefined;
-}
-
-/** Describes how {@link storedOf} turns an accepted typed value into another kind of value; null if it does not. */
+/** Describes how {@link storeOf} turns an accepted typed value into another kind of value; null if it does not. */
 export function conversionOf(type: ScalarType, value: unknown): string | null {
   if (type.kind !== "string" && type.kind !== "bytes" && type.kind !== "fixed") return null;
   const given = typeof value === "string" ? "String" : typeOf(value);
@@ -110,7 +132,7 @@ export function conversionOf(type: ScalarType, value: unknown): string | null {
 export function ambiguousDecimal(type: AvroType, value: unknown): string | null {
   if (typeof value !== "string" || (type.kind !== "bytes" && type.kind !== "fixed")) return null;
   const readable = readableBytes(type);
-  const bytes = storedOf(type, value, true);
+  const bytes = defaultStoreOf(type)(value);
   if (!readable?.read(value) || !(bytes instanceof Uint8Array)) return null;
   const amount = readable.show(bytes);
   if (!(amount instanceof WrittenNumber) || readable.read(amount) === null) return null;

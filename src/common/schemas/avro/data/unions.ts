@@ -7,11 +7,11 @@
  */
 
 import { memoized } from "../../../core/collections/maps.ts";
-import { entriesOf, isRecord, typeOf } from "../../typed.ts";
+import { isRecord, typeOf } from "../../typed.ts";
 import { isValidDefault } from "../defaults.ts";
 import { dateUnitOf, readableBytes } from "./logical.ts";
-import { storedOf } from "./scalars.ts";
-import { type AvroType, type Field, nameOf, type RecordType, type UnionType } from "../types.ts";
+import { storeOf } from "./scalars.ts";
+import { type AvroType, nameOf, type UnionType } from "../types.ts";
 
 export interface Choice {
   /** The index of the branch in the union. */
@@ -20,16 +20,27 @@ export interface Choice {
   readonly value: unknown;
 }
 
-/** The branches that a JSON value matches: one, several, or none. */
-export function choicesOf(union: UnionType, value: unknown): readonly Choice[] {
-  const names = isRecord(value) ? Object.keys(value) : [];
-  if (names.length === 1 && isRecord(value)) {
-    const index = union.branches.findIndex((branch) => nameOf(branch) === names[0]);
-    const inner = value[names[0]!];
-    if (index >= 0 && mayBe(union.branches[index]!, inner)) return [{ index, value: inner }];
-  }
-  return union.branches.flatMap((branch, index) => mayBe(branch, value) ? [{ index, value }] : []);
-}
+/** Compiles the function that returns the branches that a JSON value matches: one, several, or none. */
+export const chooserOf = memoized(({ branches }: UnionType) => {
+  const matchers = branches.map(matcherOf);
+  const names = branches.map(nameOf);
+  return (value: unknown): readonly Choice[] => {
+    const keys = isRecord(value) ? Object.keys(value) : null;
+    if (keys?.length === 1) {
+      const index = names.indexOf(keys[0]!);
+      const inner = (value as Record<string, unknown>)[keys[0]!];
+      if (index >= 0 && matchers[index]!(inner)) return [{ index, value: inner }];
+    }
+    let choices = NO_CHOICES;
+    for (let index = 0; index < matchers.length; index++) {
+      if (!matchers[index]!(value)) continue;
+      choices = choices === NO_CHOICES ? [{ index, value }] : [...choices, { index, value }];
+    }
+    return choices;
+  };
+});
+
+const NO_CHOICES: readonly Choice[] = [];
 
 /** Guesses the intended branch of a value that matches no branch, so that the error can name the invalid field. */
 export function closestChoice(union: UnionType, value: unknown): Choice | undefined {
@@ -38,7 +49,7 @@ export function closestChoice(union: UnionType, value: unknown): Choice | undefi
   const named = names.length === 1 ? union.branches.findIndex((branch) => nameOf(branch) === names[0]) : -1;
   if (named >= 0) return { index: named, value: value[names[0]!] };
   const known = union.branches.map((branch) =>
-    branch.kind === "record" ? givenFields(branch, value).length : -1
+    branch.kind === "record" ? branch.fields.filter(({ name }) => Object.hasOwn(value, name)).length : -1
   );
   const most = known.reduce((a, b) => Math.max(a, b), -1);
   return most < 0 ? undefined : { index: known.indexOf(most), value };
@@ -46,7 +57,7 @@ export function closestChoice(union: UnionType, value: unknown): Choice | undefi
 
 /** Whether `value` can be written without its branch name, and still be read back as the union branch at `index`. */
 export function isPlain(union: UnionType, index: number, value: unknown): boolean {
-  const [first, second] = choicesOf(union, value);
+  const [first, second] = chooserOf(union)(value);
   return first !== undefined && second === undefined && first.index === index && first.value === value;
 }
 
@@ -69,26 +80,31 @@ export function defaultChoice(union: UnionType, value: unknown): Choice {
   return { index: union.branches.findIndex((branch) => isValidDefault(branch, value)), value };
 }
 
-/** Whether the top level of `value` matches `type`. Nested values are checked later, during encoding. */
-function mayBe(type: AvroType, value: unknown): boolean {
+/** Compiles the test of whether the top level of a value matches `type`. Nested values are checked during encoding. */
+const matcherOf = memoized((type: AvroType): (value: unknown) => boolean => {
   switch (type.kind) {
     case "array":
-      return Array.isArray(value);
+      return Array.isArray;
     case "map":
-      return entriesOf(value) !== null;
+      return (value) => isRecord(value) || typeOf(value) === "Map";
     case "record":
-      return isRecord(value) && givenFields(type, value).length === Object.keys(value).length &&
-        type.fields.every((field) => field.default !== undefined || Object.hasOwn(value, field.name));
+      return (value) => {
+        if (!isRecord(value)) return false;
+        let given = 0;
+        for (const field of type.fields) {
+          if (Object.hasOwn(value, field.name)) given++;
+          else if (field.default === undefined) return false;
+        }
+        return given === Object.keys(value).length;
+      };
     case "union":
-      return false;
-    default:
-      return storedOf(type, value) !== undefined;
+      return () => false;
+    default: {
+      const store = storeOf(type);
+      return (value) => store(value) !== undefined;
+    }
   }
-}
-
-export function givenFields(type: RecordType, value: object): readonly Field[] {
-  return type.fields.filter(({ name }) => Object.hasOwn(value, name));
-}
+});
 
 /** The class of the typed values of a branch, as {@link typeOf} names it. */
 function classOf(type: AvroType): string {
@@ -133,5 +149,5 @@ export const bareClassesOf = memoized((union: UnionType): readonly (string | nul
 /** Chooses the branch that the class of a typed value identifies. */
 export function typedChoice(union: UnionType, value: unknown): Choice | undefined {
   const index = bareClassesOf(union).indexOf(typeOf(value));
-  return index >= 0 && mayBe(union.branches[index]!, value) ? { index, value } : undefined;
+  return index >= 0 && matcherOf(union.branches[index]!)(value) ? { index, value } : undefined;
 }
