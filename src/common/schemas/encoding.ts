@@ -8,7 +8,7 @@ import { Path } from "./path.ts";
 import type { OnRounding } from "./schema.ts";
 
 /** Up to this length, copying characters in a loop is cheaper than calling the runtime's encoder. */
-const MAX_LOOP_LENGTH = 96;
+const MAX_LOOP_LENGTH = 160;
 
 /** Validates a value, and appends its encoding to `sink`. Throws `SchemaError`. */
 export type Write = (value: unknown, sink: Sink) => void;

@@ -29,6 +29,11 @@ export interface Rounding {
  * class, or the text of one.
  */
 export function roundingOf(given: unknown, type: "float" | "double"): Rounding | null {
+  // Small enough to be inlined: nearly all numbers are doubles already.
+  return typeof given === "number" && type === "double" ? null : roundingOfDigits(given, type);
+}
+
+function roundingOfDigits(given: unknown, type: "float" | "double"): Rounding | null {
   const value = typeof given === "number"
     ? given
     : given instanceof WrittenNumber

@@ -109,13 +109,12 @@ export class JsonOutput extends ByteWriter {
     this.position += text.length;
   }
 
-  /** Begins a field of an object. `path.leave` ends the field, and {@link enclose} the object. */
-  member({ name, length, words }: Label): void {
+  /** Writes the text before the value of a field. {@link enclose} ends the object. */
+  label({ length, words }: Label): void {
     const { position } = this;
     this.ensure(length + 3);
     for (let at = 0; at < words.length; at++) this.setInt32(position + 4 * at, words[at]!);
     this.position = position + length;
-    this.enter(name);
   }
 
   /** Puts brackets around the members written since `start`. The opening bracket replaces the first comma. */

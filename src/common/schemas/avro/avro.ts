@@ -4,13 +4,15 @@ import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { isFields, parseExact } from "../../core/text/exact_json.ts";
 import type { CellType, CellTypes } from "../cell_types.ts";
-import { parsedJson } from "../json/input.ts";
+import { bytesFrom } from "../encoding.ts";
+import { fromJsonText } from "../json/input.ts";
 import { MAX_ESTIMATED_LENGTH, type Schema, totalLength } from "../schema.ts";
 import { editObject, type EditTags } from "../tags.ts";
 import { findIncompatibilities } from "./compatibility.ts";
 import { maxCheapBytes } from "./data/cost.ts";
 import { encoderOf, encodeValue } from "./data/encode.ts";
-import { printerOf, readerOf, readTyped, TypedReader } from "./data/typed.ts";
+import { jsonWriterOf } from "./data/json.ts";
+import { readTyped, TypedReader } from "./data/typed.ts";
 import { readableBytes, readableNumber } from "./data/logical.ts";
 import { resolve } from "./data/resolve.ts";
 import { Parser } from "./parse.ts";
@@ -25,6 +27,7 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
   const root = parser.parse(text);
   const canonical = printType(root, referred);
   const isEstimated = totalLength(text, references) <= MAX_ESTIMATED_LENGTH;
+  const jsonEncoderOf = () => fromJsonText(encoderOf(root, "json"));
   return {
     type: "AVRO",
     model: root,
@@ -42,12 +45,9 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     withTags: (edit) => editTags(canonical, edit),
     isSameInFull: (other) => printNormalized(root, []) === printNormalized(other.model, []),
     incompatibilitiesWith: (writer) => findIncompatibilities(root, writer.model),
-    writeJson: (data, output) => printerOf(root)(new TypedReader(data, output).whole(readerOf(root)), output),
-    encode: (json, onRounding) => encodeValue(root, parsedJson(json), "json", onRounding),
-    jsonEncoderOf() {
-      const write = encoderOf(root, "json");
-      return (json, sink) => write(parsedJson(json), sink);
-    },
+    writeJson: jsonWriterOf(root),
+    encode: (json, onRounding) => bytesFrom(jsonEncoderOf(), json, { onRounding }),
+    jsonEncoderOf,
     encodeMixed: (value, onRounding) => encodeValue(root, value, "mixed", onRounding),
     readTyped: (data) => readTyped(root, data),
     typedEncoderOf: () => (value, onRounding) => encodeValue(root, value, "typed", onRounding),

@@ -1,18 +1,20 @@
 /** Implements the `Schema` interface of src/common/schemas/schema.ts for JSON Schema. */
 
-import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
+import { memoized } from "../../core/collections/maps.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { messageOf } from "../../core/errors.ts";
-import { checkNesting, isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
+import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
 import { placeOfError } from "../../core/text/json_syntax.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../cell_types.ts";
 import { bytesFrom, type Sink } from "../encoding.ts";
-import { decodeText } from "../json_output.ts";
+import { decodeText, type JsonOutput } from "../json_output.ts";
 import { CHEAP_COST, MAX_ESTIMATED_LENGTH, type Schema, SchemaError, totalLength } from "../schema.ts";
 import { editObject, type EditTags, type EntityName } from "../tags.ts";
 import { findIncompatibilities } from "./compatibility.ts";
 import { Defaults, inShapeOf } from "./convert.ts";
+import { JsonParser, readText } from "./input.ts";
 import { exactCheckerOf } from "./numbers.ts";
 import { compactJson, sortedJson } from "./text.ts";
 import { type Definitions, type Fields, type Subschema, unify } from "./unify.ts";
@@ -29,16 +31,26 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
   const title = JSON.parse(text)?.title;
   let check: ReturnType<typeof exactCheckerOf> | undefined;
 
-  /** Returns the validation error of the data, or null. Throws {@link SchemaError} if the data are not JSON. */
-  function problemOf(json: string): string | null {
-    const value = parseJson(json, "the data");
-    return (check ??= exactCheckerOf(unified, definitions))(json, value);
+  /**
+   * Returns the validation error of the data or null, and their text without white space. Throws {@link SchemaError} if
+   * the data are not JSON.
+   */
+  function checked(
+    json: string,
+    parser: JsonParser,
+  ): { readonly problem: string | null; readonly compact: string } {
+    const value = parseJson(json, "the data", parser);
+    const problem = (check ??= exactCheckerOf(unified, definitions))(json, value, parser);
+    return { problem, compact: parser.isCompact ? json : compactJson(json) };
   }
 
-  function write(json: string, sink: Sink): void {
-    const problem = problemOf(json);
-    if (problem !== null) throw new SchemaError(problem);
-    sink.text(compactJson(json), 0);
+  function jsonEncoderOf(): (json: string, sink: Sink) => void {
+    const parser = new JsonParser("plain");
+    return (json, sink) => {
+      const { problem, compact } = checked(json, parser);
+      if (problem !== null) throw new SchemaError(problem);
+      sink.text(compact, 0);
+    };
   }
 
   const schema: Schema<Definitions> = {
@@ -55,10 +67,10 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
     withTags: (edit) => editTags(schema.canonical, edit),
     incompatibilitiesWith: (writer) => findIncompatibilities(writer.model, definitions),
     writeJson(data, output) {
-      const json = textOf(data.readView(data.remaining)) ?? output.path.fail("the data is not UTF-8");
-      const problem = problemOf(json);
+      const json = readText(data) ?? output.path.fail("the data is not UTF-8");
+      const { problem, compact } = checked(json, parserFor(output));
       if (problem !== null) output.remark(problem);
-      output.json(compactJson(json));
+      output.json(compact);
     },
     get maxCheapBytes() {
       return totalLength(text, references) > MAX_ESTIMATED_LENGTH ? -1 : maxCheapBytes(definitions);
@@ -70,17 +82,19 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
       return (data) =>
         encodeUtf8(printExact(inShapeOf(root, defaults.addTo(parseExact(decodeText(writer, data))))));
     },
-    encode: (json) => bytesFrom(write, json),
-    jsonEncoderOf: () => write,
+    encode: (json) => bytesFrom(jsonEncoderOf(), json),
+    jsonEncoderOf,
   };
   return schema;
 }
 
+/** A parser keeps parts of its last texts, so it lives no longer than the output of those records. */
+const parserFor = memoized((_: JsonOutput) => new JsonParser("plain"));
+
 /** Parses JSON. Throws {@link SchemaError} if it is invalid; `what` names the text in the error message. */
-function parseJson(text: string, what: string): unknown {
+function parseJson(text: string, what: string, parser = new JsonParser("plain")): unknown {
   try {
-    checkNesting(text);
-    return JSON.parse(text);
+    return parser.parse(text);
   } catch (error) {
     throw new SchemaError(`${what} is not valid JSON${placeOfError(text)}: ${messageOf(error)}`);
   }

@@ -45,7 +45,7 @@ function isMultiple(number: Decimal, divisor: Decimal): boolean {
 export function exactCheckerOf(
   unified: (rewrite: (json: string) => string) => Definitions,
   definitions: Definitions,
-): (json: string, value: unknown) => string | null {
+): (json: string, value: unknown, parsed: { readonly hasLongNumbers: boolean }) => string | null {
   const check = checkerOf(definitions);
   const exact = withExactNumbers(unified);
   const limits = new Set<string>();
@@ -58,7 +58,8 @@ export function exactCheckerOf(
     isRounded(text) && !MAY_ROUND.test(Number(text).toExponential())
   );
   const isHarmless = harmlessRoundingOf(numbers);
-  return (json, value) => {
+  return (json, value, { hasLongNumbers }) => {
+    if (!isSchemaRounded && !hasLongNumbers) return check(value);
     const texts = roundsToShortNumber || MAY_ROUND.test(json) ? numbersIn(json) : [];
     if (!isSchemaRounded && !texts.some(isRounded)) return check(value);
     if (isHarmless(texts) && check(value) === null) return null;

@@ -53,7 +53,8 @@ export function printMessage(
   for (const { field, label } of fields) {
     const isSet = Object.hasOwn(value, field.name);
     if (!isSet && (field.presence !== Presence.IMPLICIT || output.purpose === "check")) continue;
-    output.member(label);
+    output.label(label);
+    output.enter(label.name);
     printField(field, isSet ? value[field.name] : zeroOf(field), types, output);
     output.path.leave();
   }

@@ -17,7 +17,7 @@ import {
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../cell_types.ts";
-import { parsedJson } from "../json/input.ts";
+import { fromJsonText } from "../json/input.ts";
 import { CHEAP_COST, MAX_ESTIMATED_LENGTH, type Schema, totalLength } from "../schema.ts";
 import type { EditTags, EntityName } from "../tags.ts";
 import { dataEncoderOf } from "../wire_format.ts";
@@ -72,10 +72,8 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
     incompatibilitiesWith: (writer) => incompatibilities(file, writer.model),
     writeJson: (data, output) => writeJson(file, allTypes(), data, output),
     encode: (json, onRounding) => dataEncoderOf(schema)(json, onRounding),
-    jsonEncoderOf(message) {
-      const write = (encoders ??= new Encoders(allTypes())).of(findMessage(file, message));
-      return (json, sink) => write(parsedJson(json), sink);
-    },
+    jsonEncoderOf: (message) =>
+      fromJsonText((encoders ??= new Encoders(allTypes())).of(findMessage(file, message))),
     readTyped: (data) => readTyped(file, data),
     typedEncoderOf: (message) => typedEncoderOf(findMessage(file, message)),
     converterFrom: (writer) => (data) => convertData(file, writer.model, data),

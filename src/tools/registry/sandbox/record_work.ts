@@ -4,10 +4,11 @@
  */
 
 import type { ByteReader } from "../../../common/core/bytes/byte_reader.ts";
-import { encodeUtf8, textOf } from "../../../common/core/bytes/utf8.ts";
+import { encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { editLossOf } from "../../../common/schemas/edit_loss.ts";
 import { Sink } from "../../../common/schemas/encoding.ts";
+import { readText } from "../../../common/schemas/json/input.ts";
 import type { JsonOutput } from "../../../common/schemas/json_output.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "../../../common/schemas/schema.ts";
 import { type Framing, prefixedEncoderOf } from "../../../common/schemas/wire_format.ts";
@@ -87,7 +88,7 @@ export function encodingWork(schema: Schema, framing: Framing): Work {
   const encode = prefixedEncoderOf(schema, framing);
   let sink: Sink | undefined;
   return (json, output) => {
-    const text = textOf(json.readView(json.remaining));
+    const text = readText(json);
     if (text === null) throw new SchemaError("The value is not JSON: it is not valid UTF-8");
     if (sink?.writer !== output) sink = new Sink(output);
     sink.path.clear();
