@@ -1,5 +1,6 @@
 /** `sluice schema register` and `sluice schema check`. */
 
+import { linkImports } from "../../tools/admin/schemas/imports.ts";
 import { planRegistration } from "../../tools/admin/schemas/change.ts";
 import { incompatibilitiesOf } from "../../tools/admin/schemas/registry_api.ts";
 import { CommandError } from "../../common/core/command_error.ts";
@@ -50,8 +51,15 @@ export const checkCommand = defineCommand({
     "Check compatibility before a release",
   ]],
   async run(options, context) {
-    const body = await bodyOf(options, context);
+    const given = await bodyOf(options, context);
     const registry = await openRegistry(options, context);
+    const { body, missing: [missing] } = await linkImports(registry, given);
+    if (missing !== undefined) {
+      throw new CommandError([
+        `cannot check ${options.file}: the subject "${missing.name}" does not have the file that it imports`,
+        "Register that file under its import path first, or name a registered version with --reference.",
+      ]);
+    }
     const subject = await subjectToRead(registry, options.subject, context);
     const reasons = await incompatibilitiesOf(registry, { subject: options.subject, body });
     if (reasons === null) return await sayOnTerminal(context, `the schema is compatible with ${subject}`);

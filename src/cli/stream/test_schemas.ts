@@ -20,6 +20,7 @@ import { clientOf, withClientConfig } from "../../tools/access/connect.ts";
 import { JsonPart } from "../../tools/admin/records/input_record.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
 import { hasNamedRegistry, type RegistryOptions } from "../../tools/access/schemas/registry.ts";
+import { importsOf } from "../../tools/registry/schema_finder.ts";
 import { bodyOf } from "../shared/schemas/schemas.ts";
 import { registryOf } from "../../stream/launch/schemas.ts";
 
@@ -61,14 +62,16 @@ export class TestSchemas {
   static async open(topology: Topology, options: Options, context: CliContext): Promise<TestSchemas> {
     const schemas = new TestSchemas(topology, options, context);
     const texts: Record<string, SchemaText> = {};
+    const imports = new Map<string, Map<string, string>>();
     for (const [subject, file] of options.schemas) {
-      const { schemaType: type, schema } = await bodyOf({ file, type: undefined, references: [] }, context);
-      texts[subject] = { type, schema };
+      const body = await bodyOf({ file, type: undefined, references: [] }, context);
+      texts[subject] = { type: body.schemaType, schema: body.schema };
+      imports.set(subject, new Map(importsOf(body).map(({ name, body }) => [name, body.schema])));
     }
     const registry = await givenSchemas(texts, {
       find: (name, topic) => schemas.#queryRegistry((remote) => remote.find(name, topic)),
       newest: (subject) => schemas.#queryRegistry((remote) => remote.newest(subject)),
-    });
+    }, imports);
     topology.schemas.isTest = true;
     topology.schemas.registry = {
       async find(name, topic) {

@@ -104,6 +104,8 @@ export interface Schema<Model = unknown> {
   writeJson(data: ByteReader, output: JsonOutput): void;
   /** Encodes a JSON text as record data, without the schema id prefix. Throws {@link SchemaError}. */
   encode(json: string, onRounding?: OnRounding): Uint8Array;
+  /** For Protobuf: returns a function like {@link encode} for another message type; see {@link jsonEncoderOf}. */
+  encoderOf?(message: string): (json: string, onRounding?: OnRounding) => Uint8Array;
   /**
    * Compiles the function that validates a JSON text and appends its data to a sink, without Protobuf's message indexes.
    * `message` selects a Protobuf message other than the first, and may omit the package. Throws {@link SchemaError} if

@@ -5,7 +5,7 @@
 
 import { concatenate, textOf } from "../core/bytes/bytes.ts";
 import { javaUuid } from "../core/bytes/uuid.ts";
-import { bytesFrom, type Sink } from "./encoding.ts";
+import type { Sink } from "./encoding.ts";
 import { type Schema, SchemaError } from "./schema.ts";
 
 /** The parts of a record that can have a schema. */
@@ -118,8 +118,12 @@ export function encoderOf(id: number, schema: Schema, message?: string): Encode 
 
 /** Like {@link encoderOf}, but without the schema id prefix. */
 export function dataEncoderOf(schema: Schema, message?: string): Schema["encode"] {
-  const write = prefixedEncoderOf(schema, { message });
-  return (json, onRounding) => bytesFrom(write, json, { onRounding });
+  if (message === undefined) return (json, onRounding) => schema.encode(json, onRounding);
+  return schema.encoderOf?.(message) ?? refuseMessage(schema);
+}
+
+function refuseMessage({ type }: Schema): never {
+  throw new SchemaError(`a message type can be chosen only for Protobuf; the schema is ${type}`);
 }
 
 /** How JSON is written with a schema. */
@@ -151,8 +155,7 @@ export function prefixedEncoderOf(
 /** The bytes between the schema id and the data. Throws {@link SchemaError} if there is no such Protobuf message. */
 export function indexesOf(schema: Schema, message: string | undefined): Uint8Array {
   if (schema.indexesOf !== undefined) return schema.indexesOf(message);
-  if (message === undefined) return new Uint8Array(0);
-  throw new SchemaError(`a message type can be chosen only for Protobuf; the schema is ${schema.type}`);
+  return message === undefined ? new Uint8Array(0) : refuseMessage(schema);
 }
 
 export function withId(id: number, data: Uint8Array): Uint8Array {

@@ -11,14 +11,16 @@ const FIRST_ID = 2 ** 31;
 export async function givenSchemas(
   texts: Readonly<Record<string, SchemaText>>,
   others: SchemaRegistry | null,
+  imports: ReadonlyMap<string, ReadonlyMap<string, string>> = new Map(),
 ): Promise<SchemaRegistry> {
   const all = await Promise.all(
     Object.entries(texts).map(async ([subject, text], index) => ({
       subject,
       id: FIRST_ID + index,
-      parsed: await parsedText(checkedSchemaText(text, `the schema of "${subject}"`)).catch((error) => {
-        throw new UsageError(`invalid schema of "${subject}": ${messageOf(error)}`);
-      }),
+      parsed: await parsedText(checkedSchemaText(text, `the schema of "${subject}"`), imports.get(subject))
+        .catch((error) => {
+          throw new UsageError(`invalid schema of "${subject}": ${messageOf(error)}`);
+        }),
     })),
   );
   return {

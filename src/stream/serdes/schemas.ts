@@ -240,8 +240,11 @@ export async function readerSchemaOf(
     blameRegistry(`unknown schema ${reader} in the option "reader"`);
 }
 
-export async function parsedText({ type, schema }: SchemaText): Promise<Schema> {
-  return (await parserOf(type))(schema, new Map());
+export async function parsedText(
+  { type, schema }: SchemaText,
+  imports: ReadonlyMap<string, string> = new Map(),
+): Promise<Schema> {
+  return (await parserOf(type))(schema, imports);
 }
 
 /** Whether `value` contains a Decimal or a bigint whose digits pass `test`. */

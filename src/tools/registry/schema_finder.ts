@@ -17,6 +17,27 @@ export interface SchemaBody {
   readonly schema: string;
   readonly schemaType: SchemaType;
   readonly references: readonly SchemaReference[];
+  /** The local files that a .proto file imports directly. Registering it registers them first, as further references. */
+  readonly imports?: readonly SchemaImport[];
+}
+
+export interface SchemaImport {
+  /** The import path. */
+  readonly name: string;
+  readonly body: SchemaBody;
+}
+
+/** Returns the files that a schema imports, directly or indirectly, each once and in dependency order. */
+export function importsOf(root: SchemaBody): SchemaImport[] {
+  const all = new Set<SchemaImport>();
+  const visit = ({ imports = [] }: SchemaBody) => {
+    for (const one of imports) {
+      if (!all.has(one)) visit(one.body);
+      all.add(one);
+    }
+  };
+  visit(root);
+  return [...all];
 }
 
 export interface SchemaFinder {

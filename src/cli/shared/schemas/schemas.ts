@@ -77,16 +77,21 @@ export async function bodyOf(
   context: CliContext,
 ): Promise<SchemaBody> {
   const { file, type, references } = options;
-  const saved = savedText(
-    file,
-    file === "-" ? await readAll(file, context, MAX_BYTES) : fileOf(file, context),
-  );
-  // Normalizes line endings. Some files use only carriage returns, but a comment in a schema ends only at a line feed.
-  const schema = saved.replace(/\r\n?/g, "\n");
+  const schema = textIn(file, file === "-" ? await readAll(file, context, MAX_BYTES) : fileOf(file, context));
   if (schema.trim() === "") {
     throw new UsageError(`there is no schema in ${file === "-" ? "the input" : file}`);
   }
-  return { schema, schemaType: type ?? schemaTypeOfFile(file), references };
+  const body = { schema, schemaType: type ?? schemaTypeOfFile(file), references };
+  if (body.schemaType !== "PROTOBUF" || file === "-" || !schema.includes("import")) return body;
+  return (await import("./proto_imports.ts")).withLocalImports(body, file, {
+    exists: (path) => context.platform.disk.exists(path),
+    read: (path) => textIn(path, fileOf(path, context)),
+  });
+}
+
+/** Normalizes line endings. Some files use only carriage returns, but a comment in a schema ends only at a line feed. */
+function textIn(file: string, bytes: Uint8Array): string {
+  return savedText(file, bytes).replace(/\r\n?/g, "\n");
 }
 
 function fileOf(path: string, { platform }: CliContext): Uint8Array {

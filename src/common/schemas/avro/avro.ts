@@ -28,6 +28,7 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
   const canonical = printType(root, referred);
   const isEstimated = totalLength(text, references) <= MAX_ESTIMATED_LENGTH;
   const jsonEncoderOf = () => fromJsonText(encoderOf(root, "json"));
+  let writeJsonText: ReturnType<typeof jsonEncoderOf> | undefined;
   return {
     type: "AVRO",
     model: root,
@@ -46,7 +47,7 @@ export function parseAvro(text: string, references: ReadonlyMap<string, string>)
     isSameInFull: (other) => printNormalized(root, []) === printNormalized(other.model, []),
     incompatibilitiesWith: (writer) => findIncompatibilities(root, writer.model),
     writeJson: jsonWriterOf(root),
-    encode: (json, onRounding) => bytesFrom(jsonEncoderOf(), json, { onRounding }),
+    encode: (json, onRounding) => bytesFrom(writeJsonText ??= jsonEncoderOf(), json, { onRounding }),
     jsonEncoderOf,
     encodeMixed: (value, onRounding) => encodeValue(root, value, "mixed", onRounding),
     readTyped: (data) => readTyped(root, data),

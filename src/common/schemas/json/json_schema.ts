@@ -53,6 +53,7 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
     };
   }
 
+  let write: ReturnType<typeof jsonEncoderOf> | undefined;
   const schema: Schema<Definitions> = {
     type: "JSON",
     model: definitions,
@@ -82,7 +83,7 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
       return (data) =>
         encodeUtf8(printExact(inShapeOf(root, defaults.addTo(parseExact(decodeText(writer, data))))));
     },
-    encode: (json) => bytesFrom(jsonEncoderOf(), json),
+    encode: (json) => bytesFrom(write ??= jsonEncoderOf(), json),
     jsonEncoderOf,
   };
   return schema;

@@ -123,6 +123,12 @@ export function linkFile(text: string, references: ReadonlyMap<string, string>):
   return new Files(references).link(MAIN, text);
 }
 
+/** The paths that a .proto text imports, apart from the built-in files. Throws {@link SchemaError}. */
+export function importedNames(text: string): string[] {
+  const names = BASE64.test(text) ? [] : parseFile(text).dependency;
+  return [...new Set(names)].filter((name) => !builtInFiles.has(name) && !builtInTexts.has(name));
+}
+
 class Files {
   readonly #references: ReadonlyMap<string, string>;
   readonly #files = new Map<string, DescFile>();

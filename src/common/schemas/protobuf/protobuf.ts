@@ -17,10 +17,11 @@ import {
 import { ByteReader } from "../../core/bytes/byte_reader.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../cell_types.ts";
+import { bytesFrom } from "../encoding.ts";
 import { fromJsonText } from "../json/input.ts";
 import { CHEAP_COST, MAX_ESTIMATED_LENGTH, type Schema, totalLength } from "../schema.ts";
 import type { EditTags, EntityName } from "../tags.ts";
-import { dataEncoderOf } from "../wire_format.ts";
+import { prefixedEncoderOf } from "../wire_format.ts";
 import { incompatibilities } from "./compatibility.ts";
 import {
   convertData,
@@ -47,6 +48,11 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
   let types: Registry | undefined;
   const allTypes = () => types ??= typesOf(file);
   let encoders: Encoders | undefined;
+  const encoderOf = (message?: string): Schema["encode"] => {
+    const write = prefixedEncoderOf(schema, { message });
+    return (json, onRounding) => bytesFrom(write, json, { onRounding });
+  };
+  let encodeFirst: Schema["encode"] | undefined;
   const schema: Schema<DescFile> = {
     type: "PROTOBUF",
     model: file,
@@ -71,7 +77,8 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
     fullNameOf: (message) => messageNamed(file, message)?.typeName ?? null,
     incompatibilitiesWith: (writer) => incompatibilities(file, writer.model),
     writeJson: (data, output) => writeJson(file, allTypes(), data, output),
-    encode: (json, onRounding) => dataEncoderOf(schema)(json, onRounding),
+    encode: (json, onRounding) => (encodeFirst ??= encoderOf())(json, onRounding),
+    encoderOf,
     jsonEncoderOf: (message) =>
       fromJsonText((encoders ??= new Encoders(allTypes())).of(findMessage(file, message))),
     readTyped: (data) => readTyped(file, data),

@@ -3,7 +3,7 @@
  * through the schema API of Sluice brokers, or else, as with Apache Kafka, by reading the topic `_schemas`.
  */
 
-import { registerSchema } from "../../admin/schemas/change.ts";
+import { registerWithImports } from "../../admin/schemas/change.ts";
 import { type SchemaEntry, unlessMissing, versionsPath } from "../../admin/schemas/registry_api.ts";
 import { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
@@ -38,7 +38,7 @@ export async function openSchemas(
   // Uses separate connections, because a consumer's connections are blocked by long-polling fetches.
   const own = new Cluster(cluster.options);
   try {
-    return await clusterSchemas(own, sandbox) ??
+    return await clusterSchemas(own, { sandbox, overHttp }) ??
       topicSchemas(own, { schemas, overHttp });
   } catch (error) {
     own.close();
@@ -110,7 +110,7 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
       const entry = await get<SchemaEntry>(`${versionsPath(subject)}/latest`);
       return entry && await found(entry, entry.id, [subject]);
     },
-    register: (subject, body) => registerSchema(registry, { subject, body }),
+    register: (subject, body) => registerWithImports(registry, { subject, body }),
     close: () => {},
   };
 }
@@ -152,9 +152,12 @@ async function addReferences(
 
 /**
  * Returns a `SchemaFinder` that requests schemas from the brokers. Returns null if the brokers lack that API, which is
- * the case for Apache Kafka.
+ * the case for Apache Kafka. The API cannot register references, so a schema with imports is registered over HTTP.
  */
-async function clusterSchemas(cluster: Cluster, sandbox: Sandbox): Promise<SchemaFinder | null> {
+async function clusterSchemas(
+  cluster: Cluster,
+  { sandbox, overHttp }: { readonly sandbox: Sandbox; readonly overHttp: () => Promise<SchemaFinder> },
+): Promise<SchemaFinder | null> {
   const software = { clientSoftwareName: "sluice", clientSoftwareVersion: VERSION };
   const { apiKeys } = await cluster.sendToAny(apiVersions, software);
   if (!apiKeys.some(({ apiKey }) => apiKey === findSchema.key)) return null;
@@ -184,7 +187,10 @@ async function clusterSchemas(cluster: Cluster, sandbox: Sandbox): Promise<Schem
     find: (name, { topic, part }) =>
       ask({ subject: `${topic}-${part}`, ...typeof name === "string" ? { guid: name } : { id: name | 0 } }),
     newest: (subject) => ask({ subject }),
-    register: async (subject, { schemaType, schema }) => (await ask({ subject, schemaType }, schema))!.id,
+    register: async (subject, body) =>
+      body.imports === undefined
+        ? (await ask({ subject, schemaType: body.schemaType }, body.schema))!.id
+        : await (await overHttp()).register(subject, body),
     close: () => cluster.close(),
   };
 }

@@ -26,6 +26,7 @@ import {
   versionsPath,
 } from "./registry_api.ts";
 import type { ExportedSchema } from "./export.ts";
+import { linkImports } from "./imports.ts";
 import { versionsOf } from "./registry_reader.ts";
 
 /** The name of the whole registry in a plan, as in a cluster file. */
@@ -95,25 +96,54 @@ export async function registerSchema(
   }
 }
 
+/** Like {@link registerSchema}, but first registers the files that the schema imports. */
+export async function registerWithImports(
+  registry: RegistryApi,
+  { subject, body, query = "" }: Registration & { readonly body: SchemaBody },
+): Promise<number> {
+  const linked = await linkImports(
+    registry,
+    body,
+    (subject, body) => registerSchema(registry, { subject, body }),
+  );
+  return await registerSchema(registry, { subject, body: linked.body, query });
+}
+
 const INCOMPATIBLE_SCHEMA = 40901;
 
 function refusalText(subject: string, reasons: readonly string[]): string {
   return `subject "${subject}" refuses the schema: ${reasons.join("; ")}`;
 }
 
-/** Plans the next version of a subject. The plan is empty if the subject has the schema. Its output is the id. */
-export async function planRegistration(
+interface NextVersion {
+  readonly subject: string;
+  readonly body: SchemaBody;
+  readonly normalize: boolean;
+}
+
+/**
+ * Plans the next version of a subject, after those of the files that it imports. The plan is empty if the subject has
+ * the schema. Its output is the id.
+ */
+export async function planRegistration(registry: RegistryApi, wanted: NextVersion): Promise<Plan<number>> {
+  const steps: Step[] = [];
+  for (const { name, body } of (await linkImports(registry, wanted.body)).missing) {
+    steps.push(...(await planVersion(registry, { subject: name, body, normalize: false })).steps);
+  }
+  const plan = await planVersion(registry, wanted);
+  return { ...plan, steps: [...steps, ...plan.steps] };
+}
+
+async function planVersion(
   registry: RegistryApi,
-  { subject, body, normalize }: {
-    readonly subject: string;
-    readonly body: SchemaBody;
-    readonly normalize: boolean;
-  },
+  { subject, body: given, normalize }: NextVersion,
 ): Promise<Plan<number>> {
   const query = `?normalize=${normalize}`;
+  // The registry can neither find nor check a schema before it has its imports.
+  const { body, missing } = await linkImports(registry, given);
   const versions = await seen<number[]>(registry.ask("GET", versionsPath(subject)));
   const target = await resolveSubject(registry, subject);
-  const found = Array.isArray(versions)
+  const found = Array.isArray(versions) && missing.length === 0
     ? await sameVersion(registry, { subject, body, query }, target.subject)
     : null;
   if (found !== null) return { steps: [], output: () => found.id };
@@ -126,14 +156,14 @@ export async function planRegistration(
   };
   const check = async () => {
     mustBeWritable(target.subject, await modeOf(registry, target.subject || null), { registers: true });
-    const reasons = await incompatibilitiesOf(registry, { subject, body });
+    const reasons = missing.length > 0 ? null : await incompatibilitiesOf(registry, { subject, body });
     if (reasons === null) return;
     throw new OperationError(
       "conflict",
       refusalText(target.subject, reasons),
     );
   };
-  const run = async () => id = await registerSchema(registry, { subject, body, query });
+  const run = async () => id = await registerWithImports(registry, { subject, body: given, query });
   return { steps: [{ ...step(change, run, check), idInput: [versions, body, normalize] }], output: () => id };
 }
 

@@ -9,7 +9,6 @@ import { parseJsonSchema } from "../../../../src/common/schemas/json/json_schema
 import { decodeText, decodeValue } from "../../../../src/common/schemas/json_output.ts";
 import { parseProtobuf } from "../../../../src/common/schemas/protobuf/protobuf.ts";
 import { CHEAP_COST, type Schema } from "../../../../src/common/schemas/schema.ts";
-import { dataEncoderOf } from "../../../../src/common/schemas/wire_format.ts";
 import { forSchema, jsonOf, storedText, valueOfStored } from "../../../../src/stream/serdes/values.ts";
 import { generateAvro, generateProtobuf } from "./generated.ts";
 
@@ -162,7 +161,7 @@ Deno.test("an Avro reader schema applies defaults, aliases and type promotions, 
 
 Deno.test("a Protobuf reader matches fields by number, and a JSON reader by property name", () => {
   const writer = proto("message Line {} message Bill { string name = 1; int32 gone = 2; }");
-  const data = dataEncoderOf(writer, "Bill")('{"name":"ann","gone":1}');
+  const data = writer.encoderOf!("Bill")('{"name":"ann","gone":1}');
   const reader = proto("package shop; message Bill { string customer = 1; int32 total = 3; }");
   assert.deepEqual(reader.readTyped(reader.converterFrom(writer)(data)), { customer: "ann", total: 0 });
 

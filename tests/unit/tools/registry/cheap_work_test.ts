@@ -7,9 +7,9 @@ import { currentPlatform } from "../../../../src/common/platform/adapters/curren
 import type { ChildProcess } from "../../../../src/common/platform/process.ts";
 import { Sandbox } from "../../../../src/tools/registry/sandbox/sandbox.ts";
 import { SandboxedSchema } from "../../../../src/tools/registry/sandbox/sandboxed_schema.ts";
-import { outcomesOf } from "../../../../src/tools/registry/sandbox/record_jobs.ts";
+import { encoded, outcomesOf, type Writer } from "../../../../src/tools/registry/sandbox/record_jobs.ts";
 import { parserOf } from "../../../../src/common/schemas/parse.ts";
-import type { SchemaType } from "../../../../src/common/schemas/schema.ts";
+import { CHEAP_COST, type SchemaType } from "../../../../src/common/schemas/schema.ts";
 import { unixTest } from "../../../harness/systems.ts";
 import { sandboxInProcess } from "./sandbox_in_process.ts";
 
@@ -32,6 +32,65 @@ Deno.test("small records are decoded in the broker's own process, and large reco
   const large = Uint8Array.from([0x80, 0x80, 0x04, ...encodeUtf8("a".repeat(32_768))]);
   assert.deepEqual(await decode(small, large, small), [3, 32_770, 3]);
   assert(sandbox.sample.jobs > 1);
+});
+
+/** Returns the bytes of each JSON text in hex, or the reason why it is refused. */
+async function encode(writer: Writer, ...texts: (string | Uint8Array)[]): Promise<string[]> {
+  const parts = texts.map((text) => ({ writer, json: typeof text === "string" ? encodeUtf8(text) : text }));
+  const results = (await Array.fromAsync(encoded(parts, ""))).flat();
+  return results.map((one) => one instanceof Error ? one.message : one.toHex());
+}
+
+Deno.test("small values are encoded in the broker's own process and large ones by a helper, with the same framing and errors", async () => {
+  const sandbox = sandboxInProcess();
+  const text = 'syntax = "proto3"; message A { int32 n = 1; } message B { int32 n = 2; }';
+  const schema = new SandboxedSchema({ type: "PROTOBUF", text, references: [] }, sandbox);
+  for (const padding of ["", " ".repeat(5_000)]) {
+    const [good, bad] = [`{"n":7}${padding}`, `{"n":true}${padding}`];
+    const notUtf8 = Uint8Array.of(0x22, 0xff, 0x22, ...encodeUtf8(padding));
+    assert.deepEqual(await encode({ id: 258, schema }, good, bad, notUtf8, good), [
+      "0000000102000807",
+      "n: expected int32, not true",
+      "The value is not JSON: it is not valid UTF-8",
+      "0000000102000807",
+    ]);
+    assert.deepEqual(await encode({ id: 1, schema, message: "B" }, good), ["000000000102021007"]);
+    assert.deepEqual(await encode({ id: null, schema, message: "B" }, good), ["1007"]);
+    assert.equal(sandbox.sample.jobs > 1, padding !== "");
+  }
+});
+
+Deno.test("a command starts a helper process only for a schema whose cost is not bounded", async () => {
+  const large = JSON.stringify("a".repeat(1_000_000));
+  const byReference = '{"$ref":"#/definitions/a","definitions":{"a":{"type":"string"}}}';
+  for (
+    const [type, text, json, usesHelper] of [
+      ["AVRO", '"string"', large, false],
+      ["PROTOBUF", 'syntax = "proto3"; message M { string s = 1; }', `{"s":${large}}`, false],
+      ["JSON", byReference, large, false],
+      ["JSON", '{"p\\u0061ttern":"(a+)+b"}', '"ab"', true],
+      ["JSON", '{"items":{"$ref":"#"}}', "[]", true],
+    ] as const
+  ) {
+    const limits = { maxMs: 5_000, maxMemoryBytes: 2 ** 28 };
+    const { clock, timers } = await currentPlatform();
+    const sandbox = new Sandbox({ platform: { clock, timers }, limits, isCommand: true });
+    const schema = new SandboxedSchema({ type, text, references: [] }, sandbox);
+    try {
+      await schema.cellTypes();
+      assert.match((await encode({ id: 1, schema }, json))[0]!.slice(0, 10), /^0000000001$/, text);
+      assert.equal(sandbox.sample.jobs > 0, usesHelper, text);
+    } finally {
+      sandbox.close();
+    }
+  }
+});
+
+Deno.test("the size of JSON that is cheap to encode accounts for the Avro defaults that it can leave out", async () => {
+  const fields = [{ name: "text", type: "string", default: "x".repeat(10_000) }];
+  const text = JSON.stringify({ type: "array", items: { type: "record", name: "R", fields } });
+  const { maxCheapJsonBytes } = (await parserOf("AVRO"))(text, new Map());
+  assert(maxCheapJsonBytes! / "{},".length * 10_000 <= CHEAP_COST);
 });
 
 Deno.test("Avro, Protobuf or JSON schemas that can make small records costly to decode get a low or disabled in-process size limit", async () => {
