@@ -18,7 +18,10 @@ export function wantsHelp(words: readonly string[]): boolean {
  * Parses the options of a command. If that fails, tries again with the options of other Kafka tools translated. Throws
  * {@link UsageError} with the first attempt's error if both fail.
  */
-export function parseOptions(command: Command, typed: readonly string[]): unknown {
+export function parseOptions(
+  command: Pick<Command, "parser" | "takesCommand">,
+  typed: readonly string[],
+): unknown {
   const end = command.takesCommand ? typed.indexOf("--") : -1;
   if (end < 0) return parseOwn(command, typed);
   try {
@@ -30,7 +33,7 @@ export function parseOptions(command: Command, typed: readonly string[]): unknow
   }
 }
 
-function parseOwn(command: Command, typed: readonly string[]): unknown {
+function parseOwn(command: Pick<Command, "parser">, typed: readonly string[]): unknown {
   const syntax = syntaxOf(command);
   const words = withSeparateValues(typed, syntax);
   const parse = (given: readonly string[]) => {

@@ -20,6 +20,7 @@ import { clientOf, withClientConfig } from "../../tools/access/connect.ts";
 import { JsonPart } from "../../tools/admin/records/input_record.ts";
 import { jsonRecord } from "../shared/records/json_record.ts";
 import { hasNamedRegistry, type RegistryOptions } from "../../tools/access/schemas/registry.ts";
+import { importsOf } from "../../tools/registry/schema_finder.ts";
 import { bodyOf } from "../shared/schemas/schemas.ts";
 import { registryOf } from "../../stream/launch/schemas.ts";
 
@@ -61,14 +62,16 @@ export class TestSchemas {
   static async open(topology: Topology, options: Options, context: CliContext): Promise<TestSchemas> {
     const schemas = new TestSchemas(topology, options, context);
     const texts: Record<string, SchemaText> = {};
+    const imports = new Map<string, Map<string, string>>();
     for (const [subject, file] of options.schemas) {
-      const { schemaType: type, schema } = await bodyOf({ file, type: undefined, references: [] }, context);
-      texts[subject] = { type, schema };
+      const body = await bodyOf({ file, type: undefined, references: [] }, context);
+      texts[subject] = { type: body.schemaType, schema: body.schema };
+      imports.set(subject, new Map(importsOf(body).map(({ name, body }) => [name, body.schema])));
     }
     const registry = await givenSchemas(texts, {
       find: (name, topic) => schemas.#queryRegistry((remote) => remote.find(name, topic)),
       newest: (subject) => schemas.#queryRegistry((remote) => remote.newest(subject)),
-    });
+    }, imports);
     topology.schemas.isTest = true;
     topology.schemas.registry = {
       async find(name, topic) {
@@ -93,13 +96,13 @@ export class TestSchemas {
   /** Returns the bytes of a key or value. `found` is what {@link jsonRecord} has made of it. */
   async bytesOf(found: Uint8Array | JsonPart | null, input: InputPart): Promise<Uint8Array | null> {
     if (!(found instanceof JsonPart)) return found;
-    const printed = await this.#printedBytes(found.json, input);
+    const printed = await this.#printedBytes(found.text, input);
     if (printed !== null) return printed;
     const { serde, topic, part } = input;
     await serde.beforeWriting?.(topic);
     const encode = serde.jsonEncoderFor?.(topic) ?? encodeUtf8;
     try {
-      return encode(found.json);
+      return encode(found.text);
     } catch (error) {
       throw new UsageError(`the ${part} does not match the schema for "${topic}": ${messageOf(error)}`);
     }

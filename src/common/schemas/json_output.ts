@@ -109,13 +109,12 @@ export class JsonOutput extends ByteWriter {
     this.position += text.length;
   }
 
-  /** Begins a field of an object. `path.leave` ends the field, and {@link enclose} the object. */
-  member({ name, length, words }: Label): void {
+  /** Writes the text before the value of a field. {@link enclose} ends the object. */
+  label({ length, words }: Label): void {
     const { position } = this;
     this.ensure(length + 3);
     for (let at = 0; at < words.length; at++) this.setInt32(position + 4 * at, words[at]!);
     this.position = position + length;
-    this.enter(name);
   }
 
   /** Puts brackets around the members written since `start`. The opening bracket replaces the first comma. */
@@ -187,32 +186,15 @@ export class JsonOutput extends ByteWriter {
   }
 
   long(value: Long): void {
-    const number = Number(value);
-    if (number >= 0 && number < 2 ** 31) return this.#digits(number | 0);
-    this.json(`${value}`);
+    this.writeDecimal(value);
   }
 
   /** Writes a number with at most three decimals, such as a price, without making a string of it. */
   #thousandths(scaled: number): void {
-    this.#digits((scaled / 1000) | 0);
+    this.writeDecimal((scaled / 1000) | 0);
     let rest = scaled % 1000;
     if (rest > 0) this.writeUint8(POINT);
     for (; rest > 0; rest = rest % 100 * 10) this.writeUint8(0x30 + ((rest / 100) | 0));
-  }
-
-  /** Writes a small integer without making a string of it. */
-  #digits(value: number): void {
-    let length = 1;
-    for (let limit = 10; limit <= value; limit *= 10) length++;
-    this.ensure(length);
-    for (
-      let at = this.position + length - 1, rest = value;
-      at >= this.position;
-      at--, rest = (rest / 10) | 0
-    ) {
-      this.buffer[at] = 0x30 + rest % 10;
-    }
-    this.position += length;
   }
 
   /** Returns the JSON text written since `position`. */

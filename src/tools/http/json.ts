@@ -63,7 +63,7 @@ export class PieceWriter extends ByteWriter {
 }
 
 /** A value that is already serialized. */
-export class WrittenJson {
+export class JsonPieces {
   readonly pieces: readonly Piece[];
 
   constructor(pieces: readonly Piece[]) {
@@ -110,7 +110,7 @@ export function* jsonTextSteps(value: object): PlainSteps<string> {
 }
 
 /**
- * Serializes plain data to JSON pieces, yielding between list items. The data may also contain {@link WrittenJson}.
+ * Serializes plain data to JSON pieces, yielding between list items. The data may also contain {@link JsonPieces}.
  */
 export function* jsonPieceSteps(value: object): PlainSteps<Piece[]> {
   const pieces: Piece[] = [];
@@ -128,7 +128,7 @@ function* write(value: unknown, levels: number, pieces: Piece[]): PlainSteps<voi
       yield;
     }
     pieces.push("]");
-  } else if (value instanceof WrittenJson) {
+  } else if (value instanceof JsonPieces) {
     for (const piece of value.pieces) pieces.push(piece);
   } else if (isPlain(value) && levels > 0) {
     let separator = "{";

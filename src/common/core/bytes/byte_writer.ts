@@ -244,6 +244,12 @@ export class ByteWriter {
     if (typeof value === "number" && value >= -0x40000000 && value < 0x40000000) {
       return this.writeVarint(value);
     }
+    if (typeof value === "number" && Number.isInteger(value) && Math.abs(value) < 2 ** 52) {
+      // Avoids a bigint for a timestamp. The operator & is exact for the low bits of any safe integer.
+      let rest = value < 0 ? -2 * value - 1 : 2 * value;
+      for (; rest > 127; rest = Math.floor(rest / 128)) this.writeUint8((rest & 127) | 128);
+      return this.writeUint8(rest);
+    }
     let rest = BigInt.asUintN(64, (BigInt(value) << 1n) ^ (BigInt(value) >> 63n));
     while (rest > 127n) {
       this.writeUint8(Number(rest & 127n) | 128);
@@ -324,11 +330,12 @@ export class ByteWriter {
 
   /** Appends an integer as decimal digits. */
   writeDecimal(value: Long): void {
-    if (typeof value !== "number" || value < 0 || value > 0x7fffffff) return void this.writeUtf8(`${value}`);
+    const number = Number(value);
+    if (number < 0 || number > 0x7fffffff) return void this.writeUtf8(`${value}`);
     let length = 1;
-    for (let limit = 10; limit <= value; limit *= 10) length++;
+    for (let limit = 10; limit <= number; limit *= 10) length++;
     const start = this.reserve(length);
-    for (let at = start + length - 1, rest = value | 0; at >= start; at--, rest = (rest / 10) | 0) {
+    for (let at = start + length - 1, rest = number | 0; at >= start; at--, rest = (rest / 10) | 0) {
       this.#bytes[at] = 0x30 + rest % 10;
     }
   }

@@ -4,6 +4,7 @@
  */
 
 import { type Long, parseLong } from "../bytes/long.ts";
+import { decodeUtf8 } from "../bytes/utf8.ts";
 
 /**
  * Matches every JSON number whose text could change if JavaScript parsed and printed it. Examples are negative zero,
@@ -33,12 +34,25 @@ export class WrittenNumber {
   }
 }
 
+/** Valid JSON that {@link printExact} writes unchanged, so that it does not have to be parsed. */
+export class WrittenJson {
+  readonly utf8: Uint8Array;
+
+  constructor(utf8: Uint8Array) {
+    this.utf8 = utf8;
+  }
+
+  get text(): string {
+    return decodeUtf8(this.utf8, 0, this.utf8.length);
+  }
+
+  toJSON(): never {
+    throw NEEDS_PRINTING;
+  }
+}
+
 /** Thrown by `toJSON` to abort JSON.stringify, so that {@link printExact} falls back to its own printer. */
 const NEEDS_PRINTING = new TypeError("raw JSON must be written with printExact");
-
-function refuseStringify(): never {
-  throw NEEDS_PRINTING;
-}
 
 /** Converts a {@link WrittenNumber} to the nearest JavaScript number. Returns any other value unchanged. */
 export function plainNumber(value: unknown): unknown {
@@ -123,13 +137,13 @@ export function membersOf(fields: object): readonly Member[] {
 }
 
 /** Like `Object.fromEntries`, but {@link printExact} writes exactly these members. The object must not be changed. */
-export function objectOf(members: readonly Member[]): object {
+function objectOf(members: readonly Member[]): object {
   const fields = {};
   for (const [name, value] of members) setField(fields, name, value);
   const names = Object.keys(fields);
   if (members.every(([name], at) => name === names[at])) return fields;
   givenMembers.set(fields, members);
-  return Object.defineProperty(fields, "toJSON", { value: refuseStringify });
+  return Object.defineProperty(fields, "toJSON", { value: WrittenJson.prototype.toJSON });
 }
 
 /** Parses a text that is known to be JSON. */
@@ -218,7 +232,7 @@ export function printExact(value: unknown, indent = 0): string {
  */
 function printed(value: unknown, layout: { readonly margin: string; readonly indent: string }): string {
   if (typeof value === "bigint") return String(value);
-  if (value instanceof WrittenNumber) return value.text;
+  if (value instanceof WrittenNumber || value instanceof WrittenJson) return value.text;
   if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
   const inner = { ...layout, margin: layout.margin + layout.indent };
   const colon = layout.margin === "" ? ":" : ": ";
@@ -252,24 +266,6 @@ export function repeatedName(text: string, levels: number): string | null {
     }
   }
   return null;
-}
-
-/** Whether `value`, which was parsed from `text`, has lost a member. This is much faster than {@link repeatedName}. */
-export function lacksMember(text: string, value: unknown): boolean {
-  let written = 0;
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at);
-    if (code === 0x22) at = endOfString(text, at + 1); // "
-    else if (code === 0x3a) written++; // :
-  }
-  return written > memberCount(value);
-}
-
-function memberCount(value: unknown): number {
-  let count = 0;
-  if (Array.isArray(value)) { for (const item of value) count += memberCount(item); }
-  else if (isFields(value)) { for (const name in value) count += 1 + memberCount(value[name]); }
-  return count;
 }
 
 /**

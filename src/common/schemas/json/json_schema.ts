@@ -1,17 +1,20 @@
 /** Implements the `Schema` interface of src/common/schemas/schema.ts for JSON Schema. */
 
-import { encodeUtf8, textOf } from "../../core/bytes/utf8.ts";
+import { encodeUtf8 } from "../../core/bytes/utf8.ts";
 import { compareTexts } from "../../core/collections/lists.ts";
+import { memoized } from "../../core/collections/maps.ts";
 import { reachable } from "../../core/collections/reachable.ts";
 import { messageOf } from "../../core/errors.ts";
-import { checkNesting, isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
+import { isFields, parseExact, printExact } from "../../core/text/exact_json.ts";
 import { placeOfError } from "../../core/text/json_syntax.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../cell_types.ts";
-import { decodeText } from "../json_output.ts";
-import { CHEAP_COST, type Schema, SchemaError } from "../schema.ts";
+import { bytesFrom, type Sink } from "../encoding.ts";
+import { decodeText, type JsonOutput } from "../json_output.ts";
+import { CHEAP_COST, MAX_ESTIMATED_LENGTH, type Schema, SchemaError, totalLength } from "../schema.ts";
 import { editObject, type EditTags, type EntityName } from "../tags.ts";
 import { findIncompatibilities } from "./compatibility.ts";
 import { Defaults, inShapeOf } from "./convert.ts";
+import { JsonParser, readText } from "./input.ts";
 import { exactCheckerOf } from "./numbers.ts";
 import { compactJson, sortedJson } from "./text.ts";
 import { type Definitions, type Fields, type Subschema, unify } from "./unify.ts";
@@ -28,12 +31,29 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
   const title = JSON.parse(text)?.title;
   let check: ReturnType<typeof exactCheckerOf> | undefined;
 
-  /** Returns the validation error of the data, or null. Throws {@link SchemaError} if the data are not JSON. */
-  function problemOf(json: string): string | null {
-    const value = parseJson(json, "the data");
-    return (check ??= exactCheckerOf(unified, definitions))(json, value);
+  /**
+   * Returns the validation error of the data or null, and their text without white space. Throws {@link SchemaError} if
+   * the data are not JSON.
+   */
+  function checked(
+    json: string,
+    parser: JsonParser,
+  ): { readonly problem: string | null; readonly compact: string } {
+    const value = parseJson(json, "the data", parser);
+    const problem = (check ??= exactCheckerOf(unified, definitions))(json, value, parser);
+    return { problem, compact: parser.isCompact ? json : compactJson(json) };
   }
 
+  function jsonEncoderOf(): (json: string, sink: Sink) => void {
+    const parser = new JsonParser("plain");
+    return (json, sink) => {
+      const { problem, compact } = checked(json, parser);
+      if (problem !== null) throw new SchemaError(problem);
+      sink.text(compact, 0);
+    };
+  }
+
+  let write: ReturnType<typeof jsonEncoderOf> | undefined;
   const schema: Schema<Definitions> = {
     type: "JSON",
     model: definitions,
@@ -48,13 +68,13 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
     withTags: (edit) => editTags(schema.canonical, edit),
     incompatibilitiesWith: (writer) => findIncompatibilities(writer.model, definitions),
     writeJson(data, output) {
-      const json = textOf(data.readView(data.remaining)) ?? output.path.fail("the data is not UTF-8");
-      const problem = problemOf(json);
+      const json = readText(data) ?? output.path.fail("the data is not UTF-8");
+      const { problem, compact } = checked(json, parserFor(output));
       if (problem !== null) output.remark(problem);
-      output.json(compactJson(json));
+      output.json(compact);
     },
     get maxCheapBytes() {
-      return maxCheapBytes(schema.canonical, references);
+      return totalLength(text, references) > MAX_ESTIMATED_LENGTH ? -1 : maxCheapBytes(definitions);
     },
     readTyped: (data) => exactValueOf(decodeText(schema, data)),
     converterFrom(writer) {
@@ -63,20 +83,19 @@ export function parseJsonSchema(text: string, references: ReadonlyMap<string, st
       return (data) =>
         encodeUtf8(printExact(inShapeOf(root, defaults.addTo(parseExact(decodeText(writer, data))))));
     },
-    encode(json) {
-      const problem = problemOf(json);
-      if (problem !== null) throw new SchemaError(problem);
-      return encodeUtf8(compactJson(json));
-    },
+    encode: (json) => bytesFrom(write ??= jsonEncoderOf(), json),
+    jsonEncoderOf,
   };
   return schema;
 }
 
+/** A parser keeps parts of its last texts, so it lives no longer than the output of those records. */
+const parserFor = memoized((_: JsonOutput) => new JsonParser("plain"));
+
 /** Parses JSON. Throws {@link SchemaError} if it is invalid; `what` names the text in the error message. */
-function parseJson(text: string, what: string): unknown {
+function parseJson(text: string, what: string, parser = new JsonParser("plain")): unknown {
   try {
-    checkNesting(text);
-    return JSON.parse(text);
+    return parser.parse(text);
   } catch (error) {
     throw new SchemaError(`${what} is not valid JSON${placeOfError(text)}: ${messageOf(error)}`);
   }
@@ -128,20 +147,28 @@ function cellTypeFor(types: readonly string[]): CellType {
 // millisecond or two) are "cheap": they need no sandboxed helper process. One unit of cost is about the work of writing
 // one byte of JSON.
 
-/** The longest text that is cheap to parse. A record with long numbers may have it indexed again. */
-const MAX_LENGTH = 4_096;
 /** The cost of applying one keyword to one byte of data. */
 const KEYWORD_COST = 4;
-/** The keywords that can repeat work, run a pattern, or compare items with each other. */
-const COSTLY = /"(?:\$\w*[rR]ef|pattern\w*|format|uniqueItems|unevaluated\w+)":/;
+/** The keywords that can repeat work, run a pattern that may backtrack, or compare items with each other. */
+const COSTLY = /"(?:pattern\w*|uniqueItems|unevaluated\w+)":|"format":"(?:email|hostname|ipv6|uri|regex)"/;
+const REFERENCE = /"\$ref":"#\/\$defs\/(\d+)"/g;
 
 /**
- * Returns the size up to which all data are cheap to validate; negative if there is none. Without references, a schema
- * is a tree, so each keyword meets each value at most once.
+ * Returns the size up to which all data are cheap to validate; negative if there is none. With its references expanded,
+ * a schema that is not recursive is a tree, so each keyword meets each value at most once.
  */
-function maxCheapBytes(canonical: string, references: ReadonlyMap<string, string>): number {
-  if (references.size > 0 || canonical.length > MAX_LENGTH || COSTLY.test(canonical)) return -1;
-  return Math.floor(CHEAP_COST / (KEYWORD_COST * canonical.split(/[,:[]/).length));
+function maxCheapBytes(definitions: Definitions): number {
+  const counts: number[] = [];
+  const keywordsIn = (index: number): number => {
+    if (counts[index] !== undefined) return counts[index];
+    // A recursive definition finds this placeholder.
+    counts[index] = Infinity;
+    const text = JSON.stringify(definitions[index] ?? true);
+    let count = COSTLY.test(text) ? Infinity : text.split(/[,:[]/).length;
+    for (const [, target] of text.matchAll(REFERENCE)) count += keywordsIn(Number(target));
+    return counts[index] = count;
+  };
+  return Math.floor(CHEAP_COST / (KEYWORD_COST * keywordsIn(0))) || -1;
 }
 
 // Reads and edits tags in JSON Schema. A tag's path has one segment per nesting level. For example, if the array

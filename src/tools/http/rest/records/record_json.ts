@@ -1,18 +1,7 @@
 /** The JSON form of records in the REST interface. */
 
-import { type Draft, type InputRecord, NO_SCHEMAS } from "../../../admin/records/input_record.ts";
 import { TRANSACTION_STATES } from "../../../admin/records/transaction_states.ts";
-import {
-  base64,
-  checksum,
-  header,
-  keyHash,
-  mustBeCommitted,
-  type NewRecord,
-  storedText,
-} from "../../../admin/records/new_record.ts";
-import { draftOf, type OptionNames } from "../../../admin/records/input/draft.ts";
-import type { Long } from "../../../../common/core/bytes/long.ts";
+import { base64, checksum, header, keyHash, storedText } from "../../../admin/records/new_record.ts";
 import { SCHEMA_TYPES } from "../../../../common/schemas/schema.ts";
 import { partitionIndex } from "../../../admin/fields.ts";
 import {
@@ -27,25 +16,6 @@ import {
   string,
   struct,
 } from "../../../admin/schema.ts";
-
-/** A record that an HTTP client has sent to be produced, with its timestamp. */
-export type SentRecord = InputRecord & { readonly timestamp: Long };
-
-export const OPTION_NAMES: OptionNames = {
-  key: "keySchema",
-  value: "valueSchema",
-  partitioner: "?partitioner=",
-};
-const READING = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, encodesJson: false };
-
-/**
- * Reads a record of a request, and gives it the timestamp `nowMs` if it has none. Throws `InvalidValue` if its original
- * is not committed, or if its fields conflict.
- */
-export function recordOf(given: NewRecord, nowMs: number): Draft {
-  mustBeCommitted(given);
-  return { ...draftOf(given, READING), timestamp: given.timestamp ?? nowMs };
-}
 
 const usedSchema = named(
   "UsedSchema",

@@ -26,7 +26,7 @@ import {
   type RecordPage,
   TopicReader,
 } from "../../../admin/records/topic_reader.ts";
-import { type Piece, PieceWriter, WrittenJson } from "../../json.ts";
+import { JsonPieces, type Piece, PieceWriter } from "../../json.ts";
 import type { RecordJson } from "./record_json.ts";
 
 /** The timeout for looking up the schema of a record, in milliseconds. */
@@ -134,7 +134,7 @@ export class RecordView implements RecordPage {
   /** Returns the list of records for the body of a response. It is already JSON, and has this type only for a client. */
   takeList(): RecordJson[] {
     this.output.writeUtf8(this.output.isEmpty ? "[]" : "]");
-    return new WrittenJson(this.takePieces()) as unknown as RecordJson[];
+    return new JsonPieces(this.takePieces()) as unknown as RecordJson[];
   }
 
   #schemaJsonOf(decoded: Decoded, topic: string, part: RecordPart): string | null {
