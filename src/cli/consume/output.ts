@@ -241,7 +241,9 @@ export class RecordOutput {
     this.#spare = null;
     await this.#to.write(full.written);
     full.reset();
-    this.#spare = full;
+    // Returning to the same buffer keeps the other one from growing too.
+    if (this.#buffer.position === 0) [this.#buffer, this.#spare] = [full, this.#buffer];
+    else this.#spare = full;
   }
 
   /** Closes the output without flushing it. A running {@link take} stops at the next record. */

@@ -24,41 +24,37 @@ export const CHUNK_BYTES = 65_536;
 export type Piece = string | Uint8Array<ArrayBuffer> | LongString;
 
 /** Collects the pieces of a response that is written as bytes. */
-export class PieceWriter extends ByteWriter {
+export class PieceWriter {
+  /** Replaced by {@link cutIfFull}. */
+  bytes = new ByteWriter(CHUNK_BYTES);
   readonly #pieces: Piece[] = [];
 
   get isEmpty(): boolean {
-    return this.position === 0 && this.#pieces.length === 0;
+    return this.bytes.position === 0 && this.#pieces.length === 0;
   }
 
+  /** Adds a long string after the bytes so far. */
   add(text: LongString): void {
-    this.#cut();
-    this.#pieces.push(text);
+    this.#pieces.push(this.#takeText(), text);
   }
 
-  /** Moves the full chunks out of the buffer. A growing buffer would be copied again and again. */
-  cutChunks(): void {
-    let at = 0;
-    for (; at + CHUNK_BYTES <= this.position; at += CHUNK_BYTES) {
-      this.#pieces.push(this.buffer.slice(at, at + CHUNK_BYTES));
-    }
-    if (at === 0) return;
-    this.buffer.copyWithin(0, at, this.position);
-    this.position -= at;
+  /** Makes the buffer a piece when it is nearly full, so that it is neither copied nor has to grow. */
+  cutIfFull(): void {
+    if (this.bytes.position < 0.875 * CHUNK_BYTES) return;
+    // A buffer that has grown may be mostly empty, and only the size of a piece counts toward the memory limit.
+    this.#pieces.push(this.bytes.capacity > CHUNK_BYTES ? this.bytes.toBytes() : this.bytes.written);
+    this.bytes = new ByteWriter(CHUNK_BYTES);
   }
 
-  /** Returns a short output as a text, so that it is sent in one chunk with its neighbours. */
   takePieces(): Piece[] {
-    this.#cut();
-    const pieces = this.#pieces.splice(0);
-    const [first] = pieces;
-    return pieces.length === 1 && first instanceof Uint8Array ? [decodeUncached(first)] : pieces;
+    return this.isEmpty ? [] : [...this.#pieces.splice(0), this.#takeText()];
   }
 
-  #cut(): void {
-    this.cutChunks();
-    if (this.position > 0) this.#pieces.push(this.toBytes());
-    this.reset();
+  /** A text is sent in one chunk with its neighbours. */
+  #takeText(): string {
+    const text = decodeUncached(this.bytes.written);
+    this.bytes.reset();
+    return text;
   }
 }
 

@@ -10,6 +10,8 @@ import { writeUuid } from "./uuid.ts";
 const TWO_POW_32 = 4294967296;
 /** Up to this length, copying in a loop is cheaper than creating a view. */
 export const MAX_LOOP_BYTES = 512;
+/** Up to this length, encoding ASCII in a loop is cheaper than calling the runtime. */
+const MAX_LOOP_CHARACTERS = 64;
 
 /**
  * A source of bytes that writes them directly into the destination buffer. For example, a file range is read directly
@@ -330,13 +332,21 @@ export class ByteWriter {
 
   /** Appends an integer as decimal digits. */
   writeDecimal(value: Long): void {
-    const number = Number(value);
-    if (number < 0 || number > 0x7fffffff) return void this.writeUtf8(`${value}`);
+    const number = typeof value === "number" ? value : Number(value);
+    if (number < 0 || number > Number.MAX_SAFE_INTEGER) return void this.writeUtf8(`${value}`);
+    // Two halves keep the arithmetic in 32 bits.
+    const high = Math.floor(number / 1e9);
+    if (high > 0) this.#writeDigits(high | 0, 1);
+    this.#writeDigits((number - high * 1e9) | 0, high > 0 ? 9 : 1);
+  }
+
+  #writeDigits(value: number, minLength: number): void {
     let length = 1;
-    for (let limit = 10; limit <= number; limit *= 10) length++;
-    const start = this.reserve(length);
-    for (let at = start + length - 1, rest = number | 0; at >= start; at--, rest = (rest / 10) | 0) {
-      this.#bytes[at] = 0x30 + rest % 10;
+    for (let limit = 10; limit <= value; limit *= 10) length++;
+    const start = this.reserve(Math.max(length, minLength));
+    const bytes = this.#bytes;
+    for (let at = this.position - 1, rest = value; at >= start; at--, rest = (rest / 10) | 0) {
+      bytes[at] = 0x30 + rest % 10;
     }
   }
 
@@ -347,7 +357,7 @@ export class ByteWriter {
     const bytes = this.#bytes;
     for (let index = 0; index < text.length; index++) {
       const code = text.charCodeAt(index);
-      if (code > 127) {
+      if (code > 127 || text.length > MAX_LOOP_CHARACTERS) {
         const written = encodeUtf8Into(text, bytes.subarray(at));
         this.position = at + written;
         return written;

@@ -5,8 +5,9 @@
  * header has a checksum too, because an edit must drop that header.
  */
 
-import { encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { type ByteWriter, encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import { crc32c } from "../../../common/records/checksums/crc32c.ts";
+import type { Span } from "../../registry/reading/span.ts";
 import { JsonNormalizer } from "./normalized_json.ts";
 
 /** Larger JSON gets no checksum, because parsing it would block the broker's thread. */
@@ -17,41 +18,45 @@ const UNDECODED = "-none";
 /** Saves a buffer for each record. Only bounded JSON may use it, because its buffer never shrinks. */
 const shared = new JsonNormalizer();
 
-/** The digits of each byte. `toString` would take longer than computing the checksum. */
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
-
-function crcOf(bytes: Uint8Array, length = bytes.length): string {
-  const crc = crc32c(bytes, 0, length);
-  const digits = HEX[crc >>> 24]! + HEX[(crc >>> 16) & 255] + HEX[(crc >>> 8) & 255] + HEX[crc & 255];
-  return crc >>> 28 === 0 ? digits.replace(/^0+(?=.)/, "") : digits;
-}
-
 /** Returns null for JSON that is nested too deeply. */
-function jsonChecksumOf(json: Uint8Array): string | null {
+function jsonCrcOf(json: Uint8Array): number | null {
   try {
     const { buffer, position } = (json.length <= MAX_JSON_BYTES ? shared : new JsonNormalizer()).normalize(
       json,
     );
-    return crcOf(buffer, position);
+    return crc32c(buffer, 0, position);
   } catch (error) {
     if (error instanceof RangeError) return null;
     throw error;
   }
 }
 
-/** Returns the checksum of stored bytes, and of the JSON that they were decoded to. */
-export function checksumOf(bytes: Uint8Array, json?: Uint8Array | null): string {
-  const ofJson = json && json.length <= MAX_JSON_BYTES && jsonChecksumOf(json);
-  return ofJson ? `${crcOf(bytes)}-${ofJson}` : crcOf(bytes);
+/** Writes the digits of `crc.toString(16)`, which would take longer than computing the checksum. */
+function writeHex(output: ByteWriter, crc: number): void {
+  const start = output.reserve(8 - (Math.clz32(crc | 1) >> 2));
+  const { buffer } = output;
+  for (let at = output.position - 1, rest = crc | 0; at >= start; at--, rest >>>= 4) {
+    buffer[at] = (rest & 15) + ((rest & 15) < 10 ? 0x30 : 0x57);
+  }
 }
 
-/** Returns the checksum of stored bytes that name a schema, but were not decoded. */
-export const undecodedChecksumOf = (bytes: Uint8Array) => crcOf(bytes) + UNDECODED;
+/**
+ * Writes the checksum of stored bytes, and of the `json` that they were decoded to. `json` is null for bytes that name a
+ * schema but were not decoded, and undefined for bytes without a schema.
+ */
+export function writeChecksum(output: ByteWriter, stored: Span, json: Uint8Array | null | undefined): void {
+  writeHex(output, crc32c(stored.bytes, stored.from, stored.to));
+  if (json === null) output.writeUtf8(UNDECODED);
+  const ofJson = json && json.length <= MAX_JSON_BYTES ? jsonCrcOf(json) : null;
+  if (ofJson === null) return;
+  output.writeUtf8("-");
+  writeHex(output, ofJson);
+}
 
 export const isUndecoded = (checksum: string | undefined) => checksum?.endsWith(UNDECODED) === true;
 
 export function hasEditedBytes(checksum: string, bytes: Uint8Array | null): boolean {
-  return bytes === null || checksum.split("-", 1)[0] !== crcOf(bytes);
+  return bytes === null || checksum.split("-", 1)[0] !== crc32c(bytes).toString(16);
 }
 
 export const coversJson = (checksum: string | undefined) =>
@@ -59,5 +64,5 @@ export const coversJson = (checksum: string | undefined) =>
 
 /** Returns false if the checksum does not cover the JSON. */
 export function hasEditedJson(checksum: string | undefined, json: string): boolean {
-  return coversJson(checksum) && checksum!.split("-", 2)[1] !== jsonChecksumOf(encodeUtf8(json));
+  return coversJson(checksum) && checksum!.split("-", 2)[1] !== jsonCrcOf(encodeUtf8(json))?.toString(16);
 }

@@ -4,9 +4,11 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import { type ByteWriter, decodeUtf8, encodeUtf8, textOf } from "../../../common/core/bytes/bytes.ts";
+import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
+import type { ByteWriter } from "../../../common/core/bytes/byte_writer.ts";
+import { decodeUncached, decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { BoundedMap } from "../../../common/core/collections/bounded_map.ts";
-import { parseGiven, printExact } from "../../../common/core/text/exact_json.ts";
+import { JsonScanner, QUOTE } from "../../../common/core/text/json_scanner.ts";
 import { LongString } from "../../../common/core/text/long_string.ts";
 import { visible } from "../../../common/core/text/visible.ts";
 import {
@@ -19,7 +21,7 @@ import {
 import type { Decoded, ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { Span } from "../../registry/reading/span.ts";
 import { BINARY_PLACEHOLDERS, containsPlaceholder, LESS_THAN } from "./binary_placeholders.ts";
-import { checksumOf, undecodedChecksumOf } from "./export_checksum.ts";
+import { writeChecksum } from "./export_checksum.ts";
 import type { RecordOrigin } from "./topic_reader.ts";
 
 /**
@@ -36,7 +38,12 @@ const MAX_PARSED_BYTES = 4_194_304;
 /** The limit for the cached text before the value of a header. */
 const MAX_CACHED_LENGTH = 256;
 
-const QUOTE = 0x22;
+const COMMA = 0x2c;
+const BACKSLASH = 0x5c;
+const CLOSE_ARRAY = 0x5d;
+const CLOSE_OBJECT = 0x7d;
+
+type Headers = ReadableRecord["headers"];
 
 /** The parts of a REST response that an export lacks. */
 interface ResponseParts {
@@ -46,16 +53,25 @@ interface ResponseParts {
   schemaJsonOf(decoded: Decoded, topic: string, part: RecordPart): string | null;
 }
 
+/** Prepares a text of at least four bytes for {@link put}, which copies whole words. */
+const fixed = (text: string) => new DataView(encodeUtf8(text).slice().buffer);
+const put = (output: ByteWriter, text: DataView) => output.writeRange(text, 0, text.byteLength);
+
+const TIMESTAMP = fixed(',"timestamp":');
+const NULL = fixed("null");
+const HEADERS = fixed(',"headers":[');
+const KEY_HASHES = Object.fromEntries(
+  PARTITIONER_NAMES.map((name) => [name, fixed(`,"keyHash":{"name":"${name}","partition":`)]),
+);
+
 /** The text before the value of each field of a key or value. */
 const labelsOf = (part: RecordPart, decodedName: string) => ({
   part,
-  data: `,"${part}":`,
-  base64: `"${BINARY_PLACEHOLDERS[part]}","${part}Base64":`,
-  text: `,"${part}Text":`,
-  checksum: `,"${part}Checksum":"`,
-  decoded: `,"${decodedName}":`,
-  problem: `,"${part}Problem":`,
-  schema: `,"${part}Schema":`,
+  data: fixed(`,"${part}":`),
+  base64: fixed(`"${BINARY_PLACEHOLDERS[part]}","${part}Base64":`),
+  checksum: fixed(`,"${part}Checksum":"`),
+  decoded: fixed(`,"${decodedName}":`),
+  schema: fixed(`,"${part}Schema":`),
 });
 type Labels = ReturnType<typeof labelsOf>;
 const KEY = labelsOf("key", "decodedKey");
@@ -70,9 +86,10 @@ export class JsonPrinter {
   readonly #format: ValueFormat;
   readonly #response: ResponseParts | undefined;
   readonly #headerStarts = new BoundedMap<string, string>(100);
+  readonly #scanner = new JsonScanner();
   readonly #span = new Span();
   /** The start of the last record, up to its offset. The next record is usually of the same partition. */
-  #start = { topic: "", partition: -1, bytes: new Uint8Array() };
+  #start = { topic: "", partition: -1, text: NULL };
 
   constructor(format: ValueFormat, response?: ResponseParts) {
     this.#format = format;
@@ -84,97 +101,102 @@ export class JsonPrinter {
     const { topic, partition, transaction } = origin;
     const { headers, decodedKey, decodedValue } = record;
     if (topic !== this.#start.topic || partition !== this.#start.partition) {
-      const bytes = encodeUtf8(`{"topic":${this.#quoted(topic)},"partition":${partition},"offset":`);
-      this.#start = { topic, partition, bytes };
+      const text = fixed(`{"topic":${this.#quoted(topic)},"partition":${partition},"offset":`);
+      this.#start = { topic, partition, text };
     }
-    output.writeRaw(this.#start.bytes);
+    put(output, this.#start.text);
     output.writeDecimal(record.offset);
-    output.writeUtf8(',"timestamp":');
+    put(output, TIMESTAMP);
     output.writeDecimal(record.timestamp);
-    const lateKeyChecksum = this.#writePart(output, KEY, record, headers);
-    const lateValueChecksum = this.#writePart(output, VALUE, record, headers);
+    const hasKeyChecksum = this.#writePart(output, KEY, record, headers);
+    const hasValueChecksum = this.#writePart(output, VALUE, record, headers);
     if (this.#response !== undefined) this.#writeHeaders(output, record, headers, origin);
-    if (decodedKey !== undefined) this.#writeDecoded(output, KEY, decodedKey, lateKeyChecksum, topic);
-    if (decodedValue !== undefined) this.#writeDecoded(output, VALUE, decodedValue, lateValueChecksum, topic);
+    if (decodedKey !== undefined) {
+      this.#writeDecoded(output, KEY, decodedKey, topic, hasKeyChecksum ? null : record);
+    }
+    if (decodedValue !== undefined) {
+      this.#writeDecoded(output, VALUE, decodedValue, topic, hasValueChecksum ? null : record);
+    }
     if (this.#response === undefined) this.#writeHeaders(output, record, headers, origin);
-    output.writeUtf8(transaction === undefined ? "}" : `,"transaction":"${transaction}"}`);
+    if (transaction !== undefined) output.writeUtf8(`,"transaction":"${transaction}"`);
+    output.writeUint8(CLOSE_OBJECT);
   }
 
-  /** Writes the stored form of a key or value. Returns its checksum if that belongs among the decoded fields. */
-  #writePart(
-    output: ByteWriter,
-    labels: Labels,
-    record: ReadableRecord,
-    headers: ReadableRecord["headers"],
-  ): string | null {
+  /** Writes the stored form of a key or value. Returns whether it has added the checksum. */
+  #writePart(output: ByteWriter, labels: Labels, record: ReadableRecord, headers: Headers): boolean {
     const { part } = labels;
-    const response = this.#response;
     const bytes = this.#span.select(record, part);
     const decoded = part === "key" ? record.decodedKey : record.decodedValue;
+    if (bytes === null || this.#format !== "json") this.#writeBytes(output, labels, bytes);
+    if (bytes === null) return false;
+    const parsed = this.#format === "json" ? this.#writeAsJson(output, labels, bytes, decoded) : null;
     const json = decoded?.json;
-    const isTooLarge = response !== undefined && bytes !== null && bytes.length > MAX_PARSED_BYTES;
-    const parsed = this.#format === "json" && bytes !== null && !isTooLarge
-      ? this.#parsed(part, bytes.view)
-      : null;
-    if (parsed !== null) {
-      output.writeUtf8(labels.data + (response ? parsed.json : visible(parsed.json)));
-      if (parsed.text !== null) output.writeUtf8(labels.text + this.#quoted(parsed.text));
-    } else if (
-      this.#writeBytes(output, labels, bytes) && isTooLarge && this.#format === "json" && !decoded?.problem
-    ) {
-      output.writeUtf8(
-        `${labels.problem}"it is shown as text, because it has more than ${MAX_PARSED_BYTES} bytes"`,
-      );
-    }
-    if (bytes === null) return null;
-    const mayName = mayNameSchema(bytes.bytes[bytes.from]) ||
-      headers.some(({ key }) => key === SCHEMA_HEADERS[part]);
-    const namesSchema = !!decoded?.schema || (mayName && schemaDataOf(part, bytes.view, headers) !== null);
-    const hasOtherForm = namesSchema || hasTypeHeader(headers, part) ||
-      (parsed !== null && parsed.text !== null);
-    if (!json && !hasOtherForm) return null;
+    const namesSchema = !!decoded?.schema || hasSchemaId(part, bytes, headers);
+    const hasOtherForm = namesSchema || parsed?.hasText ||
+      (headers.length > 0 && hasTypeHeader(headers, part));
+    // A response has the checksum of data without a schema id among the decoded fields.
+    if (!hasOtherForm && (!json || this.#response !== undefined)) return false;
     // Embedded JSON has lost its whitespace.
-    const shown = parsed === null || parsed.text !== null ? bytes.view : encodeUtf8(parsed.json);
-    const checksum = !json && namesSchema ? undecodedChecksumOf(shown) : checksumOf(shown, json);
-    if (response !== undefined && !hasOtherForm) return checksum;
-    writeChecksum(output, labels, checksum);
-    return null;
+    const shown = parsed === null || parsed.hasText ? bytes : this.#span.set(encodeUtf8(parsed.json));
+    writeChecksumField(output, labels, shown, json ?? (namesSchema ? null : undefined));
+    return true;
   }
 
   /**
-   * Returns the JSON to embed for the format "json"; null if the bytes are shown as text or base64. A response gets the
-   * stored `text` too if producing the JSON would store other bytes, for example because of whitespace.
+   * Writes bytes in the format "json", and returns the embedded JSON; null if they are shown as text or base64. A
+   * response gets the stored text too if producing the JSON would store other bytes, for example because of whitespace.
    */
-  #parsed(
-    part: RecordPart,
-    bytes: Uint8Array,
-  ): { readonly json: string; readonly text: string | null } | null {
+  #writeAsJson(output: ByteWriter, labels: Labels, bytes: Span, decoded: Decoded | undefined) {
+    const { part } = labels;
     const isResponse = this.#response !== undefined;
-    const text = (isResponse || part === "value") && !containsPlaceholder(bytes) ? textOf(bytes) : null;
+    const isTooLarge = isResponse && bytes.length > MAX_PARSED_BYTES;
+    const mayParse = !isTooLarge && (isResponse || part === "value") && isImportable(bytes.view);
+    const text = mayParse ? decodeUncached(bytes.view) : "";
     // Most texts are not JSON, and a parse error is slow. Null is never embedded, because it stands for a tombstone.
-    if (text === null || !(isResponse ? /^\s*[[{"\d\-tf]/ : /^\s*([[{\d-]|true|false)/).test(text)) {
+    const json = (isResponse ? /^\s*[[{"\d\-tf]/ : /^\s*([[{\d-]|true|false)/).test(text)
+      ? this.#compact(bytes.view)
+      : null;
+    if (json === null) {
+      if (this.#writeBytes(output, labels, bytes) && isTooLarge && !decoded?.problem) {
+        this.#writeProblem(
+          output,
+          part,
+          `it is shown as text, because it has more than ${MAX_PARSED_BYTES} bytes`,
+        );
+      }
       return null;
     }
+    const hasText = isResponse && (json[0] === '"' || JSON.stringify(JSON.parse(text)) !== text);
+    put(output, labels.data);
+    output.writeUtf8(isResponse ? json : visible(json));
+    if (hasText) output.writeUtf8(`,"${part}Text":${this.#quoted(text)}`);
+    return { json, hasText };
+  }
+
+  /** Returns null for invalid JSON. */
+  #compact(utf8: Uint8Array): string | null {
     try {
-      const value = parseGiven(text);
-      const isExact = !isResponse || (typeof value !== "string" && JSON.stringify(JSON.parse(text)) === text);
-      return { json: printExact(value), text: isExact ? null : text };
-    } catch {
-      return null;
+      this.#scanner.restart(utf8);
+      const json = this.#scanner.json();
+      this.#scanner.end();
+      return decodeUncached(json);
+    } catch (error) {
+      if (error instanceof SyntaxError) return null;
+      throw error;
     }
   }
 
   /** Writes bytes as text, or else as a placeholder and base64. Returns whether they are text. */
   #writeBytes(output: ByteWriter, labels: Labels, bytes: Span | null): boolean {
-    output.writeUtf8(labels.data);
+    put(output, labels.data);
     if (bytes === null) {
-      output.writeUtf8("null");
+      put(output, NULL);
       return false;
     }
     const response = bytes.length > LONG_BYTES ? this.#response : undefined;
     const isText = this.#format !== "base64" &&
       (response === undefined ? this.#writeText(output, bytes) : isImportable(bytes.view));
-    if (!isText) output.writeUtf8(labels.base64);
+    if (!isText) put(output, labels.base64);
     if (response !== undefined) response.defer(new LongString(bytes.view, { isBase64: !isText }));
     else if (!isText) {
       output.writeUint8(QUOTE);
@@ -195,7 +217,7 @@ export class JsonPrinter {
     for (; at < end; at++) {
       const byte = bytes[at]!;
       if (byte < 0x20 || byte > 0x7e || byte === LESS_THAN) break;
-      if (byte === QUOTE || byte === 0x5c) buffer[to++] = 0x5c;
+      if (byte === QUOTE || byte === BACKSLASH) buffer[to++] = BACKSLASH;
       buffer[to++] = byte;
     }
     const isWhole = at === end;
@@ -207,48 +229,50 @@ export class JsonPrinter {
     return true;
   }
 
+  /** `unchecked` is the record if its checksum is still missing. */
   #writeDecoded(
     output: ByteWriter,
     labels: Labels,
     decoded: Decoded,
-    checksum: string | null,
     topic: string,
+    unchecked: ReadableRecord | null,
   ): void {
     const { json, problem } = decoded;
-    if (checksum !== null) writeChecksum(output, labels, checksum);
     if (json !== null) {
-      output.writeUtf8(labels.decoded);
+      if (unchecked !== null) {
+        writeChecksumField(output, labels, this.#span.select(unchecked, labels.part)!, json);
+      }
+      put(output, labels.decoded);
       output.writeRaw(json);
     }
-    if (problem !== null) output.writeUtf8(labels.problem + this.#quoted(problem));
+    if (problem !== null) this.#writeProblem(output, labels.part, problem);
     const schema = json && this.#response?.schemaJsonOf(decoded, topic, labels.part);
-    if (schema) output.writeUtf8(labels.schema + schema);
+    if (!schema) return;
+    put(output, labels.schema);
+    output.writeUtf8(schema);
+  }
+
+  #writeProblem(output: ByteWriter, part: RecordPart, problem: string): void {
+    output.writeUtf8(`,"${part}Problem":${this.#quoted(problem)}`);
   }
 
   /** Writes the fields `headers` and `keyHash`. */
-  #writeHeaders(
-    output: ByteWriter,
-    record: ReadableRecord,
-    headers: ReadableRecord["headers"],
-    origin: RecordOrigin,
-  ): void {
-    output.writeUtf8(',"headers":[');
+  #writeHeaders(output: ByteWriter, record: ReadableRecord, headers: Headers, origin: RecordOrigin): void {
+    put(output, HEADERS);
     for (let at = 0; at < headers.length; at++) {
       const { key, value } = headers[at]!;
-      if (at > 0) output.writeUtf8(",");
+      if (at > 0) output.writeUint8(COMMA);
       output.writeUtf8(this.#headerStarts.get(key) ?? this.#headerStart(key));
-      this.#writeBytes(output, VALUE, value && this.#span.set(value, 0, value.length));
-      output.writeUtf8("}");
+      this.#writeBytes(output, VALUE, value && this.#span.set(value));
+      output.writeUint8(CLOSE_OBJECT);
     }
-    output.writeUtf8("]");
+    output.writeUint8(CLOSE_ARRAY);
     const { key } = record;
     const keyHash = key && origin.keyHashOf?.(key, origin.partition);
     if (!keyHash) return;
-    output.writeUtf8(',"keyHash":{"name":"');
-    output.writeUtf8(keyHash.name);
-    output.writeUtf8('","partition":');
+    put(output, KEY_HASHES[keyHash.name]!);
     output.writeDecimal(keyHash.partition);
-    output.writeUtf8("}");
+    output.writeUint8(CLOSE_OBJECT);
   }
 
   #headerStart(key: string): string {
@@ -265,8 +289,20 @@ export class JsonPrinter {
 /** A text that contains a placeholder can be imported only as base64. */
 const isImportable = (bytes: Uint8Array) => isUtf8(bytes) && !containsPlaceholder(bytes);
 
-function writeChecksum(output: ByteWriter, labels: Labels, checksum: string): void {
-  output.writeUtf8(labels.checksum);
-  output.writeUtf8(checksum);
+/** Creates the view of the bytes only if they may name a schema. */
+function hasSchemaId(part: RecordPart, span: Span, headers: Headers): boolean {
+  let mayName = mayNameSchema(span.bytes[span.from]);
+  for (let at = 0; at < headers.length; at++) mayName ||= headers[at]!.key === SCHEMA_HEADERS[part];
+  return mayName && schemaDataOf(part, span.view, headers) !== null;
+}
+
+function writeChecksumField(
+  output: ByteWriter,
+  labels: Labels,
+  stored: Span,
+  json: Uint8Array | null | undefined,
+): void {
+  put(output, labels.checksum);
+  writeChecksum(output, stored, json);
   output.writeUint8(QUOTE);
 }

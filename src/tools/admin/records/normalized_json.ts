@@ -10,7 +10,6 @@ import { ByteWriter, decodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 const QUOTE = 0x22;
 const COMMA = 0x2c;
 const MINUS = 0x2d;
-const POINT = 0x2e;
 const ZERO = 0x30;
 const COLON = 0x3a;
 const BACKSLASH = 0x5c;
@@ -20,6 +19,18 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 /** A double keeps this many digits. */
 const EXACT_DIGITS = 15;
+
+const HAS_POINT = 2;
+const HAS_LETTER = 4;
+/** For each byte of a number or a name such as `true`: 1, or what it says about a number. 0 for other bytes. */
+const MARKS = Uint8Array.from({ length: 256 }, (_, byte) => {
+  const character = String.fromCharCode(byte);
+  return character === "."
+    ? HAS_POINT
+    : /[a-zE]/.test(character)
+    ? HAS_LETTER
+    : Number(/[\d+-]/.test(character));
+});
 
 /** The place of `,"name":value` in the output. */
 interface Member {
@@ -48,6 +59,7 @@ export class JsonNormalizer extends ByteWriter {
     this.reset();
     this.#json = json;
     this.#at = 0;
+    this.#ensureRest();
     this.#value();
     return this;
   }
@@ -66,14 +78,14 @@ export class JsonNormalizer extends ByteWriter {
     if (first === QUOTE) return this.#string();
     if (first === OPEN_OBJECT) return this.#object();
     if (first !== OPEN_LIST) return this.#word();
-    this.writeUint8(OPEN_LIST);
+    this.buffer[this.position++] = OPEN_LIST;
     const start = this.position;
     for (this.#at++; this.#next() !== CLOSE_LIST;) {
-      if (this.position > start) this.writeUint8(COMMA);
+      if (this.position > start) this.buffer[this.position++] = COMMA;
       this.#value();
     }
     this.#at++;
-    this.writeUint8(CLOSE_LIST);
+    this.buffer[this.position++] = CLOSE_LIST;
   }
 
   /** Writes the members as they come, copies them in order behind themselves, and moves that copy back. */
@@ -82,10 +94,10 @@ export class JsonNormalizer extends ByteWriter {
     const members: Member[] = [];
     for (this.#at++; this.#next() !== CLOSE_OBJECT;) {
       const from = this.position;
-      this.writeUint8(COMMA);
+      this.buffer[this.position++] = COMMA;
       this.#string();
       const nameEnd = this.position;
-      this.writeUint8(COLON);
+      this.buffer[this.position++] = COLON;
       this.#value();
       members.push({ from, nameEnd, to: this.position });
     }
@@ -101,7 +113,7 @@ export class JsonNormalizer extends ByteWriter {
     this.buffer.copyWithin(start, end, this.position);
     this.buffer[start] = OPEN_OBJECT;
     this.position = start + Math.max(1, this.position - end);
-    this.writeUint8(CLOSE_OBJECT);
+    this.buffer[this.position++] = CLOSE_OBJECT;
   }
 
   readonly #compare = (one: Member, other: Member): number => {
@@ -120,44 +132,51 @@ export class JsonNormalizer extends ByteWriter {
 
   #string(): void {
     const json = this.#json;
-    let end = this.#at + 1;
+    const from = this.#at;
+    const { buffer } = this;
+    const shift = this.position - from;
+    let at = from;
     let isNormal = true;
-    for (; end < json.length && json[end] !== QUOTE; end++) {
-      if (json[end] !== BACKSLASH) continue;
+    do {
+      const byte = buffer[at + shift] = json[at++]!;
+      if (byte !== BACKSLASH) continue;
       isNormal = false;
-      end++;
-    }
-    this.#leaf(end + 1, isNormal);
+      at++;
+    } while (at < json.length && json[at] !== QUOTE);
+    buffer[at + shift] = QUOTE;
+    this.#endLeaf(at + 1, isNormal);
   }
 
   /** Writes a number, `true`, `false` or `null`. */
   #word(): void {
     const json = this.#json;
     const from = this.#at;
+    const { buffer } = this;
+    const shift = this.position - from;
     let end = from;
-    let hasPoint = false;
-    let hasExponent = false;
-    for (; end < json.length; end++) {
-      const byte = json[end]!;
-      if (byte <= 0x20 || byte === COMMA || byte === CLOSE_LIST || byte === CLOSE_OBJECT) break;
-      hasPoint ||= byte === POINT;
-      hasExponent ||= (byte | 0x20) === 0x65;
+    let marks = 0;
+    for (; end < json.length && MARKS[json[end]!] !== 0; end++) {
+      marks |= MARKS[buffer[end + shift] = json[end]!]!;
     }
     if (end === from) throw new SyntaxError("the JSON text lacks a value");
     const first = json[from]!;
-    const hasSpareZero = (hasPoint && json[end - 1] === ZERO) ||
-      (end - from > 1 && json[first === MINUS ? from + 1 : from] === ZERO);
-    this.#leaf(end, first > COLON || (end - from <= EXACT_DIGITS && !hasExponent && !hasSpareZero));
+    const hasLeadingZero = end - from > 1 && json[first === MINUS ? from + 1 : from] === ZERO;
+    const hasTrailingZero = (marks & HAS_POINT) !== 0 && json[end - 1] === ZERO;
+    const isShort = end - from <= EXACT_DIGITS && (marks & HAS_LETTER) === 0;
+    this.#endLeaf(end, first > COLON || (isShort && !hasLeadingZero && !hasTrailingZero));
   }
 
-  /** Writes the input up to `end`, which is one string or word. */
-  #leaf(end: number, isNormal: boolean): void {
-    const json = this.#json;
+  /** Keeps the copy of the string or word that ends at `end`, or else writes its normal form over the copy. */
+  #endLeaf(end: number, isNormal: boolean): void {
     const from = this.#at;
     this.#at = end;
-    if (!isNormal) return void this.writeUtf8(JSON.stringify(JSON.parse(decodeUtf8(json, from, end))));
-    const shift = this.reserve(end - from) - from;
-    const { buffer } = this;
-    for (let at = from; at < end; at++) buffer[at + shift] = json[at]!;
+    if (isNormal) return void (this.position += end - from);
+    this.writeUtf8(JSON.stringify(JSON.parse(decodeUtf8(this.#json, from, end))));
+    this.#ensureRest();
+  }
+
+  /** The leaves and the punctuation are written without a check, because only a rewritten leaf can grow. */
+  #ensureRest(): void {
+    this.ensure(this.#json.length - this.#at + 2);
   }
 }

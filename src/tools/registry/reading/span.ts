@@ -21,10 +21,10 @@ export class Span {
     }
     if (record instanceof HeldRecord) return part === "key" ? record.keySpan : record.valueSpan;
     const bytes = record[part];
-    return bytes && this.set(bytes, 0, bytes.length);
+    return bytes && this.set(bytes);
   }
 
-  set(bytes: Uint8Array, from: number, to: number): this {
+  set(bytes: Uint8Array, from = 0, to = bytes.length): this {
     this.bytes = bytes;
     this.from = from;
     this.to = to;

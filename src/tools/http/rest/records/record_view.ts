@@ -119,9 +119,9 @@ export class RecordView implements RecordPage {
     this.#storedBytes += (this.#span.select(record, "key")?.length ?? 0) +
       (this.#span.select(record, "value")?.length ?? 0);
     this.#decodedLength += (decodedKey?.json?.length ?? 0) + (decodedValue?.json?.length ?? 0);
-    this.output.writeUtf8(before);
-    this.#printer.print(this.output, record, origin);
-    this.output.cutChunks();
+    this.output.bytes.writeUtf8(before);
+    this.#printer.print(this.output.bytes, record, origin);
+    this.output.cutIfFull();
   }
 
   /** Returns the output so far, and starts the next response. */
@@ -133,7 +133,7 @@ export class RecordView implements RecordPage {
 
   /** Returns the list of records for the body of a response. It is already JSON, and has this type only for a client. */
   takeList(): RecordJson[] {
-    this.output.writeUtf8(this.output.isEmpty ? "[]" : "]");
+    this.output.bytes.writeUtf8(this.output.isEmpty ? "[]" : "]");
     return new JsonPieces(this.takePieces()) as unknown as RecordJson[];
   }
 

@@ -181,9 +181,9 @@ export class RecordStream {
         const chunk = this.#chunks?.next().value;
         if (chunk !== undefined) {
           controller.enqueue(chunk);
-          // Yields to the event loop after a full chunk. Otherwise a fast client that reads a large record would block
+          // Yields to the event loop after a large chunk. Otherwise a fast client that reads a large record would block
           // the thread until the whole record is sent.
-          return chunk.length < CHUNK_BYTES ? undefined : await this.#rest.http.timers.yield();
+          return chunk.length < CHUNK_BYTES / 2 ? undefined : await this.#rest.http.timers.yield();
         }
         this.#chunks = null;
         if (this.#remainingRecords <= 0) {
@@ -222,9 +222,9 @@ export class RecordStream {
     this.#unsent?.skipTo(upTo);
     offsets.set(fetched.partition, afterLast ?? upTo);
     if (unreadable !== undefined) {
-      view.output.writeUtf8(eventStart("unreadable") + JSON.stringify(unreadable));
+      view.output.bytes.writeUtf8(eventStart("unreadable") + JSON.stringify(unreadable));
     }
-    if (!view.output.isEmpty) view.output.writeUtf8(`\n${this.#idLines()}`);
+    if (!view.output.isEmpty) view.output.bytes.writeUtf8(`\n${this.#idLines()}`);
     return view.takePieces();
   }
 

@@ -21,7 +21,8 @@ import { InvalidValue, type Json } from "../../../../../src/tools/admin/schema.t
 function responded(record: ReadableRecord, format: ValueFormat): Record<string, unknown> {
   const output = new PieceWriter();
   const printer = new JsonPrinter(format, { defer: (text) => output.add(text), schemaJsonOf: () => null });
-  printer.print(output, record, { topic: "t", partition: 4 });
+  printer.print(output.bytes, record, { topic: "t", partition: 4 });
+  output.cutIfFull();
   return parseExact(textOf(concatenate([...chunksOf(output.takePieces())]))!) as Record<string, unknown>;
 }
 
