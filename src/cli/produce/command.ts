@@ -80,7 +80,7 @@ const flags = {
   })),
   schema: optional(option("--schema", schemaPlace, {
     description:
-      message`Encode the JSON values with a schema: the latest version of a subject, or a .avsc, .json or .proto file, which is registered as TOPIC-value. With --format json or csv, JSON objects use the subject TOPIC-value by default, if it exists.`,
+      message`Encode the JSON values with a schema: the latest version of a subject, SUBJECT@VERSION, a schema id, or a .avsc, .json or .proto file, which is registered as TOPIC-value. With --format json or csv, JSON objects use the subject TOPIC-value by default, if it exists.`,
   })),
   keySchema: optional(option("--key-schema", schemaPlace, {
     description: message`Like --schema, for keys. A file is registered as TOPIC-key.`,

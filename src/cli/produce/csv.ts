@@ -75,13 +75,13 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, li
           continue;
         }
         header ??= row;
-        if (checked === 0 || (checked === 1 && hasRowNames(header, row))) {
-          names = headerOf(checked === 0 ? header.cells : ["", ...header.cells]);
-          recordOf = undefined;
-        }
+        if (checked <= 1) names = headerOf(hasRowNames(header, row) ? ["", ...header.cells] : header.cells);
         if (checked < CHECKED_ROWS) checkShape(row, names!.length, options);
-        recordOf ??= converterFor(names!, options);
-        lines.push(checked++ === 0 ? null : recordOf(row.cells));
+        // The header is checked against the options at once, unless the next row may add a column to it.
+        if (checked === 1 || (checked === 0 && !startsWith(header, '"'))) {
+          recordOf = converterFor(names!, options);
+        }
+        lines.push(checked++ === 0 ? null : recordOf!(row.cells));
       }
       if (isHolding()) continue;
       hasSentRows ||= checked > 1;
@@ -99,10 +99,11 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, li
 
 /** R's `write.table` quotes the names, numbers the rows from "1", and gives that column no cell in the header. */
 function hasRowNames(header: Row, first: Row): boolean {
-  return first.cells.length === header.cells.length + 1 && header.raw.toString().startsWith('"') &&
-    first.raw.toString().startsWith('"1"');
+  return first.cells.length === header.cells.length + 1 && startsWith(header, '"') &&
+    startsWith(first, '"1"');
 }
 
+const startsWith = ({ raw }: Row, text: string) => raw.toString("utf8", 0, text.length) === text;
 const isFilled = (cell: string) => cell.trim() !== "";
 
 /** Throws {@link UsageError} if a row shows that the first line is no header, or that the delimiter is another one. */

@@ -13,6 +13,7 @@ import type { Draft, InputRecord } from "../../tools/admin/records/input_record.
 import { InvalidValue } from "../../tools/admin/schema.ts";
 import { remoteSchema, type SchemaChoice } from "../../tools/admin/records/schema_choice.ts";
 import { CommandError } from "../../common/core/command_error.ts";
+import type { FoundSchema } from "../../tools/registry/reading/found_schemas.ts";
 import { RegistryError } from "../../tools/registry/errors.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { messageOf, UsageError } from "../../common/core/errors.ts";
@@ -74,9 +75,11 @@ export class RecordEncoder {
   async #open(part: RecordPart, name: string, message: string | undefined): Promise<void> {
     const found = this.#options.unregistered || this.#context.platform.disk.exists(name)
       ? await this.#fromFile(name, part)
-      : await this.#schemas.newest(name);
+      : await this.#schemas.newest(name) ?? await this.#numbered(name, part);
     if (found === null) {
-      throw new CommandError(`schema "${name}" not found: no file and no registry subject has this name`);
+      throw new CommandError(
+        `schema "${name}" not found: no file and no registry subject has this name, and it is no SUBJECT@VERSION or id that the registry has`,
+      );
     }
     const writer = { id: found.id, schema: found.schema, message };
     await checkWriter(writer, PARTY).catch((error) => {
@@ -84,6 +87,15 @@ export class RecordEncoder {
     });
     this.#writers.set(part, writer);
     if (contextOf(name) !== DEFAULT_CONTEXT) await this.#warnOfOtherSchema(name, writer, part);
+  }
+
+  /** Finds a schema by `SUBJECT@VERSION` or by its id. Resolves with null if the name has neither form. */
+  async #numbered(name: string, part: RecordPart): Promise<FoundSchema | null> {
+    const [, subject, number] = /^(?:(.+)@)?([1-9]\d{0,8})$/s.exec(name) ?? [];
+    if (number === undefined) return null;
+    return subject === undefined
+      ? await this.#schemas.find(Number(number), { topic: this.#options.topic, part })
+      : await this.#schemas.version(subject, Number(number));
   }
 
   /**

@@ -48,6 +48,8 @@ export interface SchemaFinder {
   find(name: SchemaName, column: Column): Promise<FoundSchema | null>;
   /** The newest version of a subject; null when there is none. */
   newest(subject: string): Promise<FoundSchema | null>;
+  /** A version of a subject that is not deleted; null when there is none. */
+  version(subject: string, version: number): Promise<FoundSchema | null>;
   /** Registers a schema as a version of the subject, unless it is already registered. Returns its id. */
   register(subject: string, body: SchemaBody): Promise<number>;
   close(): void;

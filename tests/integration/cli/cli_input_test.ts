@@ -324,7 +324,8 @@ Deno.test("connection options may stand before the command, also where --config 
   const leading = [
     "-b",
     bootstrapOf(shared.address),
-    "--timeout=30s",
+    "--timeout",
+    "30s",
     "--config",
     saved("client.properties", "client.id=x\n"),
   ];

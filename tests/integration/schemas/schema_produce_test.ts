@@ -5,7 +5,7 @@ import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { Buffer } from "node:buffer";
 import { connect } from "../../../src/package/client/client.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
-import { runCommand } from "../../harness/command.ts";
+import { commands, runCommand } from "../../harness/command.ts";
 import { Rest, type RestNode, startRestNode } from "../../harness/rest.ts";
 
 const proto = `syntax = "proto3"; package acme;
@@ -360,4 +360,22 @@ Deno.test("client: a record keeps its schema id only within its cluster", async 
     break;
   }
   assert.equal(await shell.done("consume copies --exit --format %v{hex}"), shown(1, "0e"));
+});
+
+Deno.test("cli produce: --schema takes a version of a subject or an id, from the brokers or from a named registry", async () => {
+  await using node = await startRestNode();
+  for (const schema of ['"int"', '"long"']) {
+    await node.rest.done("POST", "/subjects/n-value/versions", { schema });
+  }
+  await using shell = await shellFor(node);
+  for (const { run } of [commands(node), shell]) {
+    for (const name of ["n-value@1", "n-value", "1", "n-value@2"]) {
+      assert.equal((await run(`produce n --schema ${name}`, "7\n")).stderr, "");
+    }
+    for (const name of ["n-value@3", "3"]) {
+      assert.match((await run(`produce n --schema ${name}`, "7\n")).stderr, /not found/);
+    }
+  }
+  const stored = [1, 2, 1, 2].map((id) => shown(id, "0e")).join("");
+  assert.equal(await shell.done("consume n --exit --format %v{hex}"), stored + stored);
 });

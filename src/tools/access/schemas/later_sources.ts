@@ -30,6 +30,7 @@ export function openSchemasLazily(
     sandbox,
     find: async (name, column) => await (await opened()).find(name, column),
     newest: async (subject) => await (await opened()).newest(subject),
+    version: async (subject, version) => await (await opened()).version(subject, version),
     register: async (subject, body) => await (await opened()).register(subject, body),
     close() {
       sandbox.close();

@@ -38,8 +38,8 @@ export async function openSchemas(
   // Uses separate connections, because a consumer's connections are blocked by long-polling fetches.
   const own = new Cluster(cluster.options);
   try {
-    return await clusterSchemas(own, { sandbox, overHttp }) ??
-      topicSchemas(own, { schemas, overHttp });
+    const fromTopic = topicSchemas(own, { schemas, overHttp });
+    return await clusterSchemas(own, { sandbox, fromTopic }) ?? fromTopic;
   } catch (error) {
     own.close();
     throw error;
@@ -69,15 +69,18 @@ function topicSchemas(
     return !isRefused;
   };
   const found = (stored: StoredSchema | undefined) => foundSchema(stored, schemas, () => topic.state);
+  const versionOf = async (subject: string, version: number | "latest") => {
+    if (await tryReadTopic()) return found(topic.state.version(topic.state.resolveAlias(subject), version));
+    const registry = await overHttp();
+    return await (version === "latest" ? registry.newest(subject) : registry.version(subject, version));
+  };
   return {
     async find(name, column) {
       const known = () => found(schemaNamed(name, column.topic, topic.state));
       return known() ?? (await tryReadTopic() ? known() : await (await overHttp()).find(name, column));
     },
-    newest: async (subject) =>
-      await tryReadTopic()
-        ? found(topic.state.version(topic.state.resolveAlias(subject), "latest"))
-        : await (await overHttp()).newest(subject),
+    newest: (subject) => versionOf(subject, "latest"),
+    version: versionOf,
     register: async (subject, body) => await (await overHttp()).register(subject, body),
     close: () => cluster.close(),
   };
@@ -91,6 +94,10 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
     const text = textOf(entry);
     await addReferences(registry, text.references, state);
     return { id, schema: schemas.of({ subject: "", ...text }, state, "with"), subjects: () => subjects };
+  };
+  const versionOf = async (subject: string, version: number | "latest") => {
+    const entry = await get<SchemaEntry>(`${versionsPath(subject)}/${version}`);
+    return entry && await found(entry, entry.id, [subject]);
   };
   return {
     async find(name, { topic, part }) {
@@ -106,10 +113,8 @@ function registrySchemas(registry: RegistryClient, schemas: ParsedSchemas): Sche
       const subjects = await get<string[]>(`${path}/subjects?deleted=true&${query}`);
       return await found(entry, name, Array.isArray(subjects) ? subjects : []);
     },
-    async newest(subject) {
-      const entry = await get<SchemaEntry>(`${versionsPath(subject)}/latest`);
-      return entry && await found(entry, entry.id, [subject]);
-    },
+    newest: (subject) => versionOf(subject, "latest"),
+    version: versionOf,
     register: (subject, body) => registerWithImports(registry, { subject, body }),
     close: () => {},
   };
@@ -152,11 +157,11 @@ async function addReferences(
 
 /**
  * Returns a `SchemaFinder` that requests schemas from the brokers. Returns null if the brokers lack that API, which is
- * the case for Apache Kafka. The API cannot register references, so a schema with imports is registered over HTTP.
+ * the case for Apache Kafka. The API can neither find a version nor register references, so `fromTopic` does that.
  */
 async function clusterSchemas(
   cluster: Cluster,
-  { sandbox, overHttp }: { readonly sandbox: Sandbox; readonly overHttp: () => Promise<SchemaFinder> },
+  { sandbox, fromTopic }: { readonly sandbox: Sandbox; readonly fromTopic: SchemaFinder },
 ): Promise<SchemaFinder | null> {
   const software = { clientSoftwareName: "sluice", clientSoftwareVersion: VERSION };
   const { apiKeys } = await cluster.sendToAny(apiVersions, software);
@@ -187,10 +192,11 @@ async function clusterSchemas(
     find: (name, { topic, part }) =>
       ask({ subject: `${topic}-${part}`, ...typeof name === "string" ? { guid: name } : { id: name | 0 } }),
     newest: (subject) => ask({ subject }),
+    version: fromTopic.version,
     register: async (subject, body) =>
       body.imports === undefined
         ? (await ask({ subject, schemaType: body.schemaType }, body.schema))!.id
-        : await (await overHttp()).register(subject, body),
+        : await fromTopic.register(subject, body),
     close: () => cluster.close(),
   };
 }

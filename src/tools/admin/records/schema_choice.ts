@@ -45,18 +45,21 @@ export type SchemaChoice = Infer<typeof schemaChoice>;
 /** Finds or registers a schema in the registry of a remote cluster. */
 export async function remoteSchema(
   choice: SchemaChoice,
-  schemas: Pick<SchemaFinder, "find" | "newest" | "register">,
+  schemas: Pick<SchemaFinder, "find" | "newest" | "version" | "register">,
   column: Column,
 ): Promise<FoundSchema> {
   const { subject = `${column.topic}-${column.part}`, schema, type: schemaType = "AVRO" } = choice;
-  if (choice.version !== undefined && choice.id === undefined) {
-    throw new SchemaError(
-      "selecting a schema by version is not supported here; pass the schema id",
-    );
+  if (choice.version !== undefined && schema !== undefined) {
+    throw new SchemaError("cannot use a schema text together with a schema version; pass only one of them");
   }
   const id = choice.id ??
     (schema === undefined ? null : await schemas.register(subject, { schema, schemaType, references: [] }));
-  const found = await (id === null ? schemas.newest(subject) : schemas.find(id, column));
+  const found =
+    await (id !== null
+      ? schemas.find(id, column)
+      : choice.version === undefined
+      ? schemas.newest(subject)
+      : schemas.version(subject, choice.version));
   const isOther = found === null || (choice.type ?? found.schema.source.type) !== found.schema.source.type ||
     (choice.subject !== undefined && !found.subjects().includes(subject));
   if (isOther) throw refusals.noSchema(JSON.stringify(choice));
