@@ -8,8 +8,7 @@ import { Buffer, isUtf8 } from "node:buffer";
 import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { parseGiven, printExact } from "../../common/core/text/exact_json.ts";
-import { JsonData } from "../../common/core/text/json_scanner.ts";
-import { NewRecord } from "../../tools/admin/records/new_record.ts";
+import { emptyRecord, type NewRecord } from "../../tools/admin/records/new_record.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../../common/schemas/cell_types.ts";
 import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import {
@@ -191,15 +190,12 @@ function converterFor(names: readonly string[], options: CsvOptions) {
       });
       const key = readKey(cells[keyIndex]!);
       if (key === undefined) return new UsageError(`column "${keyColumn}" is empty; expected a key`);
-      const record = new NewRecord();
-      record.value = new JsonData(encodeUtf8(`{${members}}`), false);
+      const record = emptyRecord();
+      record.value = { utf8: encodeUtf8(`{${members}}`), isString: false, isWellFormed: true };
       if (key === null || key === "") return record;
       const isString = typeof key === "string";
-      record.key = new JsonData(
-        encodeUtf8(isString ? key : printExact(key)),
-        isString,
-        !isString || key.isWellFormed(),
-      );
+      const text = isString ? key : printExact(key);
+      record.key = { utf8: encodeUtf8(text), isString, isWellFormed: text.isWellFormed() };
       if (isString) record.keySchema = keySchema;
       return record;
     } catch (error) {

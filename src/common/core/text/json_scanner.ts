@@ -27,7 +27,8 @@ const LOWER_CASE = 0x20;
 const END = -1;
 
 const NULL = encodeUtf8("null");
-const WORDS = [NULL, encodeUtf8("true"), encodeUtf8("false")];
+const TRUE = encodeUtf8("true");
+const FALSE = encodeUtf8("false");
 /** Any integer of this many digits is exact as a JavaScript number. */
 const MAX_DIGITS = 15;
 /** The results of further texts share a buffer of this size, and so keep it alive. */
@@ -42,18 +43,12 @@ const escapeOf = (code: number) => encodeUtf8(JSON.stringify(String.fromCharCode
 const ASCII_ESCAPES = Array.from({ length: 0x80 }, (_, code) => escapeOf(code));
 
 /** A JSON value other than null, in the form in which a record stores it. */
-export class JsonData {
+export interface JsonData {
   /** The content of a string, or the compact JSON text of any other value. */
   readonly utf8: Uint8Array;
   readonly isString: boolean;
   /** False for a string with half of a surrogate pair. JSON can express one, but UTF-8 cannot. */
   readonly isWellFormed: boolean;
-
-  constructor(utf8: Uint8Array, isString: boolean, isWellFormed = true) {
-    this.utf8 = utf8;
-    this.isString = isString;
-    this.isWellFormed = isWellFormed;
-  }
 }
 
 /** Returns the compact JSON text of a value. */
@@ -195,10 +190,12 @@ export class JsonScanner {
   }
 
   data(): JsonData | null {
-    if (this.peek() !== QUOTE) return this.skipToken(NULL) ? null : new JsonData(this.json(), false);
+    if (this.peek() !== QUOTE) {
+      return this.skipToken(NULL) ? null : { utf8: this.json(), isString: false, isWellFormed: true };
+    }
     const from = this.#to;
     this.#copyString(false);
-    return new JsonData(this.#output.subarray(from, this.#to), true, this.#isWellFormed);
+    return { utf8: this.#output.subarray(from, this.#to), isString: true, isWellFormed: this.#isWellFormed };
   }
 
   /**
@@ -224,7 +221,7 @@ export class JsonScanner {
     this.valueCount++;
     if (first === QUOTE) return this.#copyString(true);
     if (first === MINUS || isDigit(first)) return this.#copyNumber();
-    if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) return this.#copyWord();
+    if (first !== OPEN_OBJECT && first !== OPEN_ARRAY) return this.#copyWord(first);
     const close = first === OPEN_OBJECT ? CLOSE_OBJECT : CLOSE_ARRAY;
     this.open();
     output[this.#to++] = first;
@@ -240,11 +237,10 @@ export class JsonScanner {
     output[this.#to++] = close;
   }
 
-  #copyWord(): void {
-    for (const word of WORDS) {
-      if (this.skipToken(word)) return this.#write(word);
-    }
-    throw this.#unexpected("a value");
+  #copyWord(first: number): void {
+    const word = first === TRUE[0] ? TRUE : first === FALSE[0] ? FALSE : NULL;
+    if (!this.skipToken(word)) throw this.#unexpected("a value");
+    this.#write(word);
   }
 
   #copyNumber(): void {

@@ -125,38 +125,46 @@ export const recordFormat = named(
 /** A key or value as it is given: undefined if its field is missing. */
 export type GivenData = JsonData | null | undefined;
 
-export class NewHeader {
-  key: string | undefined = undefined;
-  value: GivenData = undefined;
-  valueBase64: string | null | undefined = undefined;
+export interface NewHeader {
+  key: string | undefined;
+  value: GivenData;
+  valueBase64: string | null | undefined;
 }
 
-/** The values of {@link recordFormat}. All fields are always present, so that all records have one shape. */
-export class NewRecord {
-  key: GivenData = undefined;
-  keyBase64: string | null | undefined = undefined;
-  keyText: unknown = undefined;
-  keyChecksum: unknown = undefined;
-  keySchema: SchemaChoice | undefined = undefined;
-  keyProblem: unknown = undefined;
-  decodedKey: GivenData = undefined;
-  value: GivenData = undefined;
-  valueBase64: string | null | undefined = undefined;
-  valueText: unknown = undefined;
-  valueChecksum: unknown = undefined;
-  valueSchema: SchemaChoice | undefined = undefined;
-  valueProblem: unknown = undefined;
-  decodedValue: GivenData = undefined;
-  headers: readonly NewHeader[] | undefined = undefined;
-  partition: number | null | undefined = undefined;
-  keyHash: Infer<typeof keyHash> | null | undefined = undefined;
-  timestamp: Long | null | undefined = undefined;
-  topic: unknown = undefined;
-  offset: unknown = undefined;
-  transaction: unknown = undefined;
-  /** Whether the record has the form in which kcat or rpk prints it. */
-  isOfOtherTool = false;
+/** Returns a record of {@link recordFormat} without any field. All records get this shape, which keeps them fast. */
+export function emptyRecord() {
+  return {
+    key: undefined as GivenData,
+    keyBase64: undefined as string | null | undefined,
+    keyText: undefined as unknown,
+    keyChecksum: undefined as unknown,
+    keySchema: undefined as SchemaChoice | undefined,
+    keyProblem: undefined as unknown,
+    decodedKey: undefined as GivenData,
+    value: undefined as GivenData,
+    valueBase64: undefined as string | null | undefined,
+    valueText: undefined as unknown,
+    valueChecksum: undefined as unknown,
+    valueSchema: undefined as SchemaChoice | undefined,
+    valueProblem: undefined as unknown,
+    decodedValue: undefined as GivenData,
+    headers: undefined as readonly NewHeader[] | undefined,
+    partition: undefined as number | null | undefined,
+    keyHash: undefined as Infer<typeof keyHash> | null | undefined,
+    timestamp: undefined as Long | null | undefined,
+    topic: undefined as unknown,
+    offset: undefined as unknown,
+    transaction: undefined as unknown,
+    // Only kcat prints these four fields.
+    payload: undefined as GivenData,
+    ts: undefined as Long | null | undefined,
+    tstype: undefined as unknown,
+    broker: undefined as unknown,
+    /** Whether the record has the form in which kcat or rpk prints it. */
+    isOfOtherTool: false,
+  };
 }
+export type NewRecord = ReturnType<typeof emptyRecord>;
 
 export const decodedField = (part: RecordPart) => part === "key" ? "decodedKey" : "decodedValue";
 

@@ -13,7 +13,14 @@ import {
   QUOTE,
 } from "../../../../common/core/text/json_scanner.ts";
 import { InvalidValue, quoted, sameName, type Schema, type Shape, unknownField } from "../../schema.ts";
-import { type GivenData, header, NewHeader, NewRecord, recordFormat } from "../new_record.ts";
+import {
+  emptyRecord,
+  type GivenData,
+  header,
+  type NewHeader,
+  type NewRecord,
+  recordFormat,
+} from "../new_record.ts";
 
 /** The most values within a field other than a key, a value or the headers. Parsing more would block a broker. */
 const MAX_FIELD_VALUES = 1_000;
@@ -145,7 +152,7 @@ function readHeaders(scanner: JsonScanner): NewHeader[] {
   const headers: NewHeader[] = isKcat ? new KcatHeaders() : [];
   try {
     while (first === OPEN_OBJECT ? scanner.hasMember() : scanner.hasItem()) {
-      const one = new NewHeader();
+      const one: NewHeader = { key: undefined, value: undefined, valueBase64: undefined };
       if (first === OPEN_ARRAY && !isKcat) headerParser.read(scanner, one);
       else {
         one.key = isKcat ? smallValue(scanner) as string : scanner.name();
@@ -164,13 +171,6 @@ function readHeaders(scanner: JsonScanner): NewHeader[] {
 /** Lets the schema of a header throw its error. */
 const checkHeaderName = ({ key }: NewHeader) => header.read({ key });
 
-/** The fields that only kcat prints. */
-class ParsedRecord extends NewRecord {
-  payload: GivenData = undefined;
-  ts: NewRecord["timestamp"] = undefined;
-  tstype: unknown = undefined;
-  broker: unknown = undefined;
-}
 const KCAT_FIELDS = ["payload", "ts", "tstype", "broker"] as const;
 
 const recordParser = new ObjectParser(recordFormat.fields, {
@@ -187,7 +187,7 @@ const recordParser = new ObjectParser(recordFormat.fields, {
 
 /** Reads the next value of `scanner` as a record. Throws `InvalidValue` or `SyntaxError`. */
 export function parseRecord(scanner: JsonScanner): NewRecord {
-  const record = recordParser.read(scanner, new ParsedRecord());
+  const record = recordParser.read(scanner, emptyRecord());
   const { value, payload, topic, timestamp, partition, offset } = record;
   if (value === undefined && payload !== undefined) return fromKcat(record);
   if (
@@ -209,7 +209,7 @@ export function parseRecord(scanner: JsonScanner): NewRecord {
   throw new InvalidValue("is missing; expected value or valueBase64").inside("value");
 }
 
-function fromKcat(record: ParsedRecord): NewRecord {
+function fromKcat(record: NewRecord): NewRecord {
   mustBeLossless(record, "payload");
   record.value = record.payload;
   if (record.timestamp === undefined) record.timestamp = record.ts;
@@ -218,7 +218,7 @@ function fromKcat(record: ParsedRecord): NewRecord {
 }
 
 /** Returns the error for a record that has a part of kcat's form, but not its `payload` alone. */
-function notOfKcat(record: ParsedRecord): InvalidValue {
+function notOfKcat(record: NewRecord): InvalidValue {
   if (record.payload !== undefined && record.tstype !== undefined) {
     return new InvalidValue(
       'conflicts with "payload", which holds the value in an export of kcat; edit "payload" instead',
@@ -233,7 +233,7 @@ function notOfKcat(record: ParsedRecord): InvalidValue {
 const REPLACEMENT = encodeUtf8("\uFFFD");
 
 /** Throws `InvalidValue` if binary data may have been replaced: rpk does that itself, and jq does it to kcat's output. */
-function mustBeLossless(record: ParsedRecord, valueField: "value" | "payload"): void {
+function mustBeLossless(record: NewRecord, valueField: "value" | "payload"): void {
   const isLossy = (data: GivenData) => data && indexOfBytes(data.utf8, REPLACEMENT) >= 0;
   const field = isLossy(record[valueField])
     ? valueField

@@ -3,6 +3,7 @@
  * as JSON.
  */
 
+import { concatenate } from "../../../../common/core/bytes/byte_writer.ts";
 import { messageOf } from "../../../../common/core/errors.ts";
 import { textOfFile } from "../../../../common/core/text/text_file.ts";
 import { type HttpRequest, ReceivedRequest } from "../../../../common/platform/http_messages.ts";
@@ -240,7 +241,7 @@ async function readBounded(
     }
     parts.push(part.value);
   }
-  return await new Blob(parts).arrayBuffer();
+  return parts.length === 1 ? parts[0]! : concatenate(parts);
 }
 
 /** Parses a JSON body. Throws a {@link Problem} if it is invalid. */

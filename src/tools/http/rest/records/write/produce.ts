@@ -3,7 +3,9 @@
  * the status is 207.
  */
 
-import { type SendResult } from "../../../../admin/records/send.ts";
+import { encodeUtf8 } from "../../../../../common/core/bytes/utf8.ts";
+import { printExact, WrittenJson } from "../../../../../common/core/text/exact_json.ts";
+import type { SendResult } from "../../../../admin/records/send.ts";
 import { contentTypeOf } from "../../body/body.ts";
 import { partitionIndex, topicName } from "../../../../admin/fields.ts";
 import { problemBody, problemOf } from "../../../../admin/problem.ts";
@@ -99,7 +101,9 @@ export const produceRoute = route({
     const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
     const to = { rest, sender, topic };
     const records = contentTypeOf(request) === LINES_TYPE ? recordsOfLines(text, to) : recordsOf(text, to);
-    return await produceAll(rest, { topic, acks, partitioner, sender }, await records);
+    const { status, body } = await produceAll(rest, { topic, acks, partitioner, sender }, await records);
+    // The number of results is limited, so they are printed in one step, which is several times faster.
+    return { status, body: new WrittenJson(encodeUtf8(printExact(body))) as unknown as typeof body };
   },
 });
 

@@ -6,6 +6,7 @@
 import type { Long } from "../../../../../common/core/bytes/long.ts";
 import { encodeUtf8 } from "../../../../../common/core/bytes/utf8.ts";
 import { JsonScanner, OPEN_ARRAY, OPEN_OBJECT } from "../../../../../common/core/text/json_scanner.ts";
+import { charged } from "../../../../../common/core/work/meter.ts";
 import { type Loop, runSteps } from "../../../../../common/core/work/runner.ts";
 import { mapSteps, type PlainSteps } from "../../../../../common/core/work/steps.ts";
 import { noJson } from "../../body/body.ts";
@@ -13,7 +14,12 @@ import { MAX_BATCH_RECORDS } from "../../context.ts";
 import { Problem } from "../../../../admin/problem.ts";
 import { InvalidValue, list, named, optional, type Schema, struct } from "../../../../admin/schema.ts";
 import { readValue } from "../../serve.ts";
-import { mustBeCommitted, NewRecord, recordFormat } from "../../../../admin/records/new_record.ts";
+import {
+  emptyRecord,
+  mustBeCommitted,
+  type NewRecord,
+  recordFormat,
+} from "../../../../admin/records/new_record.ts";
 import { schemaChoice } from "../../../../admin/records/schema_choice.ts";
 import { type Destination, encodingFor } from "./schema_writer.ts";
 import { produceRecords } from "../../../../admin/records/operations.ts";
@@ -33,8 +39,8 @@ export type SentRecord = InputRecord & { readonly timestamp: Long };
 export const newRecord: Schema<NewRecord> = {
   json: recordFormat.json,
   read(parsed) {
-    if (parsed instanceof NewRecord) return parsed;
-    throw parsed;
+    if (parsed instanceof InvalidValue) throw parsed;
+    return parsed as NewRecord;
   },
 };
 
@@ -57,22 +63,19 @@ export function recordsOf(
   to: Destination,
 ): SentRecord | SentRecord[] | Promise<SentRecord | SentRecord[]> {
   produceRecords.check(to.topic);
-  const encode = (body: unknown) => {
-    if (body instanceof NewRecord || body instanceof InvalidValue) {
-      return andThen(
-        encodedRecords([readValue(newRecord, body)], to, (_, make) => checked(make)),
-        ([one]) => one!,
-      );
-    }
+  const parser = new BodyParser(text);
+  if (!parser.hasRecords()) {
+    const given = charged(to.rest.http.meter, () => readValue(newRecord, parser.one()));
+    return andThen(encodedRecords([given], to, (_, make) => checked(make)), ([one]) => one!);
+  }
+  return andThen(runSteps(parser.whole(1), { loop: to.rest.http, what: WORK }), (body) => {
     const { records, keySchema, valueSchema } = readValue(newRecords, body);
     for (const record of records) {
       record.keySchema ??= keySchema;
       record.valueSchema ??= valueSchema;
     }
     return encodedRecords(records, to, (index, make) => checked(() => inRecords(index, make)));
-  };
-  const parser = new BodyParser(text);
-  return andThen(runSteps(parser.oneOrMany(), { loop: to.rest.http, what: WORK }), encode);
+  });
 }
 
 /** Parses a JSON body in which the lists that are `levels` objects deep hold records. */
@@ -158,7 +161,7 @@ function inLine<T>({ number }: Line, read: () => T): T {
 }
 
 /** Stands for a record that was not parsed, because its request is certain to be refused. */
-const SKIPPED = new NewRecord();
+const SKIPPED = emptyRecord();
 
 /**
  * Parses a body, and yields between its records. An invalid record becomes its `InvalidValue`, so that a syntax error
@@ -183,11 +186,6 @@ class BodyParser {
     }
   }
 
-  /** Returns an object with the field `records`, or else the result of {@link one}. */
-  *oneOrMany(): PlainSteps<unknown> {
-    return this.#hasRecords() ? yield* this.whole(1) : this.one();
-  }
-
   *whole(levels: number): PlainSteps<unknown> {
     try {
       const body = yield* this.#value(levels);
@@ -198,7 +196,8 @@ class BodyParser {
     }
   }
 
-  #hasRecords(): boolean {
+  /** Whether the body is an object with the field `records`. It must be the first call. */
+  hasRecords(): boolean {
     const scanner = this.#scanner;
     if (scanner.peek() !== OPEN_OBJECT) return false;
     try {
