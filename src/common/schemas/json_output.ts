@@ -7,7 +7,7 @@ import { ByteReader } from "../core/bytes/byte_reader.ts";
 import { ByteWriter, concatenate } from "../core/bytes/byte_writer.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
-import { decodeUtf8, encodeUtf8 } from "../core/bytes/utf8.ts";
+import { decodeUtf8, encodeUtf8, encodeUtf8Into } from "../core/bytes/utf8.ts";
 import { visible } from "../core/text/visible.ts";
 import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
@@ -15,8 +15,11 @@ import { textIn } from "./typed.ts";
 import { exactValueOf, ownValueOf } from "./json/values.ts";
 
 const QUOTE = 0x22;
-const COMMA = 0x2c;
 const POINT = 0x2e;
+/** Above this length, the runtime copies text faster than a loop over its characters. */
+const MAX_LOOP_LENGTH = 256;
+/** From this size, text is copied four bytes at a time. */
+const MIN_WORD_BYTES = 24;
 
 /** A warning about data that could still be decoded. */
 export interface Remark {
@@ -33,17 +36,24 @@ export interface Loss {
 
 /** The JSON text before the value of a field: a comma, its name and a colon. It is copied four bytes at a time. */
 export class Label {
-  readonly name: string;
   readonly length: number;
   readonly words: Int32Array;
 
   constructor(name: string) {
-    this.name = name;
     const bytes = encodeUtf8(visible(`,${JSON.stringify(name)}:`));
     const reader = new ByteReader(concatenate([bytes, new Uint8Array(3)]));
     this.length = bytes.length;
     this.words = Int32Array.from({ length: Math.ceil(bytes.length / 4) }, () => reader.readInt32());
   }
+}
+
+const NO_INPUT = new ByteReader(new Uint8Array(0));
+
+/** Whether one of four bytes is below a space, above a tilde, a quote or a backslash. Each test sets that byte's top bit. */
+function hasSpecialByte(word: number): boolean {
+  const isOutside = word | (word - 0x20202020) | (word + 0x01010101);
+  const isEscaped = ((word ^ 0x22222222) - 0x01010101) | ((word ^ 0x5c5c5c5c) - 0x01010101);
+  return ((isOutside | isEscaped) & 0x80808080) !== 0;
 }
 
 export class JsonOutput extends ByteWriter {
@@ -57,6 +67,8 @@ export class JsonOutput extends ByteWriter {
   maxBytes = MAX_JSON_BYTES;
   /** The first loss of the last {@link append}. It is recorded only for the purpose "value". */
   loss: Loss | null = null;
+  /** Holds a view of the bytes that {@link utf8} has read last. */
+  #input = NO_INPUT;
   #limit = 0;
   #remark: Remark | null = null;
 
@@ -99,6 +111,9 @@ export class JsonOutput extends ByteWriter {
 
   /** Writes JSON text without line breaks. */
   json(text: string): void {
+    if (text.length > MAX_LOOP_LENGTH && !/[\x7f-\uffff]/.test(text)) {
+      return void encodeUtf8Into(text, this.claim(text.length));
+    }
     this.ensure(text.length);
     const { buffer, position } = this;
     for (let at = 0; at < text.length; at++) {
@@ -124,28 +139,6 @@ export class JsonOutput extends ByteWriter {
     this.writeUint8(brackets.charCodeAt(1));
   }
 
-  array(items: readonly unknown[], print: (item: unknown, output: JsonOutput) => void): void {
-    const start = this.position;
-    for (let index = 0; index < items.length; index++) {
-      this.writeUint8(COMMA);
-      this.enter(index);
-      print(items[index], this);
-      this.path.leave();
-    }
-    this.enclose(start, "[]");
-  }
-
-  object(entries: ReadonlyMap<unknown, unknown>, print: (value: unknown, output: JsonOutput) => void): void {
-    const start = this.position;
-    for (const [key, value] of entries) {
-      this.json(`,${JSON.stringify(String(key))}:`);
-      this.enter(String(key));
-      print(value, this);
-      this.path.leave();
-    }
-    this.enclose(start, "{}");
-  }
-
   string(text: string): void {
     if (/[^ !#-[\]-~]/.test(text)) return this.json(JSON.stringify(text));
     this.writeUint8(QUOTE);
@@ -154,15 +147,24 @@ export class JsonOutput extends ByteWriter {
   }
 
   /** Writes UTF-8 bytes as a JSON string. Invalid UTF-8 becomes replacement characters and causes a remark. */
-  utf8(bytes: Uint8Array, from: number, to: number): void {
+  utf8(bytes: Uint8Array, from: number, to: number, invalid?: Pick<Remark, "isBreach">): void {
     this.ensure(to - from + 2);
-    const { buffer } = this;
+    const { buffer, view } = this;
     let end = this.position;
     buffer[end++] = QUOTE;
-    for (let at = from; at < to; at++) {
+    let at = from;
+    if (to - from >= MIN_WORD_BYTES) {
+      if (this.#input.bytes !== bytes) this.#input = new ByteReader(bytes);
+      for (const input = this.#input.view; at + 4 <= to; at += 4, end += 4) {
+        const word = input.getInt32(at, true);
+        if (hasSpecialByte(word)) break;
+        view.setInt32(end, word, true);
+      }
+    }
+    for (; at < to; at++) {
       const byte = bytes[at]!;
       if (byte < 0x20 || byte > 0x7e || byte === QUOTE || byte === 0x5c) {
-        return this.string(textIn(bytes, from, to, { onBreach: (reason) => this.remark(reason) }));
+        return this.string(textIn(bytes, from, to, { onBreach: (reason) => this.remark(reason, invalid) }));
       }
       buffer[end++] = byte;
     }

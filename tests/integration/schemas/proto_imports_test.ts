@@ -83,7 +83,7 @@ Deno.test("cli schema: register plans the imported files, check needs them, and 
   await using node = await startRestNode();
   await using shell = await shellFor(node, `http://127.0.0.1:${node.node.httpAddress!.port}`);
   const { stdout, stderr } = await shell.run("schema register a DIR/order.proto --dry-run");
-  assert.match(stdout + stderr, /shop\/currency.proto[^]*shop\/money.proto[^]* a\b/);
+  assert.match(stdout + stderr, /shop\/currency.proto[^]*shop\/money.proto[^]*\ta\t/);
   assert.match((await shell.run("schema check a DIR/order.proto")).stderr, /subject "shop\/currency.proto"/);
   assert.deepEqual(await node.rest.done("GET", "/subjects"), []);
   assert.equal(await shell.done("schema register a DIR/order.proto"), "3\n");

@@ -4,7 +4,7 @@
  * single 0 means the first type.
  */
 
-import { type DescFile, type DescMessage, type Registry, ScalarType } from "@bufbuild/protobuf";
+import { type DescFile, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { nestedTypes } from "@bufbuild/protobuf/reflect";
 import type { DescriptorProto } from "@bufbuild/protobuf/wkt";
 
@@ -15,7 +15,7 @@ import { bytesFrom, type Write } from "../encoding.ts";
 import type { JsonOutput } from "../json_output.ts";
 import { type OnRounding, SchemaError } from "../schema.ts";
 import { typedEncoders } from "./encode.ts";
-import { printMessage } from "./json.ts";
+import type { Printers } from "./json.ts";
 import { resolve } from "./resolve.ts";
 import { TypedReader } from "./typed_reader.ts";
 
@@ -68,12 +68,12 @@ export function typedEncoderOf(type: DescMessage): (value: unknown, onRounding?:
 /** The records of a batch share their reader, because creating one costs more than decoding a record. */
 let lastReader: TypedReader | undefined;
 
-export function writeJson(file: DescFile, types: Registry, data: ByteReader, output: JsonOutput): void {
+export function writeJson(file: DescFile, printers: Printers, data: ByteReader, output: JsonOutput): void {
   const type = readType(file, data);
   if (lastReader?.bytes !== data.bytes || lastReader.output !== output) {
     lastReader = new TypedReader(data.bytes, output);
   }
-  printMessage(type, lastReader.message(type, [{ from: data.position, to: data.end }]), types, output);
+  printers.of(type)([{ from: data.position, to: data.end }], lastReader, output);
 }
 
 export function readTyped(file: DescFile, data: Uint8Array): unknown {

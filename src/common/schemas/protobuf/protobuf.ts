@@ -37,6 +37,7 @@ import {
 } from "./data.ts";
 import { Encoders } from "./encode.ts";
 import { linkFile, typesOf } from "./files.ts";
+import { Printers } from "./json.ts";
 import { inScope } from "./names.ts";
 import { normalize, printFile, withoutExtensions } from "./text/print.ts";
 import { indent, parseFile, setOptions, type WrittenOption } from "./text/parser.ts";
@@ -47,6 +48,7 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
   const { canonical, descriptor: file, flaw } = linkFile(text, references);
   let types: Registry | undefined;
   const allTypes = () => types ??= typesOf(file);
+  let printers: Printers | undefined;
   let encoders: Encoders | undefined;
   const encoderOf = (message?: string): Schema["encode"] => {
     const write = prefixedEncoderOf(schema, { message });
@@ -76,7 +78,7 @@ export function parseProtobuf(text: string, references: ReadonlyMap<string, stri
     indexesOf: (message) => indexesOf(findMessage(file, message)),
     fullNameOf: (message) => messageNamed(file, message)?.typeName ?? null,
     incompatibilitiesWith: (writer) => incompatibilities(file, writer.model),
-    writeJson: (data, output) => writeJson(file, allTypes(), data, output),
+    writeJson: (data, output) => writeJson(file, printers ??= new Printers(allTypes()), data, output),
     encode: (json, onRounding) => (encodeFirst ??= encoderOf())(json, onRounding),
     encoderOf,
     jsonEncoderOf: (message) =>

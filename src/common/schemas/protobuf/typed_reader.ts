@@ -21,6 +21,7 @@ import {
   eachItem,
   type Field,
   findFields,
+  type Layout,
   layoutOfMessage,
   type Range,
   type Ranges,
@@ -64,11 +65,29 @@ export class TypedReader implements Scan {
     this.output.remark(reason, { isBreach });
   }
 
+  /** Like {@link findFields}, and notes the fields that `layout` lacks. */
+  find(layout: Layout, ranges: Ranges): readonly (Ranges | undefined)[] {
+    this.#unknown = undefined;
+    return findFields(layout, ranges, this);
+  }
+
+  /** Whether the last {@link find} has met a field that the schema lacks. */
+  get hasUnknown(): boolean {
+    return this.#unknown !== undefined;
+  }
+
+  /** Reports the first such field as missing from the JSON. */
+  remarkUnknown(): void {
+    if (this.#unknown === undefined) return;
+    const number = new BinaryReader(this.#unknown[0]!).uint32() >>> 3;
+    this.output?.remark(`field ${number} is not in the schema and is skipped`, { isBreach: false });
+    this.output?.lose("field", `field ${number} is not in the schema and is dropped`);
+  }
+
   /** Reads a message. If `ranges` holds several occurrences of it, they are merged. */
   message(type: DescMessage, ranges: Ranges): TypedMessage {
     const layout = layoutOfMessage(type);
-    this.#unknown = undefined;
-    const found = findFields(layout, ranges, this);
+    const found = this.find(layout, ranges);
     const unknown = this.#unknown;
     const message: TypedMessage = {};
     for (let index = 0; index < found.length; index++) {
@@ -91,24 +110,23 @@ export class TypedReader implements Scan {
     const { entry } = field;
     if (entry !== null) {
       return new Map(ranges.map((range) => {
-        this.#unknown = undefined;
-        const found = findFields(entry, [range], this);
-        if (this.#unknown && this.output) remarkUnknown(this.#unknown[0]!, this.output);
-        return entry.fields.map((one, index) => this.#value(one, found[index] ?? [])) as [unknown, unknown];
+        const found = this.find(entry, [range]);
+        this.remarkUnknown();
+        return entry.fields.map((one, index) => this.value(one, found[index] ?? [])) as [unknown, unknown];
       }));
     }
-    if (field.fieldKind !== "list") return this.#value(field, ranges);
+    if (field.fieldKind !== "list") return this.value(field, ranges);
     const items: unknown[] = [];
     eachItem(field, ranges, this, (range) => {
       this.path.enter(items.length);
-      items.push(this.#value(field, [range]));
+      items.push(this.value(field, [range]));
       this.path.leave();
     });
     return items;
   }
 
   /** If a scalar occurs twice, the last one wins. */
-  #value(field: Field, ranges: Ranges): unknown {
+  value(field: Field, ranges: Ranges): unknown {
     const { scalar, enum: symbols } = field;
     if (scalar === undefined) return this.message(field.message!, ranges);
     if (ranges.length === 0) return zeroOf(field);
@@ -127,15 +145,8 @@ export class TypedReader implements Scan {
   }
 }
 
-/** Reports the first of the fields in `bytes` as missing from the JSON. */
-export function remarkUnknown(bytes: Uint8Array, output: JsonOutput): void {
-  const number = new BinaryReader(bytes).uint32() >>> 3;
-  output.remark(`field ${number} is not in the schema and is skipped`, { isBreach: false });
-  output.lose("field", `field ${number} is not in the schema and is dropped`);
-}
-
 /** The value of an absent field without presence. */
-export function zeroOf({ fieldKind, enum: symbols, scalar, read }: Field): unknown {
+function zeroOf({ fieldKind, enum: symbols, scalar, read }: Field): unknown {
   if (fieldKind === "list" || fieldKind === "map") return fieldKind === "list" ? [] : new Map();
   if (symbols !== undefined) return symbols.value[0]?.name ?? 0;
   if (scalar === Scalar.STRING || scalar === Scalar.BYTES) {

@@ -142,16 +142,16 @@ function mapPrinter(type: MapType): Print {
 /** The printers of the fields are created lazily, because a record can be recursive. */
 function recordPrinter(type: RecordType): Print {
   const compileFields = () =>
-    type.fields.map(({ name, type }) => ({ label: new Label(name), print: printerOf(type) }));
+    type.fields.map(({ name, type }) => ({ name, label: new Label(name), print: printerOf(type) }));
   let fields: ReturnType<typeof compileFields> | undefined;
   return (source) => {
     const { output } = source;
     const start = output.position;
     fields ??= compileFields();
     for (let at = 0; at < fields.length; at++) {
-      const { label, print } = fields[at]!;
+      const { name, label, print } = fields[at]!;
       output.label(label);
-      source.enter(label.name);
+      source.enter(name);
       print(source);
       source.path.leave();
     }

@@ -96,7 +96,7 @@ export class TypedReader<Output extends JsonOutput | undefined = JsonOutput | un
 type Read = (source: TypedReader) => unknown;
 
 /** Each type is compiled once, however many paths lead to it. */
-export const readerOf = memoized(compile);
+const readerOf = memoized(compile);
 
 function compile(type: AvroType): Read {
   switch (type.kind) {
