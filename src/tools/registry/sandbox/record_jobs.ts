@@ -269,9 +269,9 @@ export interface Unwritten {
 }
 
 /** Throws `SchemaError` if the writer's schema cannot be parsed or lacks the requested Protobuf message. */
-export async function checkWriter({ schema, message }: Writer, _party?: string): Promise<void> {
+export async function checkWriter({ schema, message }: Writer, party: string): Promise<void> {
   await schema.facts();
-  if (message !== undefined) await schema.indexesOf(message);
+  if (message !== undefined) await schema.indexesOf(message, party);
 }
 
 /**

@@ -87,8 +87,8 @@ export class SandboxedSchema {
   }
 
   /** Rejects with `SchemaError` if the schema has no such Protobuf message. */
-  async indexesOf(message: string): Promise<Uint8Array> {
-    return Uint8Array.from(await this.#lookUp<number[]>({ kind: "indexes", message }));
+  async indexesOf(message: string, party = this.#party): Promise<Uint8Array> {
+    return Uint8Array.from(await this.#lookUp<number[]>({ kind: "indexes", message }, party));
   }
 
   tags(): Promise<EntityTags[]> {
@@ -101,11 +101,11 @@ export class SandboxedSchema {
   }
 
   isSameInFull(other: SandboxedSchema): Promise<boolean> {
-    return this.#runInSandbox({ kind: "isSameInFull" }, other);
+    return this.#runInSandbox({ kind: "isSameInFull" }, { others: [other] });
   }
 
   incompatibilitiesWith(writer: SandboxedSchema): Promise<Incompatibility[]> {
-    return this.#runInSandbox({ kind: "incompatibilities" }, writer);
+    return this.#runInSandbox({ kind: "incompatibilities" }, { others: [writer] });
   }
 
   #parseHere(): Promise<Schema> {
@@ -113,10 +113,10 @@ export class SandboxedSchema {
   }
 
   /** Runs a task that costs no more than parsing the schema. */
-  async #lookUp<T>(task: Exclude<Task, RecordTask>): Promise<T> {
+  async #lookUp<T>(task: Exclude<Task, RecordTask>, party = this.#party): Promise<T> {
     const { sandbox, source, failure } = this;
     if (failure !== null || !sandbox.isCommand || !sandbox.mayParseHere(source)) {
-      return await this.#runInSandbox(task);
+      return await this.#runInSandbox(task, { party });
     }
     const { reasonOf } = await import("./record_work.ts");
     const { resultOf } = await import("./job_runner.ts");
@@ -128,11 +128,17 @@ export class SandboxedSchema {
     }
   }
 
-  async #runInSandbox<T>(task: Task, ...others: readonly SandboxedSchema[]): Promise<T> {
+  async #runInSandbox<T>(
+    task: Task,
+    { party = this.#party, others = [] }: {
+      readonly party?: string;
+      readonly others?: readonly SandboxedSchema[];
+    } = {},
+  ): Promise<T> {
     const schemas = [this, ...others].map(({ source, failure }) => {
       if (failure !== null) throw failure;
       return source;
     });
-    return (await this.sandbox.run(task, { party: this.#party, schemas })).head.result as T;
+    return (await this.sandbox.run(task, { party, schemas })).head.result as T;
   }
 }

@@ -264,3 +264,16 @@ Deno.test("a JSON reader schema fills in the defaults of every subschema that ap
   const exact = parseJsonSchema('{"allOf":[{"properties":{"a":{"default":9007199254740993}}}]}', new Map());
   assert.equal(readAs(exact, writer, "{}"), '{"a":9007199254740993}');
 });
+
+Deno.test("a map key that occurs twice in the data is shown once, with its last value", () => {
+  const entries = Uint8Array.of(6, 2, 97, 2, 2, 98, 4, 2, 97, 6, 0);
+  assert.equal(decodeText(avro({ type: "map", values: "int" }), entries), '{"a":3,"b":2}');
+  const entry = (key: number, value: number) => [0x0a, 4, 0x08, key, 0x10, value];
+  const data = Uint8Array.of(0, ...entry(1, 1), ...entry(2, 2), ...entry(1, 3));
+  assert.equal(decodeText(proto("message M { map<int32, int32> m = 1; }"), data), '{"m":{"1":3,"2":2}}');
+});
+
+Deno.test("a default that matches no branch of its union is refused with the name of its field", () => {
+  const schema = record({ name: "a", type: ["null", "int"], default: "x" });
+  assert.throws(() => schema.encode("{}"), /^SchemaError: a: expected null or int, not "x"$/);
+});
