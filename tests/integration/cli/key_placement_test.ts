@@ -128,7 +128,7 @@ Deno.test("produce refuses a tombstone with a plain text key if all keys of the 
   const line = ["produce", "framed", "--tombstone", "-b", bootstrapOf(shared.address)];
   const { code, stderr } = await runCommand(line, { input: "7" });
   assert.equal(code, 1);
-  assert.match(stderr, /line 1: this tombstone would delete nothing, .* --key-schema framed-key/);
+  assert.match(stderr, /line 1: this tombstone would delete nothing, .* --key-schema .* framed-key/);
   const asJson = await runCommand(line.with(2, "--format=json"), { input: '{"key":"7","value":null}' });
   assert.deepEqual([asJson.code, asJson.stderr], [code, stderr]);
   await sluice("produce framed --tombstone --key-schema framed-key", "7");
