@@ -8,8 +8,7 @@ import { Buffer, isUtf8 } from "node:buffer";
 import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { parseGiven, printExact } from "../../common/core/text/exact_json.ts";
-import { JsonData } from "../../common/core/text/json_scanner.ts";
-import { NewRecord } from "../../tools/admin/records/new_record.ts";
+import { emptyRecord, type NewRecord } from "../../tools/admin/records/new_record.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../../common/schemas/cell_types.ts";
 import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import {
@@ -75,13 +74,13 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, li
           continue;
         }
         header ??= row;
-        if (checked === 0 || (checked === 1 && hasRowNames(header, row))) {
-          names = headerOf(checked === 0 ? header.cells : ["", ...header.cells]);
-          recordOf = undefined;
-        }
+        if (checked <= 1) names = headerOf(hasRowNames(header, row) ? ["", ...header.cells] : header.cells);
         if (checked < CHECKED_ROWS) checkShape(row, names!.length, options);
-        recordOf ??= converterFor(names!, options);
-        lines.push(checked++ === 0 ? null : recordOf(row.cells));
+        // The header is checked against the options at once, unless the next row may add a column to it.
+        if (checked === 1 || (checked === 0 && !startsWith(header, '"'))) {
+          recordOf = converterFor(names!, options);
+        }
+        lines.push(checked++ === 0 ? null : recordOf!(row.cells));
       }
       if (isHolding()) continue;
       hasSentRows ||= checked > 1;
@@ -99,10 +98,11 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, li
 
 /** R's `write.table` quotes the names, numbers the rows from "1", and gives that column no cell in the header. */
 function hasRowNames(header: Row, first: Row): boolean {
-  return first.cells.length === header.cells.length + 1 && header.raw.toString().startsWith('"') &&
-    first.raw.toString().startsWith('"1"');
+  return first.cells.length === header.cells.length + 1 && startsWith(header, '"') &&
+    startsWith(first, '"1"');
 }
 
+const startsWith = ({ raw }: Row, text: string) => raw.toString("utf8", 0, text.length) === text;
 const isFilled = (cell: string) => cell.trim() !== "";
 
 /** Throws {@link UsageError} if a row shows that the first line is no header, or that the delimiter is another one. */
@@ -190,15 +190,12 @@ function converterFor(names: readonly string[], options: CsvOptions) {
       });
       const key = readKey(cells[keyIndex]!);
       if (key === undefined) return new UsageError(`column "${keyColumn}" is empty; expected a key`);
-      const record = new NewRecord();
-      record.value = new JsonData(encodeUtf8(`{${members}}`), false);
+      const record = emptyRecord();
+      record.value = { utf8: encodeUtf8(`{${members}}`), isString: false, isWellFormed: true };
       if (key === null || key === "") return record;
       const isString = typeof key === "string";
-      record.key = new JsonData(
-        encodeUtf8(isString ? key : printExact(key)),
-        isString,
-        !isString || key.isWellFormed(),
-      );
+      const text = isString ? key : printExact(key);
+      record.key = { utf8: encodeUtf8(text), isString, isWellFormed: text.isWellFormed() };
       if (isString) record.keySchema = keySchema;
       return record;
     } catch (error) {
