@@ -39,6 +39,7 @@ function setupOf(name: string, directory: string) {
       ...words,
     ]);
   return {
+    directory,
     launch,
     pipe: (script: string, ...flags: string[]) =>
       launch(...flags.length > 0 ? flags : ["--exit"], "--", "sh", "-c", `cd "$0"; ${script}`, directory),
@@ -145,3 +146,27 @@ for (const [stop, status] of [["--exit", 0], ["--count=4", 0], ["--count=4", 1]]
     },
   );
 }
+
+Deno.test("--no-commit starts where a member would: at the oldest record if the committed offset is gone", async () => {
+  await sluice.succeed("produce trimmed", linesOf(5));
+  const peek = (flags = "") => sluice.output(`consume trimmed -g trimmed --no-commit --exit${flags}`);
+  assert.equal(await peek(" --from 3"), "4\n5\n");
+  await sluice.succeed("consume trimmed -g trimmed --count 1");
+  assert.equal(await peek(" --from 3"), "2\n3\n4\n5\n");
+  await sluice.succeed("topic trim trimmed --before 2 --force");
+  assert.equal(await peek(" --from 3"), "3\n4\n5\n");
+});
+
+pipeTest("a group reads single-object Avro up to a record of another schema", "single", 0, async (setup) => {
+  const records = ["c3018f5c393f1ad5757206", "c301b71df49344e154d008"].map((hex) => ({
+    valueBase64: Uint8Array.fromHex(hex).toBase64(),
+  }));
+  await sluice.succeed("produce single --format json", records.map((one) => JSON.stringify(one)).join("\n"));
+  const schema = `${setup.directory}/int.avsc`;
+  await Deno.writeTextFile(schema, '"int"');
+  for (const expected of ["3\n", ""]) {
+    const { code, stderr } = await setup.pipe("cat >got", "--exit", "--value-as", schema).ended;
+    assert.deepEqual([code, await setup.read("got")], [1, expected]);
+    assert.match(stderr, /offset 1: .* another Avro schema, with the fingerprint b71df49344e154d0/);
+  }
+});

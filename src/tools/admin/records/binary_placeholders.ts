@@ -17,7 +17,7 @@ export const LESS_THAN = 0x3c;
 const TEXTS = Object.values(BINARY_PLACEHOLDERS);
 const ENCODED = TEXTS.map((text) => encodeUtf8(text));
 
-export function isPlaceholderAt(bytes: Uint8Array, at: number): boolean {
+function isPlaceholderAt(bytes: Uint8Array, at: number): boolean {
   return ENCODED.some((one) => one.every((byte, index) => bytes[at + index] === byte));
 }
 

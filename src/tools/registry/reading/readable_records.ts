@@ -224,9 +224,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
     if (reading.namesMessages) await nameMessages(pending, `reading ${topic}`);
     const { meter, isFiltered: withNumbers = false } = reading;
     const task = { kind: "decode", maxJsonBytes: this.#maxJsonBytes, withNumbers } as const;
-    for await (
-      const outcomes of outcomesOf(pending, { task, party: `reading ${topic}`, meter })
-    ) {
+    for await (const outcomes of outcomesOf(pending, { task, party: `reading ${topic}`, meter })) {
       outcomes.forEach(({ problem }, index) => {
         const ambiguity = problem && pending[done + index]!.use?.ambiguity;
         if (ambiguity) ambiguity.hasNumbers = true;
@@ -267,23 +265,16 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
         const data = named[at]![record] ?? null;
         if (typeof chosen === "string") put(held, part, { schema: null, ...readPlain(chosen, span.view) });
         else if (chosen !== undefined) {
-          const bytes = span.view;
-          const use = data && (part === "key" ? keys : values)!(data, bytes.length);
+          const use = data && (part === "key" ? keys : values)!(data, span.length);
           const writer = use === null || typeof use === "string" ? undefined : use.found;
-          const fingerprint = chosen.fingerprint && data === null ? fingerprintIn(bytes) : undefined;
-          const isSingleObject = fingerprint !== undefined && fingerprint === chosen.fingerprint;
-          const readings = isSingleObject
-            ? [bytes.subarray(SINGLE_OBJECT.prefixBytes)]
-            : readingsOf(chosen, bytes, data);
-          for (const [index, one] of readings.entries()) {
+          for (const [index, one] of readingsOf(chosen, span.view, data).entries()) {
             pending.push({
               record,
               part,
               schema: chosen.schema,
-              bytes: one,
+              ...one,
               use: null,
               writer: index === 0 ? writer : undefined,
-              otherFingerprint: isSingleObject ? undefined : fingerprint,
             });
           }
         } else if (data !== null) {
@@ -293,13 +284,7 @@ export class ReadableRecords<Found extends FoundSchema = FoundSchema> {
             const isNumber = data.schema === 0 && !data.isInHeader;
             if (!isNumber) put(held, part, { json: null, schema: null, problem: use });
           } else {
-            pending.push({
-              record,
-              part,
-              schema: use.found.schema,
-              bytes: data.data,
-              use,
-            });
+            pending.push({ record, part, schema: use.found.schema, bytes: data.data, use });
           }
         }
       }
@@ -347,13 +332,6 @@ function schemaDataIn(record: HeldRecord, part: RecordPart): SchemaData | null {
   return span && splitSchemaId(span.bytes, span.from, span.to);
 }
 
-/** Returns the fingerprint in hexadecimal if the bytes begin like Avro's single-object encoding. */
-function fingerprintIn(bytes: Uint8Array): string | undefined {
-  const { marker, prefixBytes } = SINGLE_OBJECT;
-  const hasPrefix = bytes.length >= prefixBytes && marker.every((byte, at) => bytes[at] === byte);
-  return hasPrefix ? bytes.subarray(marker.length, prefixBytes).toHex() : undefined;
-}
-
 /**
  * Returns the byte sequences to try when decoding with a user-supplied schema.
  *
@@ -361,13 +339,20 @@ function fingerprintIn(bytes: Uint8Array): string | undefined {
  * ordinary data that only looks like an id.
  */
 function readingsOf(
-  { schema: { source }, indexes = FIRST_MESSAGE }: GivenSchema,
+  { schema: { source }, indexes = FIRST_MESSAGE, fingerprint }: GivenSchema,
   bytes: Uint8Array,
   named: SchemaData | null,
-): Uint8Array[] {
-  if (named?.isInHeader) return [named.data];
-  const whole = source.type === "PROTOBUF" ? concatenate([indexes, bytes]) : bytes;
-  return named === null ? [whole] : [named.data, whole];
+): Pick<Pending<FoundSchema>, "bytes" | "otherFingerprint">[] {
+  if (named?.isInHeader) return [{ bytes: named.data }];
+  const { marker, prefixBytes } = SINGLE_OBJECT;
+  if (fingerprint && bytes.length >= prefixBytes && marker.every((byte, at) => bytes[at] === byte)) {
+    const found = bytes.subarray(marker.length, prefixBytes).toHex();
+    return [
+      found === fingerprint ? { bytes: bytes.subarray(prefixBytes) } : { bytes, otherFingerprint: found },
+    ];
+  }
+  const whole = { bytes: source.type === "PROTOBUF" ? concatenate([indexes, bytes]) : bytes };
+  return named === null ? [whole] : [{ bytes: named.data }, whole];
 }
 
 /**

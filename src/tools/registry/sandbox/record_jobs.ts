@@ -204,6 +204,7 @@ class CheapWork {
   readonly #task: ItemTask;
   readonly #works = new Map<SandboxedSchema, { readonly work: Work; readonly framing: Framing }>();
   #output: JsonOutput;
+  #lastLength = 0;
 
   constructor(task: ItemTask) {
     this.#task = task;
@@ -228,12 +229,14 @@ class CheapWork {
       const work = task.kind === "encode" ? encodingWork(parsed, framing) : workOf(task, parsed);
       this.#works.set(schema, known = { work, framing });
     }
+    // A new buffer saves growing the present one, which would copy the earlier results.
+    if (this.#output.position + 2 * this.#lastLength > this.#output.capacity) {
+      this.#output = this.#newOutput(BUFFER_BYTES);
+    }
     const output = this.#output;
     const start = output.position;
     const problem = attempt(known.work, data, output);
-    const length = output.position - start;
-    this.resultBytes += length;
-    if (output.position + 2 * length > BUFFER_BYTES) this.#output = this.#newOutput(BUFFER_BYTES);
+    this.resultBytes += this.#lastLength = output.position - start;
     return {
       bytes: problem?.kind === "invalid" ? null : output.buffer.subarray(start, output.position),
       problem,

@@ -314,3 +314,14 @@ Deno.test("ByteWriter.reset keeps the buffer's capacity, and toBytes returns a c
   writer.setInt32(0, 3);
   assert.deepEqual([...writer.written], [0, 0, 0, 3]);
 });
+
+Deno.test("writeDecimal writes the digits of any int64", () => {
+  const powers = Array.from({ length: 16 }, (_, exponent) => 10 ** exponent).flatMap((
+    one,
+  ) => [one - 1, one, one + 1]);
+  for (const value of [...powers, -1, 2 ** 31, Number.MAX_SAFE_INTEGER, 7n, 2n ** 53n + 1n, -(2n ** 63n)]) {
+    const writer = new ByteWriter(1);
+    writer.writeDecimal(value);
+    assert.equal(new TextDecoder().decode(writer.written), `${value}`);
+  }
+});
