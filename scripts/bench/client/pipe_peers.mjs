@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import process from "node:process";
-import { SHAPES } from "./pipe_shapes.mjs";
+import { SHAPES } from "./pipe_shapes.ts";
 
 const requirePackage = createRequire(import.meta.url);
 const [job, shapeName, file, address] = process.argv.slice(2);

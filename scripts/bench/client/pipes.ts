@@ -11,7 +11,7 @@ import { cpuSeconds } from "../peers/process.ts";
 import { processorSecondsOf } from "../releases/commands.ts";
 import { numberOption, option } from "../shared/options.ts";
 import { median, spread } from "../shared/statistics.ts";
-import { SHAPES } from "./pipe_shapes.mjs";
+import { SHAPES } from "./pipe_shapes.ts";
 
 type ShapeName = keyof typeof SHAPES;
 /** A shell command, or work whose cost is the CPU time of the broker and the seconds with which it resolves. */

@@ -1,17 +1,21 @@
 /** The shapes of records in pipes.ts: for each a generator, its schemas, and how many make a run of a few seconds. */
 
-const avroOf = (name, fields) => ({
+const avroOf = (name: string, fields: object) => ({
   type: "record",
   name,
   fields: Object.entries(fields).map(([field, type]) => ({ name: field, type })),
 });
-const jsonSchemaOf = (properties) => ({ type: "object", properties, required: Object.keys(properties) });
-const typed = (type) => ({ type });
+const jsonSchemaOf = (properties: object) => ({
+  type: "object",
+  properties,
+  required: Object.keys(properties),
+});
+const typed = (type: string | string[]) => ({ type });
 
-function withNote(count, noteOf) {
+function withNote(count: number, noteOf: (id: number) => string) {
   return {
     count,
-    valueOf: (id) => ({
+    valueOf: (id: number) => ({
       id,
       customer: `customer-${id * 7919 % 5000}`,
       total: (id * 104_729 % 100_000 | 1) / 100,
@@ -46,7 +50,7 @@ export const SHAPES = {
   flat: withNote(300_000, (id) => `leave it at the door of house ${id}`),
   nested: {
     count: 200_000,
-    valueOf: (id) => ({
+    valueOf: (id: number) => ({
       id,
       note: id % 2 === 0 ? null : "leave it at the door",
       state: id % 3 === 0 ? "OPEN" : "SENT",
