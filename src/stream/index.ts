@@ -16,7 +16,7 @@ export { untilTimeLimit, untilWindowCloses } from "./dsl/ktable.ts";
 export { sessionWindowed, timeWindowed } from "./dsl/groups/windowed_serde.ts";
 export { hopping, session, sliding, tumbling, unlimited, type Windowed } from "./dsl/groups/windows.ts";
 export { Decimal } from "../common/schemas/decimal.ts";
-export { schema, type Serde } from "./serdes/serde.ts";
+export { schema, type Serde } from "../common/serdes/serde.ts";
 export {
   type QueriedStore,
   type RunningStream,

@@ -1,13 +1,8 @@
 /** The records that a stream task reads and writes, and functions that copy them to keep them beyond a call. */
 
 import type { Long } from "../common/core/bytes/long.ts";
-import type { Serdes } from "./serdes/serde.ts";
-import { smallCopyOf } from "./serdes/small_bytes.ts";
-
-export interface Header {
-  readonly key: string;
-  readonly value: Uint8Array | null;
-}
+import type { Header, Serdes } from "../common/serdes/serde.ts";
+import { smallCopyOf } from "../common/serdes/small_bytes.ts";
 
 /** A record of a source topic. Its bytes may be views that are valid during the call only. */
 export interface SourceRecord {

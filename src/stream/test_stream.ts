@@ -6,10 +6,10 @@ import { checked } from "./dsl/options.ts";
 import { type Duration, msOf } from "./dsl/groups/windows.ts";
 import { LocalRun } from "./local_run.ts";
 import { declared } from "./graph/application.ts";
-import type { Header, SinkRecord } from "./records.ts";
+import type { SinkRecord } from "./records.ts";
+import type { Header, SchemaText, Serdes } from "../common/serdes/serde.ts";
 import { orderNotes } from "./graph/proof/notes.ts";
 import { givenSchemas } from "./serdes/given_schemas.ts";
-import type { SchemaText, Serdes } from "./serdes/serde.ts";
 import { topologyOf } from "./graph/subtopologies.ts";
 import { serdesOfSource } from "./graph/topology.ts";
 

@@ -9,7 +9,7 @@ import { declared } from "../../src/stream/graph/application.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
 import { type KStream, type KTable, schema, stream, table } from "../../src/stream/index.ts";
 import { givenSchemas } from "../../src/stream/serdes/given_schemas.ts";
-import type { SchemaText } from "../../src/stream/serdes/serde.ts";
+import type { SchemaText } from "../../src/common/serdes/serde.ts";
 import { StreamLab } from "../simulator/streams/stream_lab.ts";
 
 const KEYS = 40;

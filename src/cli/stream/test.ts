@@ -11,7 +11,7 @@ import { LocalRun } from "../../stream/local_run.ts";
 import { orderNotes } from "../../stream/graph/proof/notes.ts";
 import { lateReason } from "../../stream/runtime/record_warnings.ts";
 import { topologyOf } from "../../stream/graph/subtopologies.ts";
-import type { AnySerde } from "../../stream/serdes/serde.ts";
+import type { AnySerde } from "../../common/serdes/serde.ts";
 import {
   internalTopics,
   matches,

@@ -13,8 +13,8 @@ import { type RecordPart, schemaDataOf, type SchemaName, withId } from "../../co
 import type { Topology } from "../../stream/graph/topology.ts";
 import type { SinkRecord } from "../../stream/records.ts";
 import { givenSchemas } from "../../stream/serdes/given_schemas.ts";
-import type { SchemaRegistry } from "../../stream/serdes/schemas.ts";
-import type { AnySerde, SchemaText } from "../../stream/serdes/serde.ts";
+import type { SchemaRegistry } from "../../common/serdes/schemas.ts";
+import type { AnySerde, SchemaText } from "../../common/serdes/serde.ts";
 import type { CliContext } from "../context.ts";
 import { clientOf, withClientConfig } from "../../tools/access/connect.ts";
 import { JsonPart } from "../../tools/admin/records/input_record.ts";

@@ -7,8 +7,7 @@ import { DecodeError, messageOf, UsageError } from "../../common/core/errors.ts"
 import { integer, type Rule } from "../../common/core/input/rules.ts";
 import { NetworkError } from "../../common/platform/network/network.ts";
 import { ErrorCode, errorInfo } from "../../common/protocol/error_codes.ts";
-import { RegistryOutage } from "../../stream/serdes/schemas.ts";
-import { TaskError } from "../../stream/task/task_error.ts";
+import { RegistryOutage, TaskError } from "../../common/serdes/schemas.ts";
 import { counted } from "../../common/core/text/amounts.ts";
 
 export const SIGNAL: Rule = ["an AbortSignal", (value) => typeof Object(value).aborted === "boolean"];

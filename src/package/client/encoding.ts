@@ -7,12 +7,12 @@ import { UsageError } from "../../common/core/errors.ts";
 import { checkOptions, checkValue } from "../../common/core/input/options.ts";
 import { ANY, integer, type Rule, STRING } from "../../common/core/input/rules.ts";
 import type { RecordHeader } from "../../common/records/record.ts";
-import { type AnySerde, isBytes, type Serdes, textOrBytes, textSerde } from "../../stream/serdes/serde.ts";
+import { type AnySerde, isBytes, type Serdes, textOrBytes, textSerde } from "../../common/serdes/serde.ts";
 import { typeOf } from "../../common/schemas/typed.ts";
 import { PARTITION } from "./calls.ts";
 import { type Source, sourceOf } from "./source.ts";
 import { RECORD_PARTS, type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
-import { typeHeaderOf } from "../../stream/serdes/default_formats.ts";
+import { typeHeaderOf } from "../../common/serdes/default_formats.ts";
 
 /** What the records of one `send` have in common. */
 export interface Encoding {

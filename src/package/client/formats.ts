@@ -9,7 +9,7 @@ import type { TopicPartition } from "../../client/leaders.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { lazily } from "../../common/core/work/lazily.ts";
 import { type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
-import { clientSerde, type SchemaRegistry, type SchemaSource } from "../../stream/serdes/schemas.ts";
+import { clientSerde, type SchemaRegistry, type SchemaSource } from "../../common/serdes/schemas.ts";
 import {
   type AnySerde,
   checkedSchemaText,
@@ -19,12 +19,12 @@ import {
   serdeOf,
   type Serdes,
   textOrBytes,
-} from "../../stream/serdes/serde.ts";
+} from "../../common/serdes/serde.ts";
 import { type ClientAccess, currentCaller } from "./access.ts";
 import { UnreadableError } from "./calls.ts";
 import type { ClusterIdentity } from "./cluster_identity.ts";
 import { headersWithSource } from "./source.ts";
-import { DEFAULT_SERDES } from "../../stream/serdes/default_formats.ts";
+import { DEFAULT_SERDES } from "../../common/serdes/default_formats.ts";
 
 const NO_HEADERS = Object.freeze({});
 

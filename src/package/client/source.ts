@@ -6,7 +6,7 @@
  */
 
 import type { RecordHeader } from "../../common/records/record.ts";
-import type { Serdes } from "../../stream/serdes/serde.ts";
+import type { Serdes } from "../../common/serdes/serde.ts";
 
 /** A record as it is stored, and the formats with which it was read. */
 export interface Source {

@@ -8,7 +8,7 @@ import type { ProducerRecord } from "../../client/producer/options.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import type { Rule } from "../../common/core/input/rules.ts";
 import { VERSION } from "../../common/core/version.ts";
-import { bytesOfText } from "../../stream/serdes/small_bytes.ts";
+import { bytesOfText } from "../../common/serdes/small_bytes.ts";
 import { throwPublic } from "./calls.ts";
 
 type Attributes = Record<string, string | number | boolean | undefined>;

@@ -9,7 +9,7 @@ import { CogroupedStream, GroupedStream } from "./groups/grouped_stream.ts";
 import { GroupedTable } from "./groups/grouped_table.ts";
 import { SessionWindowedStream, WindowedStream } from "./groups/windowed_stream.ts";
 import { KTable } from "./ktable.ts";
-import { checkArguments } from "./options.ts";
+import { checkArguments } from "../../common/core/input/options.ts";
 
 type MaxArguments = number | ((given: readonly unknown[]) => number);
 

@@ -6,7 +6,7 @@
 import { UsageError } from "../../common/core/errors.ts";
 import type { Node } from "../graph/node.ts";
 import { serdeAt } from "../serdes/application_schemas.ts";
-import { serdeAfter } from "../serdes/serde.ts";
+import { serdeAfter } from "../../common/serdes/serde.ts";
 import { type AsyncOptions, mappingLater } from "../steps/asynchronous.ts";
 import type { Joiner } from "../steps/joins/stream_joins.ts";
 import { stepOfProcessor } from "../steps/processors.ts";

@@ -6,8 +6,8 @@
 import { UsageError } from "../../common/core/errors.ts";
 import { nodesFrom } from "../graph/flow.ts";
 import type { Node } from "../graph/node.ts";
-import { settled } from "../promises.ts";
-import { innerOf, innerValueOf, serdeAfter } from "../serdes/serde.ts";
+import { settled } from "../../common/serdes/promises.ts";
+import { innerOf, innerValueOf, serdeAfter } from "../../common/serdes/serde.ts";
 import type { ForeignKeyJoin } from "../steps/joins/foreign_keys.ts";
 import type { Joiner } from "../steps/joins/stream_joins.ts";
 import { joinedView, joiningTables, merging, type TableJoin } from "../steps/joins/table_joins.ts";
@@ -30,7 +30,8 @@ import { type Duration, msOf } from "./groups/windows.ts";
 import { joinByForeignKey } from "./joins/foreign_key_join.ts";
 import type { GroupOptions, KStream } from "./kstream.ts";
 import { storeFor } from "./operator_store.ts";
-import { checkArguments, checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import { checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import { checkArguments } from "../../common/core/input/options.ts";
 import { type AnyOptions, chosenSerdes, parts, type StoreOptions, type TableParts } from "./parts.ts";
 import {
   type ProcessorOptions,

@@ -1,7 +1,7 @@
 /** Creates the state store of an operator. */
 
 import type { TopicName } from "../graph/node.ts";
-import { innerOf } from "../serdes/serde.ts";
+import { innerOf } from "../../common/serdes/serde.ts";
 import type { TableStore } from "../steps/tables.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
 import { versionedStore } from "../stores/versioned_store.ts";

@@ -2,7 +2,6 @@
  * Validates the options and arguments of stream operators at run time, because applications run without a type check.
  */
 
-import { UsageError } from "../../common/core/errors.ts";
 import { checkFields } from "../../common/core/input/options.ts";
 import { ANY, type Rule } from "../../common/core/input/rules.ts";
 
@@ -14,8 +13,6 @@ export const HISTORY_OPTIONS = [...STORE_OPTIONS, "history"] as const;
 const types: Readonly<Record<string, string>> = {
   store: "string",
   name: "string",
-  subject: "string",
-  message: "string",
   partitions: "number",
   maxRecords: "number",
   maxBytes: "number",
@@ -36,15 +33,6 @@ export function checked<T>(operator: string, options: T, known: readonly string[
     (name, value, expected) => `option ${name} has the type ${typeof value}; expected ${expected}`,
   );
   return options;
-}
-
-/** Throws {@link UsageError} if a call has more than `most` arguments. */
-export function checkArguments(operator: string, given: ArrayLike<unknown>, most: number): void {
-  const extra = Array.from(given).findLastIndex((one) => one !== undefined) + 1 - most;
-  if (extra <= 0) return;
-  throw new UsageError(
-    `${operator}: too many arguments; expected at most ${most}. "sluice help stream-reference" says where each option goes`,
-  );
 }
 
 function ruleOf(name: string): Rule {

@@ -14,9 +14,9 @@ import {
   type SerdeOf,
   serdeOf,
   type Serdes,
-} from "../serdes/serde.ts";
+} from "../../common/serdes/serde.ts";
 import { readingBack } from "../serdes/inherited.ts";
-import type { ReadKeys } from "../serdes/read_keys.ts";
+import type { ReadKeys } from "../../common/serdes/read_keys.ts";
 import type { Timed } from "../stores/rows/cell.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { TaskParts } from "../task/task_parts.ts";

@@ -2,12 +2,12 @@
 
 import type { Application } from "../graph/application.ts";
 import type { Role } from "../graph/proof/rules.ts";
-import { innerOf, jsonSerde, textSerde } from "../serdes/serde.ts";
-import type { Header } from "../records.ts";
+import { type Header, innerOf, jsonSerde, textSerde } from "../../common/serdes/serde.ts";
 import type { TableStore } from "../steps/tables.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import { type TimeStore, timeStore } from "../stores/time_store.ts";
-import { checkArguments, checked, HISTORY_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import { checked, HISTORY_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import { checkArguments } from "../../common/core/input/options.ts";
 import {
   type AnyOptions,
   chosenSerdes,

@@ -1,8 +1,8 @@
 /** Sends records through an internal topic, so that equal keys are in the same partition. */
 
 import type { TopicName } from "../graph/node.ts";
-import type { ReadKeys } from "../serdes/read_keys.ts";
-import { type AnySerde, innerKeyOf, innerValueOf } from "../serdes/serde.ts";
+import type { ReadKeys } from "../../common/serdes/read_keys.ts";
+import { type AnySerde, innerKeyOf, innerValueOf } from "../../common/serdes/serde.ts";
 import { rereading } from "../steps/built_keys.ts";
 import { keyed } from "../steps/stateless.ts";
 import { type Partitioner, reading, writing } from "../steps/topics.ts";

@@ -5,7 +5,7 @@ import { UsageError } from "../../common/core/errors.ts";
 import { type Application, currentApplication } from "../graph/application.ts";
 import type { TopicName } from "../graph/node.ts";
 import { serdeAt } from "../serdes/application_schemas.ts";
-import { withStatedTypes } from "../serdes/default_formats.ts";
+import { withStatedTypes } from "../../common/serdes/default_formats.ts";
 import {
   type AnySerde,
   jsonSerde,
@@ -13,13 +13,14 @@ import {
   type SerdeName,
   serdeOf,
   sourceInnerOf,
-} from "../serdes/serde.ts";
+} from "../../common/serdes/serde.ts";
 import { checkedTopic, extracting, reading, type ReadingOptions } from "../steps/topics.ts";
 import { keyValueStore } from "../stores/key_value_store.ts";
 import { tableOf } from "./joins/table_of.ts";
 import { KStream } from "./kstream.ts";
 import { KTable } from "./ktable.ts";
-import { checkArguments, checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import { checked, HISTORY_OPTIONS, SERDE_OPTIONS, STORE_OPTIONS } from "./options.ts";
+import { checkArguments } from "../../common/core/input/options.ts";
 import {
   type AnyOptions,
   type HistoryOptions,

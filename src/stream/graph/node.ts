@@ -1,7 +1,7 @@
 /** The graph of operators that an application declares, and the steps that tasks compile from it. */
 
-import type { Header, SourceRecord } from "../records.ts";
-import type { AnySerde, Serdes } from "../serdes/serde.ts";
+import type { SourceRecord } from "../records.ts";
+import type { AnySerde, Header, Serdes } from "../../common/serdes/serde.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { Role } from "./proof/rules.ts";
 import type { TaskParts } from "../task/task_parts.ts";

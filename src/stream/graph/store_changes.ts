@@ -10,7 +10,7 @@ import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { isSameList } from "../../common/core/collections/lists.ts";
 import { reachable } from "../../common/core/collections/reachable.ts";
 import { murmur3 } from "../serdes/murmur3.ts";
-import { type AnySerde, formatOf, innerKeyOf, plainSerde, serdeNameOf } from "../serdes/serde.ts";
+import { type AnySerde, formatOf, innerKeyOf, plainSerde, serdeNameOf } from "../../common/serdes/serde.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import { JOINED_RECORDS } from "../stores/time_store.ts";
 import { changedStores } from "./flow.ts";

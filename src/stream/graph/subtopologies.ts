@@ -2,7 +2,7 @@
 
 import { mergedLists } from "../../common/core/collections/lists.ts";
 import { UsageError } from "../../common/core/errors.ts";
-import { KeyForm } from "../serdes/key_form.ts";
+import { KeyForm } from "../../common/serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { Application } from "./application.ts";
 import type { StoreSpec } from "../stores/store.ts";

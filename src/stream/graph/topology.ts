@@ -1,10 +1,10 @@
 /** The topology of a stream application, in the form that the runtime uses, and look-ups of its topics and serdes. */
 
 import { APPLICATION_TOPIC } from "../../common/core/topic_names.ts";
-import type { KeyForm } from "../serdes/key_form.ts";
+import type { KeyForm } from "../../common/serdes/key_form.ts";
 import type { Node, TopicName } from "./node.ts";
 import type { ApplicationSchemas } from "../serdes/application_schemas.ts";
-import type { AnySerde, Serdes } from "../serdes/serde.ts";
+import type { AnySerde, Serdes } from "../../common/serdes/serde.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { StoreSpec } from "../stores/store.ts";
 

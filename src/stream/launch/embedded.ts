@@ -23,7 +23,7 @@ import type {
   WindowRow,
 } from "../service.ts";
 import { topologyOf } from "../graph/subtopologies.ts";
-import { storedText, valueOfStored } from "../serdes/values.ts";
+import { storedText, valueOfStored } from "../../common/serdes/values.ts";
 import { parseUrl } from "../../tools/admin/schemas/registry_url.ts";
 import { warningLogger } from "../../tools/access/loggers.ts";
 import { checkedApplicationId, type InstanceOptions, withInstance, withStreamConfig } from "./instance.ts";

@@ -7,8 +7,8 @@ import { messageOf } from "../../common/core/errors.ts";
 import type { FoundSchema } from "../../tools/registry/reading/found_schemas.ts";
 import { parserOf } from "../../common/schemas/parse.ts";
 import type { Schema } from "../../common/schemas/schema.ts";
-import { RegistryOutage, type SchemaRegistry } from "../serdes/schemas.ts";
-import type { SchemaText } from "../serdes/serde.ts";
+import { RegistryOutage, type SchemaRegistry } from "../../common/serdes/schemas.ts";
+import type { SchemaText } from "../../common/serdes/serde.ts";
 import type { RegistryOptions } from "../../tools/access/schemas/registry.ts";
 import { openSchemasLazily } from "../../tools/access/schemas/later_sources.ts";
 

@@ -18,7 +18,7 @@ import { NetworkError } from "../../common/platform/network/network.ts";
 import type { Timer } from "../../common/platform/platform.ts";
 import { within } from "../../common/platform/time/within.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import { RegistryOutage } from "../serdes/schemas.ts";
+import { RegistryOutage } from "../../common/serdes/schemas.ts";
 import { hasStores, internalTopics, topicsRead, type Topology } from "../graph/topology.ts";
 import { Application } from "./state/application.ts";
 import { repeat } from "./background.ts";

@@ -10,17 +10,17 @@ import { UsageError } from "../../common/core/errors.ts";
 import { decodeValue } from "../../common/schemas/json_output.ts";
 import type { Schema } from "../../common/schemas/schema.ts";
 import { type RecordPart, schemaDataOf, type SchemaName } from "../../common/schemas/wire_format.ts";
-import { TaskError } from "../task/task_error.ts";
-import { ReadKeys, type RoundTrip } from "./read_keys.ts";
-import { type AnySerde, jsonSerde, type SchemaChoice, storedSerde } from "./serde.ts";
 import {
   readerSchemaOf,
   SchemaCodec,
   type SchemaSource,
+  TaskError,
   TYPED_HINT,
   valueEncoderOf,
   type Writer,
-} from "./schemas.ts";
+} from "../../common/serdes/schemas.ts";
+import { ReadKeys, type RoundTrip } from "../../common/serdes/read_keys.ts";
+import { type AnySerde, jsonSerde, type SchemaChoice, storedSerde } from "../../common/serdes/serde.ts";
 
 const RESET_HINT = ', and run "sluice stream reset" if stores have rows of this topic';
 

@@ -1,8 +1,8 @@
 /** A registry in memory, with the schemas that a test gives. */
 
 import { messageOf, UsageError } from "../../common/core/errors.ts";
-import { parsedText, type SchemaRegistry } from "./schemas.ts";
-import { checkedSchemaText, type SchemaText } from "./serde.ts";
+import { parsedText, type SchemaRegistry } from "../../common/serdes/schemas.ts";
+import { checkedSchemaText, type SchemaText } from "../../common/serdes/serde.ts";
 
 /** Above the ids of any real registry, so that both can serve one test. */
 const FIRST_ID = 2 ** 31;

@@ -4,8 +4,8 @@
  * deserialized again and compared. Built-in serdes are not checked.
  */
 
-import { type AnySerde, serdeNameOf } from "./serde.ts";
-import { jsonOf, shownValue, sortedKey } from "./values.ts";
+import { type AnySerde, serdeNameOf } from "../../common/serdes/serde.ts";
+import { jsonOf, shownValue, sortedKey } from "../../common/serdes/values.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { ownValueOf } from "../../common/schemas/json/values.ts";
 

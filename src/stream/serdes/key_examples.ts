@@ -5,9 +5,9 @@
 
 import { schemaDataOf } from "../../common/schemas/wire_format.ts";
 import { readersOf, serdesOfSource, type Topology } from "../graph/topology.ts";
-import type { Header } from "../records.ts";
+import type { Header } from "../../common/serdes/serde.ts";
 import { type KeyPrefix, prefixOf, seeKey } from "./application_schemas.ts";
-import { blameRegistry, readerSchemaOf } from "./schemas.ts";
+import { blameRegistry, readerSchemaOf } from "../../common/serdes/schemas.ts";
 
 /** The schema and the Protobuf message of some keys. */
 export interface KeyExample {

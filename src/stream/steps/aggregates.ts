@@ -5,8 +5,8 @@ import { isSameList } from "../../common/core/collections/lists.ts";
 import { changeStep } from "../dsl/parts.ts";
 import type { MakeStep } from "../graph/node.ts";
 import { NO_AGGREGATE, NULL_KEY } from "../task/record_problems.ts";
-import type { AnySerde } from "../serdes/serde.ts";
-import { storedText, unshared, valueOfStored } from "../serdes/values.ts";
+import type { AnySerde } from "../../common/serdes/serde.ts";
+import { storedText, unshared, valueOfStored } from "../../common/serdes/values.ts";
 import { checkedPair } from "./pairs.ts";
 import { madeBefore, type TableState } from "./tables.ts";
 

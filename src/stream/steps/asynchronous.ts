@@ -7,7 +7,8 @@ import { Deque } from "../../common/core/collections/deque.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { type Duration, msOf } from "../dsl/groups/windows.ts";
 import type { MakeStep } from "../graph/node.ts";
-import { copyOfHeaders, type Header } from "../records.ts";
+import { copyOfHeaders } from "../records.ts";
+import type { Header } from "../../common/serdes/serde.ts";
 import type { Origin } from "../task/task_parts.ts";
 import { checkedPair } from "./pairs.ts";
 

@@ -6,7 +6,7 @@
 
 import type { View } from "../dsl/parts.ts";
 import type { MakeStep } from "../graph/node.ts";
-import type { ReadKeys } from "../serdes/read_keys.ts";
+import type { ReadKeys } from "../../common/serdes/read_keys.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 
 /** Wraps `make`, so that the task loads the schema for `keys` before its first record. */

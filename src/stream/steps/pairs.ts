@@ -1,8 +1,8 @@
 /** Checks the pairs and lists that user functions return, such as those of `map` and `flatMap`. */
 
 import { UsageError } from "../../common/core/errors.ts";
-import { settled } from "../promises.ts";
-import { shownValue } from "../serdes/values.ts";
+import { settled } from "../../common/serdes/promises.ts";
+import { shownValue } from "../../common/serdes/values.ts";
 
 export type Pair = readonly [key: unknown, value: unknown];
 

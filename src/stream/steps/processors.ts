@@ -12,14 +12,14 @@ import type {
 import { msOf } from "../dsl/groups/windows.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import type { MakeStep, Step } from "../graph/node.ts";
-import { isPromise, refusePromise } from "../promises.ts";
+import { isPromise, refusePromise } from "../../common/serdes/promises.ts";
 import { LATE_CALL, LATE_TIMER } from "../task/record_problems.ts";
 import { TimeStore } from "../stores/time_store.ts";
 import { VersionedStore } from "../stores/versioned_store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 import { typeOf } from "../../common/schemas/typed.ts";
 import type { Derivation, TableStore } from "./tables.ts";
-import { unshared } from "../serdes/values.ts";
+import { unshared } from "../../common/serdes/values.ts";
 import { copyOfHeaders } from "../records.ts";
 
 type Context = ProcessorContext<unknown, unknown, Record<string, never>>;

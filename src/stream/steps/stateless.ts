@@ -2,9 +2,9 @@
 
 import type { MakeStep } from "../graph/node.ts";
 import { NULL_KEY } from "../task/record_problems.ts";
-import { settled } from "../promises.ts";
+import { settled } from "../../common/serdes/promises.ts";
 import { checkedList, checkedPair } from "./pairs.ts";
-import { unshared } from "../serdes/values.ts";
+import { unshared } from "../../common/serdes/values.ts";
 
 // deno-lint-ignore no-explicit-any -- The types are those of the stream that the step is for.
 type Code<R> = (value: any, key: any) => R;

@@ -3,8 +3,8 @@
 import { changeStep, type View } from "../dsl/parts.ts";
 import type { Change, MakeStep } from "../graph/node.ts";
 import { NULL_KEY, OLDER_ROW_KEPT, TRANSFORMED_AGAIN } from "../task/record_problems.ts";
-import { settled } from "../promises.ts";
-import type { Header } from "../records.ts";
+import { settled } from "../../common/serdes/promises.ts";
+import type { Header } from "../../common/serdes/serde.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { VersionedStore } from "../stores/versioned_store.ts";

@@ -18,10 +18,10 @@ import {
   serdeOf,
   type Serdes,
   textSerde,
-} from "../serdes/serde.ts";
-import { typeHeaderOf } from "../serdes/default_formats.ts";
-import { textOfBytes } from "../serdes/small_bytes.ts";
-import { isJson } from "../serdes/values.ts";
+} from "../../common/serdes/serde.ts";
+import { typeHeaderOf } from "../../common/serdes/default_formats.ts";
+import { textOfBytes } from "../../common/serdes/small_bytes.ts";
+import { isJson } from "../../common/serdes/values.ts";
 import type { Origin, TaskParts } from "../task/task_parts.ts";
 
 /**

@@ -3,8 +3,8 @@
 import { UsageError } from "../../common/core/errors.ts";
 import type { SessionWindows, SlidingWindows, TimeWindows } from "../dsl/groups/windows.ts";
 import type { MakeStep, Step } from "../graph/node.ts";
-import type { Header } from "../records.ts";
-import { unshared } from "../serdes/values.ts";
+import type { Header } from "../../common/serdes/serde.ts";
+import { unshared } from "../../common/serdes/values.ts";
 import type { Timed } from "../stores/rows/cell.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { TimeRow, TimeStore } from "../stores/time_store.ts";

@@ -5,8 +5,8 @@
 import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { Decimal } from "../../common/schemas/decimal.ts";
 import { typeOf } from "../../common/schemas/typed.ts";
-import type { AnySerde } from "../serdes/serde.ts";
-import { TYPED } from "../serdes/values.ts";
+import type { AnySerde } from "../../common/serdes/serde.ts";
+import { TYPED } from "../../common/serdes/values.ts";
 import { type Timed, ValueCodec } from "./rows/cell.ts";
 import { idOfBytes, KeyCodec } from "./rows/key_codec.ts";
 import type { Rows } from "./rows/rows.ts";

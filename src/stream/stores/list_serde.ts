@@ -2,7 +2,7 @@
 
 import { ByteReader, ByteWriter } from "../../common/core/bytes/bytes.ts";
 import type { Change } from "../graph/node.ts";
-import type { AnySerde, Serde } from "../serdes/serde.ts";
+import type { AnySerde, Serde } from "../../common/serdes/serde.ts";
 
 /** Writes each value after its length, which is -1 for null. */
 export function listSerde<V>(serde: AnySerde): Serde<(V | null)[]> {

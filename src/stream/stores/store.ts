@@ -1,8 +1,8 @@
 /** The types that all stores share. */
 
-import type { KeyForm } from "../serdes/key_form.ts";
-import type { ReadKeys } from "../serdes/read_keys.ts";
-import type { Serdes } from "../serdes/serde.ts";
+import type { KeyForm } from "../../common/serdes/key_form.ts";
+import type { ReadKeys } from "../../common/serdes/read_keys.ts";
+import type { Serdes } from "../../common/serdes/serde.ts";
 import type { TopicName } from "../graph/node.ts";
 import type { Held } from "./rows/cell.ts";
 import type { KeyCodec } from "./rows/key_codec.ts";

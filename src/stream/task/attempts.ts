@@ -6,8 +6,8 @@
 
 import type { Change, Step } from "../graph/node.ts";
 import { ownedRecord, type SourceRecord } from "../records.ts";
-import { bytesOfText } from "../serdes/small_bytes.ts";
-import { jsonOf } from "../serdes/values.ts";
+import { bytesOfText } from "../../common/serdes/small_bytes.ts";
+import { jsonOf } from "../../common/serdes/values.ts";
 import type { Journal } from "./journal.ts";
 import { endsTask } from "./task_error.ts";
 

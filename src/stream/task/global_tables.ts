@@ -2,7 +2,7 @@
 
 import { UsageError } from "../../common/core/errors.ts";
 import type { SourceRecord } from "../records.ts";
-import { missingFor } from "../serdes/serde.ts";
+import { missingFor } from "../../common/serdes/serde.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
 import type { GlobalRows } from "./task_parts.ts";
 import { TaskState } from "./task_state.ts";

@@ -21,8 +21,8 @@ import {
 } from "../graph/topology.ts";
 import { getsDelayed } from "../graph/upstream.ts";
 import { heldRecord, ownedRecord, type SinkRecord, type SourceRecord } from "../records.ts";
-import { asJson, type KeyForm } from "../serdes/key_form.ts";
-import { type AnySerde, isOfJson, keyBesideSchema, keyInForm } from "../serdes/serde.ts";
+import { asJson, type KeyForm } from "../../common/serdes/key_form.ts";
+import { type AnySerde, isOfJson, keyBesideSchema, keyInForm } from "../../common/serdes/serde.ts";
 import type { Store, StoreSpec } from "../stores/store.ts";
 import { AsyncWork } from "./async_work.ts";
 import { Attempts, noRecord } from "./attempts.ts";

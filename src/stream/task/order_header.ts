@@ -6,8 +6,8 @@
  * Earlier releases wrote one more byte, which is ignored.
  */
 
-import type { Header } from "../records.ts";
-import { roomFor } from "../serdes/small_bytes.ts";
+import type { Header } from "../../common/serdes/serde.ts";
+import { roomFor } from "../../common/serdes/small_bytes.ts";
 
 /** The name under which a task commits its place in the order of the input. */
 export const ORDER_MARK = "order";

@@ -8,13 +8,13 @@ import { toNumber } from "../../common/core/bytes/long.ts";
 import type { Node, Step } from "../graph/node.ts";
 import { readersOf, type Subtopology, type Topology } from "../graph/topology.ts";
 import { ownedRecord, type SourceRecord } from "../records.ts";
-import { RegistryOutage } from "../serdes/schemas.ts";
-import { unshared } from "../serdes/values.ts";
+import { RegistryOutage, TaskError } from "../../common/serdes/schemas.ts";
+import { unshared } from "../../common/serdes/values.ts";
 import { StateMemory } from "../stores/rows/memory.ts";
 import type { AsyncWork } from "./async_work.ts";
 import { OperatorContext } from "./operator_context.ts";
 import { orderIn } from "./order_header.ts";
-import { endsTask, TaskError } from "./task_error.ts";
+import { endsTask } from "./task_error.ts";
 import type { TaskOptions } from "./task_host.ts";
 import { TaskState } from "./task_state.ts";
 

@@ -1,12 +1,12 @@
 /** The interfaces through which a stream operator uses the task that runs it, for example to access a store. */
 
-import type { KeyForm } from "../serdes/key_form.ts";
+import type { KeyForm } from "../../common/serdes/key_form.ts";
 import type { AsyncWork } from "./async_work.ts";
 import type { Attempts, Cause } from "./attempts.ts";
 import type { TopicName } from "../graph/node.ts";
 import type { OperatorTime } from "./operator_time.ts";
 import type { SinkRecord, SourceRecord } from "../records.ts";
-import type { AnySerde } from "../serdes/serde.ts";
+import type { AnySerde } from "../../common/serdes/serde.ts";
 import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { Store, StoreSpec } from "../stores/store.ts";
 

@@ -5,7 +5,7 @@
 
 import { messageOf, UsageError } from "../../common/core/errors.ts";
 import type { Database } from "../../common/platform/database.ts";
-import { KeyForm } from "../serdes/key_form.ts";
+import { KeyForm } from "../../common/serdes/key_form.ts";
 import { Journal } from "./journal.ts";
 import { Marks } from "./marks.ts";
 import type { SourceRecord } from "../records.ts";

@@ -13,7 +13,7 @@ import {
   untilTimeLimit,
   untilWindowCloses,
 } from "../../../src/stream/index.ts";
-import { type Serde, textSerde } from "../../../src/stream/serdes/serde.ts";
+import { type Serde, textSerde } from "../../../src/common/serdes/serde.ts";
 import type { Any } from "./model/events.ts";
 import { Refusal, type Sources } from "./model/model.ts";
 

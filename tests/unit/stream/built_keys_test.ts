@@ -14,7 +14,7 @@ import type { KeyValueStore } from "../../../src/stream/stores/key_value_store.t
 import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import type { StoreSpec } from "../../../src/stream/stores/store.ts";
 import { openedStore } from "./opened_store.ts";
-import type { SchemaText } from "../../../src/stream/serdes/serde.ts";
+import type { SchemaText } from "../../../src/common/serdes/serde.ts";
 
 /** A field of a key. Each list in `values` has the ways to write one value; undefined leaves the field out. */
 interface Field {

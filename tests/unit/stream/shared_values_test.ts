@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import type { KStream } from "../../../src/stream/dsl/kstream.ts";
 import type { KTable } from "../../../src/stream/dsl/ktable.ts";
 import { hopping, session, sliding, stream, table, testStream } from "../../../src/stream/index.ts";
-import { unshared } from "../../../src/stream/serdes/values.ts";
+import { unshared } from "../../../src/common/serdes/values.ts";
 
 type Box = { n: number };
 type Input = readonly [topic: string, value: unknown, timestamp: number, key?: string];

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { Decimal } from "../../../src/common/schemas/decimal.ts";
 import { type RowQuery, rowsOf, shownJson } from "../../../src/stream/store_queries.ts";
-import { type AnySerde, serdeOf, storedSerde } from "../../../src/stream/serdes/serde.ts";
+import { type AnySerde, serdeOf, storedSerde } from "../../../src/common/serdes/serde.ts";
 import { keyValueStore } from "../../../src/stream/stores/key_value_store.ts";
 import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import type { Store } from "../../../src/stream/stores/store.ts";

@@ -5,7 +5,7 @@ import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { stream, table } from "../../../src/stream/index.ts";
 import { declared } from "../../../src/stream/graph/application.ts";
 import type { SinkRecord } from "../../../src/stream/records.ts";
-import { serdeOf } from "../../../src/stream/serdes/serde.ts";
+import { serdeOf } from "../../../src/common/serdes/serde.ts";
 import { StateMemory, StateMemoryError } from "../../../src/stream/stores/rows/memory.ts";
 import { subscriptionStore } from "../../../src/stream/stores/subscription_store.ts";
 import { timeStore } from "../../../src/stream/stores/time_store.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
-import { jsonSerde, textSerde } from "../../../src/stream/serdes/serde.ts";
+import { jsonSerde, textSerde } from "../../../src/common/serdes/serde.ts";
 import { StateMemory } from "../../../src/stream/stores/rows/memory.ts";
 import { versionedStore } from "../../../src/stream/stores/versioned_store.ts";
 import { openedStore } from "./opened_store.ts";

@@ -57,3 +57,12 @@ export function checkFields(
     }
   }
 }
+
+/** Throws {@link UsageError} if a call has more than `most` arguments. */
+export function checkArguments(operator: string, given: ArrayLike<unknown>, most: number): void {
+  const extra = Array.from(given).findLastIndex((one) => one !== undefined) + 1 - most;
+  if (extra <= 0) return;
+  throw new UsageError(
+    `${operator}: too many arguments; expected at most ${most}. "sluice help stream-reference" says where each option goes`,
+  );
+}

@@ -1,7 +1,7 @@
 /** The rows of a table, grouped by a new key. Aggregates over the groups are updated when rows change. */
 
 import type { Change, TopicName } from "../../graph/node.ts";
-import { innerKeyOf, innerValueOf, serdeAfter } from "../../serdes/serde.ts";
+import { innerKeyOf, innerValueOf, serdeAfter } from "../../../common/serdes/serde.ts";
 import {
   aggregatingRows,
   checkedInitializer,

@@ -1,6 +1,6 @@
 /** Serdes for windowed keys, which consist of a record key and a time window. */
 
-import { checkArguments } from "../options.ts";
+import { checkArguments } from "../../../common/core/input/options.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import {
   type AnySerde,
@@ -11,7 +11,7 @@ import {
   type SerdeName,
   type SerdeOf,
   serdeOf,
-} from "../../serdes/serde.ts";
+} from "../../../common/serdes/serde.ts";
 import { type Duration, msOf, type Windowed } from "./windows.ts";
 
 /**

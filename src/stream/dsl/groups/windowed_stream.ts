@@ -5,7 +5,7 @@
 
 import { UsageError } from "../../../common/core/errors.ts";
 import type { MakeStep } from "../../graph/node.ts";
-import { innerOf } from "../../serdes/serde.ts";
+import { innerOf } from "../../../common/serdes/serde.ts";
 import { type Aggregation, checkedInitializer, firstOf } from "../../steps/aggregates.ts";
 import {
   aggregatingSessions,

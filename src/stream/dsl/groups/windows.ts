@@ -2,7 +2,8 @@
 
 import { parseDuration } from "../../../common/config/units.ts";
 import { UsageError } from "../../../common/core/errors.ts";
-import { checkArguments, checked } from "../options.ts";
+import { checked } from "../options.ts";
+import { checkArguments } from "../../../common/core/input/options.ts";
 
 /** Milliseconds, or text such as `500ms`, `10s`, `5m`, `1h`, `7d`. */
 export type Duration = number | string;

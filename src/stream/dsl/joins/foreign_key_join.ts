@@ -1,7 +1,7 @@
 /** Declares a foreign-key join, in which each row of the left table refers to a key of the right table (KIP-213). */
 
 import type { TopicName } from "../../graph/node.ts";
-import { innerKeyOf, innerOf, innerValueOf, serdeAfter } from "../../serdes/serde.ts";
+import { innerKeyOf, innerOf, innerValueOf, serdeAfter } from "../../../common/serdes/serde.ts";
 import { loading } from "../../steps/built_keys.ts";
 import {
   type ForeignKeyJoin,

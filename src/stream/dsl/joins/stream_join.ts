@@ -7,7 +7,7 @@ import {
   type JoinSide,
   type StreamJoin,
 } from "../../steps/joins/stream_joins.ts";
-import { type AnySerde, innerOf, serdeAfter } from "../../serdes/serde.ts";
+import { type AnySerde, innerOf, serdeAfter } from "../../../common/serdes/serde.ts";
 import { listSerde } from "../../stores/list_serde.ts";
 import { JOINED_RECORDS, timeStore } from "../../stores/time_store.ts";
 import type { StreamParts } from "../parts.ts";

@@ -3,7 +3,7 @@
 import { UsageError } from "../../../common/core/errors.ts";
 import type { MakeStep, TopicName } from "../../graph/node.ts";
 import type { Role } from "../../graph/proof/rules.ts";
-import { serdeAfter } from "../../serdes/serde.ts";
+import { serdeAfter } from "../../../common/serdes/serde.ts";
 import type { Aggregation } from "../../steps/aggregates.ts";
 import { rereadingView } from "../../steps/built_keys.ts";
 import type { Joiner } from "../../steps/joins/stream_joins.ts";

@@ -4,7 +4,8 @@ import { BrokerError } from "../../../client/errors.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { Header, SinkRecord } from "../../records.ts";
+import type { SinkRecord } from "../../records.ts";
+import type { Header } from "../../../common/serdes/serde.ts";
 import type { Failure } from "../../task/attempts.ts";
 
 /** The error that ends the application when a record fails and no dead-letter topic is configured. */

@@ -14,8 +14,7 @@ import { NetworkError } from "../../../common/platform/network/network.ts";
 import { type KnownStore, knownStores } from "../../graph/store_changes.ts";
 import { joinedWith, type Topology } from "../../graph/topology.ts";
 import type { KeyPrefix, PlacingSchema, PlacingSchemas } from "../../serdes/application_schemas.ts";
-import { RegistryOutage } from "../../serdes/schemas.ts";
-import { TaskError } from "../../task/task_error.ts";
+import { RegistryOutage, TaskError } from "../../../common/serdes/schemas.ts";
 import { isDenied, rangesOf } from "./state_checks.ts";
 
 /** Each repartition topic has a record of its own, so that instances do not overwrite those of other topics. */

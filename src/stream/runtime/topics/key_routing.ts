@@ -33,9 +33,9 @@ import {
   plainSerde,
   serdeOf,
   textSerde,
-} from "../../serdes/serde.ts";
-import { shownValue, sortedKey, storedText } from "../../serdes/values.ts";
-import { TaskError } from "../../task/task_error.ts";
+} from "../../../common/serdes/serde.ts";
+import { shownValue, sortedKey, storedText } from "../../../common/serdes/values.ts";
+import { TaskError } from "../../../common/serdes/schemas.ts";
 import { choosePartitioner } from "../state/key_placements.ts";
 import { countExisting } from "./internal_topics.ts";
 import { countPartitions, type PartitionCounts } from "./partition_counts.ts";

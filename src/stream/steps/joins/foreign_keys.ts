@@ -10,9 +10,9 @@
 import { changeStep, type View } from "../../dsl/parts.ts";
 import { murmur3 } from "../../serdes/murmur3.ts";
 import type { MakeStep } from "../../graph/node.ts";
-import { settled } from "../../promises.ts";
-import type { AnySerde } from "../../serdes/serde.ts";
-import type { ReadKeys } from "../../serdes/read_keys.ts";
+import { settled } from "../../../common/serdes/promises.ts";
+import type { AnySerde } from "../../../common/serdes/serde.ts";
+import type { ReadKeys } from "../../../common/serdes/read_keys.ts";
 import type { StoreSpec } from "../../stores/store.ts";
 import type {
   Subscription,

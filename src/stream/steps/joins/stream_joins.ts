@@ -7,11 +7,11 @@
 
 import type { MakeStep, Step } from "../../graph/node.ts";
 import { NULL_KEY } from "../../task/record_problems.ts";
-import { settled } from "../../promises.ts";
+import { settled } from "../../../common/serdes/promises.ts";
 import type { StoreSpec } from "../../stores/store.ts";
 import type { TimeRow, TimeStore } from "../../stores/time_store.ts";
 import type { TaskParts } from "../../task/task_parts.ts";
-import { unshared } from "../../serdes/values.ts";
+import { unshared } from "../../../common/serdes/values.ts";
 
 // deno-lint-ignore no-explicit-any -- The types are those of the streams that are joined.
 export type Joiner = (left: any, right: any, key: any) => unknown;

@@ -3,11 +3,11 @@
 import { changeStep, type View } from "../../dsl/parts.ts";
 import type { MakeStep } from "../../graph/node.ts";
 import { NULL_KEY, RELATED_TABLES } from "../../task/record_problems.ts";
-import { settled } from "../../promises.ts";
+import { settled } from "../../../common/serdes/promises.ts";
 import type { Timed } from "../../stores/rows/cell.ts";
 import type { Joiner } from "./stream_joins.ts";
 import { madeBefore, type TableState } from "../tables.ts";
-import { unshared } from "../../serdes/values.ts";
+import { unshared } from "../../../common/serdes/values.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 
 export interface StreamTableJoin {

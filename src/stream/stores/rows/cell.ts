@@ -10,9 +10,9 @@ import {
   storedSerde,
   textOrBytes,
   textSerde,
-} from "../../serdes/serde.ts";
-import { bytesOfNumber, bytesOfText, smallCopyOf } from "../../serdes/small_bytes.ts";
-import { isJson, storedText, valueOfStored } from "../../serdes/values.ts";
+} from "../../../common/serdes/serde.ts";
+import { bytesOfNumber, bytesOfText, smallCopyOf } from "../../../common/serdes/small_bytes.ts";
+import { isJson, storedText, valueOfStored } from "../../../common/serdes/values.ts";
 import { exactValueOf } from "../../../common/schemas/json/values.ts";
 
 /** A value with its timestamp. For an aggregate, this is the largest timestamp of the aggregated records. */

@@ -3,9 +3,16 @@
  * and can be converted back.
  */
 
-import type { KeyForm } from "../../serdes/key_form.ts";
-import { type AnySerde, isOfJson, keyInForm, serdeNameOf, serdeOf, textSerde } from "../../serdes/serde.ts";
-import { roomFor } from "../../serdes/small_bytes.ts";
+import type { KeyForm } from "../../../common/serdes/key_form.ts";
+import {
+  type AnySerde,
+  isOfJson,
+  keyInForm,
+  serdeNameOf,
+  serdeOf,
+  textSerde,
+} from "../../../common/serdes/serde.ts";
+import { roomFor } from "../../../common/serdes/small_bytes.ts";
 
 /**
  * The maximum number of bytes passed to one `String.fromCharCode` call, because engines limit the number of arguments.

@@ -1,6 +1,6 @@
 /** The memory that the stores of a process share. */
 
-import { TaskError } from "../../task/task_error.ts";
+import { TaskError } from "../../../common/serdes/schemas.ts";
 
 /** Thrown when the stores exceed their shared memory limit. It ends the task, because continuing would lose rows. */
 export class StateMemoryError extends TaskError {

@@ -9,7 +9,7 @@ import { parseJsonSchema } from "../../../../src/common/schemas/json/json_schema
 import { decodeText, decodeValue } from "../../../../src/common/schemas/json_output.ts";
 import { parseProtobuf } from "../../../../src/common/schemas/protobuf/protobuf.ts";
 import { CHEAP_COST, type Schema } from "../../../../src/common/schemas/schema.ts";
-import { forSchema, jsonOf, storedText, valueOfStored } from "../../../../src/stream/serdes/values.ts";
+import { forSchema, jsonOf, storedText, valueOfStored } from "../../../../src/common/serdes/values.ts";
 import { generateAvro, generateProtobuf } from "./generated.ts";
 
 const avro = (type: unknown) => parseAvro(JSON.stringify(type), new Map());

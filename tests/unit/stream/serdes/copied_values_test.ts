@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { Decimal, schema, stream, testStream } from "../../../../src/stream/index.ts";
-import type { SchemaText } from "../../../../src/stream/serdes/serde.ts";
+import type { SchemaText } from "../../../../src/common/serdes/serde.ts";
 
 const avro = (type: unknown): SchemaText => ({
   type: "AVRO",

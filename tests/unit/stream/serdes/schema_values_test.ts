@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Decimal, schema, stream, table, testStream } from "../../../../src/stream/index.ts";
-import type { SchemaChoice, SchemaText } from "../../../../src/stream/serdes/serde.ts";
+import type { SchemaChoice, SchemaText } from "../../../../src/common/serdes/serde.ts";
 import { temporaryDirectory } from "../../../harness/broker.ts";
 import { runCommand } from "../../../harness/command.ts";
 

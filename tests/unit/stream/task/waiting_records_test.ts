@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { store, stream } from "../../../../src/stream/index.ts";
-import { jsonSerde, type Serde } from "../../../../src/stream/serdes/serde.ts";
+import { jsonSerde, type Serde } from "../../../../src/common/serdes/serde.ts";
 import { tolerantRun } from "../tolerant_run.ts";
 
 /** JSON that waits once for each value that it reads. */

@@ -1,8 +1,8 @@
 /** The fast paths for short keys and values give what the runtime's own functions give. */
 
 import assert from "node:assert/strict";
-import { jsonSerde, storedSerde } from "../../../../src/stream/serdes/serde.ts";
-import { bytesOfNumber, partOf, textOfBytes } from "../../../../src/stream/serdes/small_bytes.ts";
+import { jsonSerde, storedSerde } from "../../../../src/common/serdes/serde.ts";
+import { bytesOfNumber, partOf, textOfBytes } from "../../../../src/common/serdes/small_bytes.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });

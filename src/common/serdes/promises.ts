@@ -1,6 +1,6 @@
 /** Refuses promises from functions that must be synchronous. */
 
-import { UsageError } from "../common/core/errors.ts";
+import { UsageError } from "../core/errors.ts";
 
 /**
  * Whether `value` is a promise. Checks for a `then` method, so that it also detects promises from another JavaScript

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { stream, testStream } from "../../../../src/stream/index.ts";
-import { storedSerde } from "../../../../src/stream/serdes/serde.ts";
+import { storedSerde } from "../../../../src/common/serdes/serde.ts";
 import { bytesOfHeld, ValueCodec } from "../../../../src/stream/stores/rows/cell.ts";
-import { KeyForm } from "../../../../src/stream/serdes/key_form.ts";
-import { jsonOf, storedText, unshared, valueOfStored } from "../../../../src/stream/serdes/values.ts";
+import { KeyForm } from "../../../../src/common/serdes/key_form.ts";
+import { jsonOf, storedText, unshared, valueOfStored } from "../../../../src/common/serdes/values.ts";
 
 Deno.test("Dates, Sets, Maps, bytes, bigints and non-finite numbers round-trip through the state store's serialization", async () => {
   const { value } = fc.letrec((tie) => ({

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { stream, testStream } from "../../../../src/stream/index.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
-import { jsonSerde } from "../../../../src/stream/serdes/serde.ts";
-import { tolerantRun } from "../tolerant_run.ts";
+import { jsonSerde } from "../../../../src/common/serdes/serde.ts";
+import { tolerantRun } from "../../stream/tolerant_run.ts";
 
 Deno.test("a number written to a text sink fails its record, and the next record is written correctly", async () => {
   const run = await tolerantRun(() => stream<string>("in").to("out", { value: "text" }));

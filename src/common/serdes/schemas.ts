@@ -4,12 +4,12 @@
  * `sluice/client` is here, and that of stream applications in application_schemas.ts.
  */
 
-import { isSameList } from "../../common/core/collections/lists.ts";
-import { messageOf, UsageError } from "../../common/core/errors.ts";
-import { decodeValue } from "../../common/schemas/json_output.ts";
-import { parserOf } from "../../common/schemas/parse.ts";
-import type { OnRounding, Schema } from "../../common/schemas/schema.ts";
-import { AS_BASE64, isRecord, typeOf } from "../../common/schemas/typed.ts";
+import { isSameList } from "../core/collections/lists.ts";
+import { messageOf, UsageError } from "../core/errors.ts";
+import { decodeValue } from "../schemas/json_output.ts";
+import { parserOf } from "../schemas/parse.ts";
+import type { OnRounding, Schema } from "../schemas/schema.ts";
+import { AS_BASE64, isRecord, typeOf } from "../schemas/typed.ts";
 import {
   dataEncoderOf,
   type Encode,
@@ -18,10 +18,14 @@ import {
   schemaDataOf,
   type SchemaName,
   withId,
-} from "../../common/schemas/wire_format.ts";
-import { TaskError } from "../task/task_error.ts";
+} from "../schemas/wire_format.ts";
 import type { AnySerde, SchemaChoice, SchemaText } from "./serde.ts";
 import { forSchema, isJson, jsonOf } from "./values.ts";
+
+/** An error that every record would have. It ends a stream task, and never causes a record to be skipped. */
+export class TaskError extends Error {
+  override readonly name: string = "TaskError";
+}
 
 /** Thrown when the schema registry does not respond. The instance retries from its last commit after a back-off. */
 export class RegistryOutage extends TaskError {

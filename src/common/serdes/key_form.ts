@@ -1,7 +1,7 @@
 /** Normalizes record keys that are objects, before an application writes them to its stores and repartition topics. */
 
 import { isJson, jsonOf, sortedKey } from "./values.ts";
-import { ownValueOf } from "../../common/schemas/json/values.ts";
+import { ownValueOf } from "../schemas/json/values.ts";
 
 /** Returns `key` as it would be after serializing it to JSON and parsing it again. */
 export function asJson(key: unknown): unknown {

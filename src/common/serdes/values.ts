@@ -12,10 +12,10 @@
 
 import { Buffer } from "node:buffer";
 import { inspect } from "node:util";
-import { UsageError } from "../../common/core/errors.ts";
-import { Decimal } from "../../common/schemas/decimal.ts";
-import { typeOf } from "../../common/schemas/typed.ts";
-import { refusePromise } from "../promises.ts";
+import { UsageError } from "../core/errors.ts";
+import { Decimal } from "../schemas/decimal.ts";
+import { typeOf } from "../schemas/typed.ts";
+import { refusePromise } from "./promises.ts";
 
 /** The prefix that marks a text as a value with type tags. Valid JSON never begins with this prefix. */
 export const TYPED = "~";

@@ -3,12 +3,12 @@
  * and the bytes that choose a key's partition.
  */
 
-import { UsageError } from "../../common/core/errors.ts";
-import { SCHEMA_TYPES } from "../../common/schemas/schema.ts";
-import { checkArguments, checked } from "../dsl/options.ts";
+import { UsageError } from "../core/errors.ts";
+import { SCHEMA_TYPES } from "../schemas/schema.ts";
+import { checkArguments, checkOptions } from "../core/input/options.ts";
+import { ANY, STRING } from "../core/input/rules.ts";
 import type { KeyForm } from "./key_form.ts";
 import type { ReadKeys } from "./read_keys.ts";
-import type { Header, SourceRecord } from "../records.ts";
 import {
   bytesInQuotes,
   bytesOfNumber,
@@ -18,9 +18,14 @@ import {
   textOfBytes,
 } from "./small_bytes.ts";
 import { forSchema, isJson, jsonOf, storedText, valueOfStored } from "./values.ts";
-import { typeOf } from "../../common/schemas/typed.ts";
-import { exactValueOf, ownValueOf } from "../../common/schemas/json/values.ts";
-import { textOf } from "../../common/core/bytes/bytes.ts";
+import { typeOf } from "../schemas/typed.ts";
+import { exactValueOf, ownValueOf } from "../schemas/json/values.ts";
+import { textOf } from "../core/bytes/bytes.ts";
+
+export interface Header {
+  readonly key: string;
+  readonly value: Uint8Array | null;
+}
 
 /** Serializes and deserializes keys or values. It never receives null: missing keys and tombstones bypass the serde. */
 export interface Serde<T> {
@@ -246,7 +251,8 @@ export const plainSerde: Serde<unknown> = {
 /** Returns a serde that uses schemas from the schema registry to write and read keys or values. */
 export function schema<T = unknown>(choice: SchemaChoice = {}): Serde<T> {
   checkArguments("schema", arguments, 1);
-  const { typed = false, reader } = checked("schema", choice, ["subject", "message", "typed", "reader"]);
+  checkOptions("schema", choice, { subject: STRING, message: STRING, typed: ANY, reader: ANY });
+  const { typed = false, reader } = choice;
   if (typeof typed !== "boolean") {
     throw new UsageError(`schema: invalid typed ${typed}; expected true or false`);
   }
@@ -382,7 +388,7 @@ export interface Serdes {
 export function missingFor(
   { keySerde, valueSerde }: Serdes,
   topic: string,
-  record: Pick<SourceRecord, "key" | "value" | "headers">,
+  record: Readonly<Record<"key" | "value", Uint8Array | null>> & { readonly headers: readonly Header[] },
 ): Promise<void> | null {
   // The fields of a fetched record are getters that allocate.
   if (keySerde.beforeReading === undefined && valueSerde.beforeReading === undefined) return null;

@@ -4,7 +4,7 @@
  * reused, so callers may keep the arrays.
  */
 
-import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../core/bytes/bytes.ts";
 
 const SHARED_BYTES = 64 * 1024;
 const LARGEST_BYTES = 1024;

@@ -5,12 +5,11 @@
  */
 
 import { isUtf8 } from "node:buffer";
-import { fitsNumber, isPrintedDouble } from "../../common/schemas/decimal.ts";
-import { exactValueOf, ownValueOf } from "../../common/schemas/json/values.ts";
-import { typeOf } from "../../common/schemas/typed.ts";
-import { type RecordPart, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
-import { type AnySerde, isBytes, plainSerde, textOrBytes } from "./serde.ts";
-import type { Header } from "../records.ts";
+import { fitsNumber, isPrintedDouble } from "../schemas/decimal.ts";
+import { exactValueOf, ownValueOf } from "../schemas/json/values.ts";
+import { typeOf } from "../schemas/typed.ts";
+import { type RecordPart, TYPE_HEADERS } from "../schemas/wire_format.ts";
+import { type AnySerde, type Header, isBytes, plainSerde, textOrBytes } from "./serde.ts";
 import { bytesOfText, textOfBytes } from "./small_bytes.ts";
 import { isJson } from "./values.ts";
 

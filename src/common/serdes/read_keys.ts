@@ -4,7 +4,7 @@
  * number or a bigint, the name of an enum or its number.
  */
 
-import { messageOf } from "../../common/core/errors.ts";
+import { messageOf } from "../core/errors.ts";
 import { shownValue, sortedKey, storedText } from "./values.ts";
 
 /** Writes a key with one schema and message, and reads it again. Throws if the key does not match them. */
