@@ -19,8 +19,9 @@ const RECORD_OVERHEAD_BYTES = 36;
 /** Returns an upper bound of a record's size in a batch, before compression. */
 export function recordBytes(record: ProducerRecord): number {
   let bytes = RECORD_OVERHEAD_BYTES + (record.key?.length ?? 0) + (record.value?.length ?? 0);
-  if (record.headers === undefined) return bytes;
-  for (const { key, value } of record.headers) bytes += 10 + key.length * 3 + (value?.length ?? 0);
+  const { headers } = record;
+  if (headers === undefined || headers.length === 0) return bytes;
+  for (const { key, value } of headers) bytes += 10 + key.length * 3 + (value?.length ?? 0);
   return bytes;
 }
 

@@ -63,16 +63,27 @@ export const DEFAULT_SERDES: Readonly<Record<RecordPart, AnySerde>> = {
  */
 type StatedType = "text" | "bytes" | "json" | "doubles" | "decimals";
 
-/** Whether a value has a number that JSON prints like an integer that is too large for a number. */
-function hasLargeDouble(value: unknown): boolean {
-  if (typeof value === "number") return Number.isInteger(value) && !Number.isSafeInteger(value);
-  return typeof value === "object" && value !== null && Object.values(value).some(hasLargeDouble);
-}
+/** A number that JSON prints like an integer that is too large for a number. */
+const LARGE_DOUBLE = 1;
+const DECIMAL_LIKE_DOUBLE = 2;
 
-function hasDecimalLikeDouble(value: unknown): boolean {
-  if (typeof value !== "object" || value === null || isBytes(value)) return false;
-  if (typeOf(value) === "SluiceDecimal") return !fitsNumber(String(value)) && isPrintedDouble(String(value));
-  return Object.values(value).some(hasDecimalLikeDouble);
+/** Returns the kinds of numbers in a value that a reader would take for another type, as a set of bits. */
+function ambiguousNumbersIn(value: unknown): number {
+  if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER ? LARGE_DOUBLE : 0;
+  if (typeof value !== "object" || value === null) return 0;
+  let found = 0;
+  if (Array.isArray(value)) {
+    for (let index = 0; index < value.length; index++) found |= ambiguousNumbersIn(value[index]);
+    return found;
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype) {
+    if (ArrayBuffer.isView(value)) return 0;
+    if (typeOf(value) === "SluiceDecimal") {
+      return !fitsNumber(String(value)) && isPrintedDouble(String(value)) ? DECIMAL_LIKE_DOUBLE : 0;
+    }
+  }
+  for (const name in value) found |= ambiguousNumbersIn(value[name as keyof object]);
+  return found;
 }
 
 function typeToState(part: RecordPart, given: unknown): StatedType | null {
@@ -80,8 +91,9 @@ function typeToState(part: RecordPart, given: unknown): StatedType | null {
     return part === "value" && MAY_BE_JSON.test(given) ? "text" : null;
   }
   if (isBytes(given)) return isUtf8(given) ? "bytes" : null;
-  if (hasLargeDouble(given) && isJson(given)) return "doubles";
-  if (hasDecimalLikeDouble(given)) return "decimals";
+  const ambiguous = ambiguousNumbersIn(given);
+  if (ambiguous & LARGE_DOUBLE && isJson(given)) return "doubles";
+  if (ambiguous & DECIMAL_LIKE_DOUBLE) return "decimals";
   return part === "key" ? "json" : null;
 }
 

@@ -4,6 +4,7 @@
  * reused, so callers may keep the arrays.
  */
 
+import { Buffer } from "node:buffer";
 import { encodeUtf8 } from "../core/bytes/bytes.ts";
 
 const SHARED_BYTES = 64 * 1024;
@@ -14,15 +15,21 @@ const INLINE_BYTES = 64;
 const LOOPED_BYTES = 32;
 
 let shared = new Uint8Array(0);
+/** The same memory, for its method that writes text at an offset. */
+let sharedBuffer = Buffer.from(shared.buffer);
 let usedBytes = 0;
+
+function makeRoom(length: number): void {
+  if (usedBytes + length <= shared.length) return;
+  shared = new Uint8Array(SHARED_BYTES);
+  sharedBuffer = Buffer.from(shared.buffer);
+  usedBytes = 0;
+}
 
 /** Allocates a zero-filled array of `length` bytes. */
 export function roomFor(length: number): Uint8Array<ArrayBuffer> {
   if (length <= INLINE_BYTES || length > LARGEST_BYTES) return new Uint8Array(length);
-  if (usedBytes + length > shared.length) {
-    shared = new Uint8Array(SHARED_BYTES);
-    usedBytes = 0;
-  }
+  makeRoom(length);
   usedBytes += length;
   return shared.subarray(usedBytes - length, usedBytes);
 }
@@ -45,6 +52,13 @@ export function partOf(bytes: Uint8Array, from: number, to: number): Uint8Array 
 /** The UTF-8 bytes of `text`, preceded by `gap` zero bytes. */
 export function bytesOfText(text: string, gap = 0): Uint8Array<ArrayBuffer> {
   if (text.length > LARGEST_BYTES) return encodedText(text, gap);
+  if (text.length > INLINE_BYTES) {
+    // A UTF-16 code unit needs at most three bytes.
+    makeRoom(gap + 3 * text.length);
+    const from = usedBytes;
+    usedBytes += gap + sharedBuffer.write(text, from + gap);
+    return shared.subarray(from, usedBytes);
+  }
   const bytes = roomFor(gap + text.length);
   for (let index = 0; index < text.length; index++) {
     const code = text.charCodeAt(index);

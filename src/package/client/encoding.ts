@@ -91,8 +91,10 @@ function withTypes(
 ): ProducerRecord {
   let { headers = NO_HEADERS } = encoded;
   for (const part of parts) {
-    const bytes = encoded[part];
-    const header = bytes === null || formats[part] !== undefined ? null : typeHeaderOf(part, given[part]);
+    const isKey = part === "key";
+    const isStated = (isKey ? encoded.key : encoded.value) === null ||
+      (isKey ? formats.key : formats.value) !== undefined;
+    const header = isStated ? null : typeHeaderOf(part, isKey ? given.key : given.value);
     if (headers.length > 0) headers = headers.filter(({ key }) => key !== TYPE_HEADERS[part]);
     if (header !== null) headers = [...headers, header];
   }

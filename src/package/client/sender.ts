@@ -133,7 +133,7 @@ export class RecordSender {
   #store(given: readonly RecordToSend[], encoding: Encoding, { signal }: SendOptions): Promise<Sent[]> {
     const { topic, serdes } = encoding;
     const { buffer, partitions, writers } = this.#parts;
-    const encode = (all: readonly RecordToSend[]) => Array.from(all, (one) => encodeRecord(one, encoding));
+    const encode = (all: readonly RecordToSend[]) => [...all].map((one) => encodeRecord(one, encoding));
     if (serdes.keySerde.beforeWriting || serdes.valueSerde.beforeWriting) this.schemaTopics.add(topic);
     const loading = schemaFor(serdes, topic);
     // `#passInOrder` waits for the schema, and reports a failure.
