@@ -21,8 +21,8 @@ import { sum } from "../../common/core/collections/lists.ts";
 import { checkOptions, checkValue } from "../../common/core/input/options.ts";
 import { ANY, type Rule, TEXT } from "../../common/core/input/rules.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import { RegistryOutage } from "../../stream/serdes/schemas.ts";
-import type { Serdes } from "../../stream/serdes/serde.ts";
+import { RegistryOutage } from "../../common/serdes/schemas.ts";
+import type { Serdes } from "../../common/serdes/serde.ts";
 import { onAbort, sendFailure, SIGNAL } from "./calls.ts";
 import { delayMsOf } from "./durations.ts";
 import { encodeRecord, type Encoding, snapshotOf } from "./encoding.ts";
@@ -133,7 +133,7 @@ export class RecordSender {
   #store(given: readonly RecordToSend[], encoding: Encoding, { signal }: SendOptions): Promise<Sent[]> {
     const { topic, serdes } = encoding;
     const { buffer, partitions, writers } = this.#parts;
-    const encode = (all: readonly RecordToSend[]) => Array.from(all, (one) => encodeRecord(one, encoding));
+    const encode = (all: readonly RecordToSend[]) => [...all].map((one) => encodeRecord(one, encoding));
     if (serdes.keySerde.beforeWriting || serdes.valueSerde.beforeWriting) this.schemaTopics.add(topic);
     const loading = schemaFor(serdes, topic);
     // `#passInOrder` waits for the schema, and reports a failure.
