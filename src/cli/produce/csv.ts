@@ -5,10 +5,12 @@
 
 import { CsvError, parse } from "csv-parse/sync";
 import { Buffer, isUtf8 } from "node:buffer";
-import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { parseGiven, printExact } from "../../common/core/text/exact_json.ts";
 import { emptyRecord, type NewRecord } from "../../tools/admin/records/new_record.ts";
+import { ByteWriter, encodeUtf8 } from "../../common/core/bytes/bytes.ts";
+import { BACKSLASH, CLOSE_OBJECT, OPEN_OBJECT, QUOTE } from "../../common/core/text/json_scanner.ts";
+import { bytesOfText } from "../../common/serdes/small_bytes.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../../common/schemas/cell_types.ts";
 import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import {
@@ -36,6 +38,8 @@ type CsvLine = Line<NewRecord | null>;
 
 /** The name for a first column that has none, in which pandas and R write the index of each row. */
 const INDEX_NAME = "index";
+/** The values of rows share buffers of this size. */
+const BUFFER_BYTES = 65_536;
 const TITLE_ADVICE = "if the first line is a title, remove it";
 
 /** The numbers that may be a date or time without separators, rather than a count of days or milliseconds. */
@@ -173,29 +177,40 @@ function converterFor(names: readonly string[], options: CsvOptions) {
       ? (cell: string) => jsonCell(cell, name)
       : (cell: string) => typedCell(cell, name, type);
   const columns = names.map((name) => ({
-    prefix: `${JSON.stringify(name)}:`,
+    label: encodeUtf8(`,${JSON.stringify(name)}:`),
     read: readerOf(name, fieldTypes.get(name)),
   }));
   const keyIndex = keyColumn === undefined ? -1 : names.indexOf(columnNamed(keyColumn, names));
   const readKey = keyIndex < 0 ? () => null : readerOf(names[keyIndex]!, types?.key?.whole);
   // A JSON string is encoded only if its record names a schema.
   const keySchema = types?.key && { subject: `${topic}-key` };
+  let output = new ByteWriter(BUFFER_BYTES);
   return (cells: readonly string[]): CsvLine => {
     if (!fitsColumns(cells, names.length)) return new UsageError(columnMismatch(cells, names.length));
     try {
-      let members = "";
-      columns.forEach(({ prefix, read }, index) => {
+      if (output.position > BUFFER_BYTES * 0.9) output = new ByteWriter(BUFFER_BYTES);
+      const start = output.position;
+      for (let index = 0; index < columns.length; index++) {
+        const { label, read } = columns[index]!;
         const value = read(cells[index]!);
-        if (value !== undefined) members += `${members && ","}${prefix}${printExact(value)}`;
-      });
+        if (value !== undefined) writeMember(output, label, value);
+      }
+      // The opening brace replaces the first comma.
+      if (output.position === start) output.reserve(1);
+      output.buffer[start] = OPEN_OBJECT;
+      output.writeUint8(CLOSE_OBJECT);
       const key = readKey(cells[keyIndex]!);
       if (key === undefined) return new UsageError(`column "${keyColumn}" is empty; expected a key`);
       const record = emptyRecord();
-      record.value = { utf8: encodeUtf8(`{${members}}`), isString: false, isWellFormed: true };
+      record.value = {
+        utf8: output.buffer.subarray(start, output.position),
+        isString: false,
+        isWellFormed: true,
+      };
       if (key === null || key === "") return record;
       const isString = typeof key === "string";
       const text = isString ? key : printExact(key);
-      record.key = { utf8: encodeUtf8(text), isString, isWellFormed: text.isWellFormed() };
+      record.key = { utf8: bytesOfText(text), isString, isWellFormed: text.isWellFormed() };
       if (isString) record.keySchema = keySchema;
       return record;
     } catch (error) {
@@ -203,6 +218,27 @@ function converterFor(names: readonly string[], options: CsvOptions) {
       throw error;
     }
   };
+}
+
+/** Writes `label`, and then `value` as JSON. Most cells are short ASCII text, which needs only quotes. */
+function writeMember(output: ByteWriter, label: Uint8Array, value: unknown): void {
+  const text = typeof value === "string" ? value : null;
+  output.ensure(label.length + (text?.length ?? 0) + 2);
+  const { buffer } = output;
+  let at = output.position;
+  for (let index = 0; index < label.length; index++) buffer[at++] = label[index]!;
+  output.position = at;
+  if (text === null) return output.writeRaw(bytesOfText(printExact(value)));
+  buffer[at++] = QUOTE;
+  for (let index = 0; index < text.length; index++) {
+    const code = text.charCodeAt(index);
+    if (code < 0x20 || code > 0x7f || code === QUOTE || code === BACKSLASH) {
+      return output.writeRaw(bytesOfText(JSON.stringify(text)));
+    }
+    buffer[at++] = code;
+  }
+  buffer[at++] = QUOTE;
+  output.position = at;
 }
 
 function jsonCell(cell: string, name: string): unknown {

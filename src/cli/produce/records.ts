@@ -140,11 +140,7 @@ function isBlank(line: Uint8Array): boolean {
  */
 function bytesMaker(orNull: (bytes: Uint8Array) => Uint8Array | null, hasSchema: boolean) {
   if (!hasSchema) return orNull;
-  return (bytes: Uint8Array) => {
-    if (orNull(bytes) === null) return null;
-    mustBeUtf8(bytes);
-    return new JsonPart(bytes);
-  };
+  return (bytes: Uint8Array) => orNull(bytes) && new JsonPart(bytes);
 }
 
 /** Returns the function that finds a field in a JSON object. `path` is its name, or several names joined by dots. */

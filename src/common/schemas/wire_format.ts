@@ -80,8 +80,9 @@ export function isPlainText(
   record: Readonly<Record<RecordPart, Uint8Array | null>> & { readonly headers?: Headers | undefined },
   part: RecordPart,
 ): boolean {
-  const { [part]: bytes, headers = [] } = record;
-  return bytes !== null && schemaDataOf(part, bytes, headers) === null && textOf(bytes) !== null;
+  const bytes = part === "key" ? record.key : record.value;
+  if (bytes === null || (bytes[0] === ID && bytes.length >= ID_BYTES)) return false;
+  return schemaDataOf(part, bytes, record.headers ?? []) === null && textOf(bytes) !== null;
 }
 
 /** Whether a key or value with this first byte may begin with a schema's id or GUID. */

@@ -10,7 +10,7 @@ export const QUOTE = 0x22;
 export const OPEN_ARRAY = 0x5b;
 export const OPEN_OBJECT = 0x7b;
 const CLOSE_ARRAY = 0x5d;
-const CLOSE_OBJECT = 0x7d;
+export const CLOSE_OBJECT = 0x7d;
 const SPACE = 0x20;
 const PLUS = 0x2b;
 const COMMA = 0x2c;
@@ -18,7 +18,7 @@ const MINUS = 0x2d;
 const DOT = 0x2e;
 const ZERO = 0x30;
 const COLON = 0x3a;
-const BACKSLASH = 0x5c;
+export const BACKSLASH = 0x5c;
 const LETTER_E = 0x65;
 const LETTER_U = 0x75;
 /** Turns an ASCII letter into lower case. */
