@@ -142,7 +142,7 @@ export class Session {
     this.#options = options;
     this.#consumer = parts.consumer;
     this.#writer = parts.writer;
-    const outbox = new Outbox(clusters.writes, parts.writer, parts.keys.hashOf);
+    const outbox = new Outbox(clusters.writes, parts.writer, parts.keys);
     const { topology, directory, idleTimeoutMs } = options;
     const memory = new StateMemory(options.stateBytes, options.cacheBytes);
     const state = { cluster: clusters.writes, topology, memory, directory, limits: parts.limits };

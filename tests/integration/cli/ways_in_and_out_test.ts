@@ -169,6 +169,19 @@ const copying =
     await copy(source, topic);
   };
 
+const throughSink = (targetOf: (topic: string) => string | (() => string)) =>
+  copying(async (source, topic) => {
+    const expected = await countOf(source) + await countOf(topic);
+    const app = await start(
+      () => stream<object>(source).mapValues((row) => ({ ...row })).to(targetOf(topic)),
+      {
+        bootstrap: bootstrap(),
+        applicationId: source,
+      },
+    );
+    await becomes(() => countOf(topic), expected).finally(() => app.stop());
+  });
+
 const WAYS_IN: Readonly<Record<string, WayIn>> = {
   other: writeAsOther,
   lines: (topic, records) =>
@@ -215,14 +228,8 @@ const WAYS_IN: Readonly<Record<string, WayIn>> = {
   export: copying(async (source, topic) =>
     sluice(`produce ${topic} --format json`, await sluice(`consume ${source} --exit --format json`))
   ),
-  sink: copying(async (source, topic) => {
-    const expected = await countOf(source) + await countOf(topic);
-    const app = await start(() => stream<object>(source).mapValues((row) => ({ ...row })).to(topic), {
-      bootstrap: bootstrap(),
-      applicationId: source,
-    });
-    await becomes(() => countOf(topic), expected).finally(() => app.stop());
-  }),
+  sink: throughSink((topic) => topic),
+  chosenSink: throughSink((topic) => () => topic),
 };
 
 type Read = readonly [key: unknown, value: unknown, partition: number];

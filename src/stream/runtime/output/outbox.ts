@@ -14,17 +14,26 @@ interface Waiting {
   readonly record: SinkRecord;
 }
 
+/** The partitioners of the topics that an application writes. */
+export interface Partitioners {
+  /** Undefined for a topic that a function has chosen, until {@link findHash} has resolved. */
+  hashOf(topic: string): PartitionerName | undefined;
+  findHash(topic: string): Promise<void>;
+}
+
+const JAVA: Partitioners = { hashOf: () => "java", findHash: () => Promise.resolve() };
+
 export class Outbox {
   readonly #cluster: Cluster;
   readonly #writer: Writer;
-  readonly #hashOf: (topic: string) => PartitionerName;
+  readonly #partitioners: Partitioners;
   readonly #waiting = new Deque<Waiting>();
   #sending: Promise<void> | null = null;
   /** Set to true by every send. The commit code resets it, to detect whether there is new output to commit. */
   isUsed = false;
 
-  constructor(cluster: Cluster, writer: Writer, hashOf: (topic: string) => PartitionerName = () => "java") {
-    this.#hashOf = hashOf;
+  constructor(cluster: Cluster, writer: Writer, partitioners = JAVA) {
+    this.#partitioners = partitioners;
     this.#cluster = cluster;
     this.#writer = writer;
   }
@@ -59,17 +68,25 @@ export class Outbox {
     return this.#sending;
   }
 
-  #isReadyFor(topic: string, { partitionKey, partitioner }: SinkRecord): boolean {
+  #isReadyFor(topic: string, record: SinkRecord): boolean {
+    const { partitionKey, partitioner } = record;
     const isPlaced = (partitionKey ?? partitioner) === undefined || this.#cluster.known(topic) !== undefined;
-    return isPlaced && this.#writer.isReadyFor(topic);
+    return isPlaced && !this.#lacksHash(topic, record) && this.#writer.isReadyFor(topic);
+  }
+
+  #lacksHash(topic: string, { key, partition, partitioner }: SinkRecord): boolean {
+    return key !== null && (partition ?? partitioner) === undefined &&
+      this.#partitioners.hashOf(topic) === undefined;
   }
 
   async #sendWaiting(): Promise<void> {
     for (let next = this.#waiting.takeFirst(); next !== undefined; next = this.#waiting.takeFirst()) {
       const { topic, record } = next;
-      if (record.partitionKey ?? record.partitioner) {
+      const lacksHash = this.#lacksHash(topic, record);
+      if (lacksHash || (record.partitionKey ?? record.partitioner)) {
         await this.#cluster.topic(topic, { allowAutoCreate: true });
       }
+      if (lacksHash) await this.#partitioners.findHash(topic);
       await this.#writer.send(topic, this.#partitioned(topic, record));
     }
     this.#sending = null;
@@ -77,7 +94,7 @@ export class Outbox {
 
   #partitioned(topic: string, record: SinkRecord): SinkRecord & { readonly hash?: PartitionerName } {
     const { key, value, timestamp, headers, partitionKey, partitioner } = record;
-    const hash = this.#hashOf(topic);
+    const hash = this.#partitioners.hashOf(topic) ?? "java";
     if (partitionKey === undefined && partitioner === undefined) {
       return hash === "java" ? record : { ...record, hash };
     }

@@ -32,6 +32,7 @@ import {
   partitionKeyOf,
   plainSerde,
   serdeOf,
+  type Serdes,
   textSerde,
 } from "../../../common/serdes/serde.ts";
 import { shownValue, sortedKey, storedText } from "../../../common/serdes/values.ts";
@@ -87,12 +88,13 @@ export class KeyRouting {
   readonly #options: RoutingOptions;
   readonly #routings: readonly Routing[];
   readonly #byTopic: ReadonlyMap<string, Routing>;
-  #ofSinks: ReadonlyMap<string, PartitionerName> = new Map();
+  readonly #ofSinks: Map<string, PartitionerName>;
 
   constructor(cluster: Cluster, topology: Topology, options: RoutingOptions) {
     this.#cluster = cluster;
     this.#topology = topology;
     this.#options = options;
+    this.#ofSinks = new Map([...internalTopics(topology)].map((topic) => [topic, "java"]));
     this.#routings = keyGroupsOf(topology).map((group) => ({
       ...group,
       hash: "java",
@@ -105,15 +107,32 @@ export class KeyRouting {
     );
   }
 
-  /** The partitioner for a topic that the application writes. */
-  readonly hashOf = (topic: string): PartitionerName => {
+  /** The partitioner for a topic that the application writes; undefined if {@link findHash} must find it first. */
+  hashOf(topic: string): PartitionerName | undefined {
     const routing = this.#byTopic.get(topic);
-    return routing?.own.includes(topic) ? routing.hash : this.#ofSinks.get(topic) ?? "java";
-  };
+    return routing?.own.includes(topic) ? routing.hash : this.#ofSinks.get(topic);
+  }
+
+  /** Finds the partitioner of a sink topic. Throws {@link UsageError} if the topic has a custom one. */
+  async findHash(topic: string): Promise<void> {
+    const cluster = this.#cluster;
+    await cluster.lookUp([topic]);
+    const count = cluster.known(topic)?.partitions.length ?? 0;
+    const partitioning = count > 1 ? await partitioningOf(cluster, topic, { part: "keyed" }) : NO_KEYS;
+    if (partitioning.config === "custom") {
+      throw new UsageError(`topic "${topic}" has key.partitioner=custom; pass a partitioner to to()`);
+    }
+    this.#ofSinks.set(topic, provenPartitioner(partitioning) ?? "java");
+  }
 
   /** Chooses the partitioners, when all topics exist. Throws {@link UsageError} if equal keys cannot meet. */
   async start(): Promise<void> {
-    this.#ofSinks = await checkSinks(this.#cluster, this.#topology);
+    const nodes = this.#topology.subtopologies.flatMap(({ nodes }) => nodes);
+    await mapConcurrently(nodes, async ({ sink, serdes }) => {
+      if (sink === undefined || sink.repartition !== undefined || serdes === undefined) return;
+      await checkSubjects(this.#cluster, sink.name, serdes);
+      if (sink.partitioner === undefined) await this.findHash(sink.name);
+    });
     for (const routing of this.#routings) await this.#choose(routing, { isStart: true });
   }
 
@@ -340,41 +359,14 @@ function rowOf(key: unknown): string | null {
   }
 }
 
-// Checks the sinks of an application against the subjects and the partitioners of their topics.
-
 const TEXT_SERDES: readonly unknown[] = [plainSerde, textSerde, jsonSerde, serdeOf("json-bigint")];
 
-/**
- * Returns the partitioners that the sink topics use. Throws {@link UsageError} if a sink would write plain text to a
- * topic with a schema, or has no partitioner for a topic with a custom one.
- */
-async function checkSinks(
-  cluster: Cluster,
-  topology: Topology,
-): Promise<Map<string, PartitionerName>> {
-  const hashes = new Map<string, PartitionerName>();
-  const nodes = topology.subtopologies.flatMap(({ nodes }) => nodes);
-  await mapConcurrently(nodes, async ({ sink, serdes }) => {
-    if (sink === undefined || sink.repartition !== undefined || serdes === undefined) return;
-    const topic = sink.name;
-    await cluster.lookUp([topic]);
-    const count = cluster.known(topic)?.partitions.length ?? 0;
-    const [parts, partitioning] = await Promise.all([
-      partsWithSubject(cluster, topic),
-      count > 1 && sink.partitioner === undefined
-        ? partitioningOf(cluster, topic, { part: "keyed" })
-        : NO_KEYS,
-    ]);
-    const plain = parts.find((part) => TEXT_SERDES.includes(serdes[`${part}Serde`]));
-    if (plain !== undefined) {
-      throw new UsageError(
-        `topic "${topic}" has the subject "${topic}-${plain}"; pass { ${plain}: "schema" } to to() to encode its ${plain}s`,
-      );
-    }
-    if (partitioning.config === "custom") {
-      throw new UsageError(`topic "${topic}" has key.partitioner=custom; pass a partitioner to to()`);
-    }
-    hashes.set(topic, provenPartitioner(partitioning) ?? "java");
-  });
-  return hashes;
+/** Throws {@link UsageError} if a sink would write plain text to a topic with a schema. */
+async function checkSubjects(cluster: Cluster, topic: string, serdes: Serdes): Promise<void> {
+  const parts = await partsWithSubject(cluster, topic);
+  const plain = parts.find((part) => TEXT_SERDES.includes(serdes[`${part}Serde`]));
+  if (plain === undefined) return;
+  throw new UsageError(
+    `topic "${topic}" has the subject "${topic}-${plain}"; pass { ${plain}: "schema" } to to() to encode its ${plain}s`,
+  );
 }
