@@ -85,7 +85,7 @@ function clientOf(
       sender.schemaTopics.delete(topic);
     },
   });
-  const partitions = new PartitionCounts(cluster);
+  const partitions = new PartitionCounts(cluster, (topic): Promise<void> => writers.revalidate(topic));
   const writers = new TopicWriters(cluster, {
     hasPartitioner: options.partitioner !== undefined,
     hasSubject: access.settings.registry === undefined ? undefined : (subject) => formats.hasSubject(subject),

@@ -17,11 +17,14 @@ const LOOKUP_WAIT_MS = 2_000;
 
 export class PartitionCounts {
   readonly #cluster: Cluster;
+  readonly #revalidate: (topic: string) => Promise<void>;
   /** By topic, the time of the last lookup. */
   readonly #lookedUpMs = new Map<string, number>();
 
-  constructor(cluster: Cluster) {
+  /** `revalidate` checks what else the partition of a key depends on. It must not reject. */
+  constructor(cluster: Cluster, revalidate: (topic: string) => Promise<void>) {
     this.#cluster = cluster;
+    this.#revalidate = revalidate;
   }
 
   /**
@@ -38,6 +41,7 @@ export class PartitionCounts {
     if (!isMissing && nowMs - lookedUpMs < MAX_AGE_MS) return undefined;
     this.#lookedUpMs.set(topic, nowMs);
     const lookup = this.#cluster.refresh([topic])
+      .then(() => this.#revalidate(topic))
       .catch((error) =>
         logger.warn("failed to look up the partitions of the topics", { reason: messageOf(error) })
       );

@@ -1,11 +1,12 @@
 /**
  * Keeps a `TopicWriter` for each topic that a client sends to. A client opens it before its first record for the topic,
- * and again after a refusal or an admin operation.
+ * and again after a refusal, an admin operation, or a change of the topic's partitions or of its `key.partitioner`.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
+import { partitionerConfigOf } from "../../client/key_placement.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { UsageError } from "../../common/core/errors.ts";
+import { messageOf, UsageError } from "../../common/core/errors.ts";
 import { RECORD_PARTS } from "../../common/schemas/wire_format.ts";
 import { OperationError } from "../../tools/admin/errors.ts";
 import type { InputRecord } from "../../tools/admin/records/input_record.ts";
@@ -33,6 +34,8 @@ interface Opened {
   readonly writer: TopicWriter;
   /** Whether records with keys can be sent. Only they need the topic's partitioner. */
   readonly takesKeys: boolean;
+  /** The number of partitions when it was opened. */
+  readonly count: number;
   hasWarned: boolean;
 }
 
@@ -48,16 +51,32 @@ export class TopicWriters {
 
   isReadyFor(topic: string, hasKeys: boolean): boolean {
     const opened = this.#opened.get(topic);
-    return opened !== undefined && (opened.takesKeys || !hasKeys);
+    return opened !== undefined && (!hasKeys || (opened.takesKeys && opened.count === opened.writer.count));
   }
 
   /** The cluster must have the metadata of the topic. */
   async open(topic: string, hasKeys: boolean): Promise<void> {
     const { hasPartitioner, hasSubject } = this.#options;
     const writer = await TopicWriter.open(this.#cluster, topic, { advice: ADVICE, hasSubject });
+    const { count } = writer;
     if (hasKeys && !hasPartitioner) await writer.findPartitioner();
     if (this.isReadyFor(topic, true)) return;
-    this.#opened.set(topic, { writer, takesKeys: hasKeys || hasPartitioner, hasWarned: false });
+    this.#opened.set(topic, { writer, takesKeys: hasKeys || hasPartitioner, count, hasWarned: false });
+  }
+
+  /** Forgets a topic if its `key.partitioner` has changed. The keys are not sampled again otherwise. Never rejects. */
+  async revalidate(topic: string): Promise<void> {
+    const known = this.#opened.get(topic)?.writer.partitionerConfig;
+    try {
+      if (known !== undefined && known !== (await partitionerConfigOf(this.#cluster, topic) ?? known)) {
+        this.forget(topic);
+      }
+    } catch (error) {
+      this.#cluster.options.logger.warn("failed to look up the partitioner of a topic", {
+        topic,
+        reason: messageOf(error),
+      });
+    }
   }
 
   /** Forgets one topic, or all. */

@@ -310,8 +310,29 @@ Deno.test("the client and stream sinks follow key.partitioner, and a custom one 
     assert.deepEqual((await printed(topic, "%k%p")).sort(), expected);
   }
   await assert.rejects(runUntil(() => stream(sent).to(custom), custom, -1), /pass a partitioner to to/);
+  const app = await start(() => stream(sent).to(() => custom), {
+    bootstrap: bootstrapOf(shared.address),
+    applicationId: `${custom}-chosen`,
+  });
+  assert.match(String(await new Promise((resolve) => app.on("error", resolve))), /pass a partitioner to to/);
+  await app.stop();
   assert.match((await sluice(`produce ${custom} --key ann --value 1`)).stderr, /key.partitioner=custom/);
   assert.deepEqual(await printed(custom), []);
+});
+
+Deno.test("a connected client follows a change of key.partitioner, and the partitioner of a topic that has grown", async () => {
+  const [changed, grown] = [await newTopic(" -p 7"), await newTopic(" -c key.partitioner=sarama")];
+  const keys = ["ann", "ben", "eve", "joe"];
+  await using kafka = await client();
+  const partitions = async (topic: string) =>
+    (await kafka.send(topic, keys.map((key) => ({ key, value: 1 })))).map(({ partition }) => partition);
+  await Promise.all([changed, grown].map(partitions));
+  await sluice(`config set key.partitioner=sarama --topic ${changed}`);
+  await sluice(`topic alter ${grown} --partitions 7`);
+  const expected = keys.map((key) => PARTITIONERS.sarama(encodeUtf8(key), 7));
+  for (const topic of [changed, grown]) {
+    await eventually(async () => assert.deepEqual(await partitions(topic), expected));
+  }
 });
 
 Deno.test("the client parses every value of another producer that is valid JSON", async () => {

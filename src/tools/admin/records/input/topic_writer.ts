@@ -190,6 +190,11 @@ export class TopicWriter {
     if (this.count > 1) this.#whyUnknown = whyUnknown(partitioning, this.topic, this.#options.advice);
   }
 
+  /** The config `key.partitioner` as it was read; undefined if it was not, or is not available. */
+  get partitionerConfig(): string | undefined {
+    return this.#partitioning.config;
+  }
+
   /** The number of partitions; infinite while the topic does not exist. */
   get count(): number {
     return this.#cluster.known(this.topic)?.partitions.length ?? Infinity;
