@@ -37,7 +37,7 @@ const details: Details = {
   ],
   "Piping to a command": [
     message`With --group, the words after -- are a command that gets the records on its standard input. The records are committed only if it reads all of them and exits with 0. Otherwise nothing is committed, and consume exits with 1. The command runs once, also without records, so an option such as --exit must end the input.`,
-    message`If consume fails or is interrupted, the command gets SIGTERM. If the group rebalances, the input ends early, and the other members wait until the command has exited, for up to a day.`,
+    message`If consume is interrupted or cannot go on, the command and its child processes get SIGTERM. A record that cannot be decoded, or --idle-timeout before --count is reached, only ends the input: consume commits what the command has processed, and then exits with 1. If the group rebalances, the input ends early, and the other members wait until the command has exited, for up to a day.`,
   ],
   "How the latest record per key is found": [
     message`--latest-per-key reads the topic twice, keeps only the keys in memory, and applies --filter to the newest records. If the keys exceed 384 MiB, which is about six million short keys, it reads the topic once more for each part that fits. The result takes another 16 bytes per key, so the process needs about 850 MiB for 20 million keys.`,

@@ -123,6 +123,15 @@ for (const count of [3, 200_000]) {
   );
 }
 
+pipeTest("an interrupt also terminates the pipeline of a shell", "pipeline", 3, async (setup) => {
+  const last = "trap 'touch terminated; exit' TERM; touch started; while [ -e started ]; do sleep 0.05; done";
+  const { process, ended } = setup.pipe(`cat | { ${last}; }`);
+  await setup.awaitFile("started");
+  process.signal("SIGTERM");
+  assert.equal((await ended).code, 130);
+  await setup.awaitFile("terminated");
+});
+
 for (const [stop, status] of [["--exit", 0], ["--count=4", 0], ["--count=4", 1]] as const) {
   const name = `joined${stop.slice(1, 3)}-${status}`;
   pipeTest(

@@ -24,6 +24,18 @@ export function whyNotPipeable(program: string): string | null {
   return missing === undefined ? whyNotRunnable(program) : `a pipe to a command requires ${missing}`;
 }
 
+/** Returns the ids of a process's children. Containers often lack `pgrep`, so Linux is asked directly. */
+function childrenOf(pid: number): number[] {
+  const [program, ...args] = process.platform === "linux"
+    ? [SHELL, "-c", `cat /proc/${pid}/task/*/children`]
+    : ["pgrep", "-P", String(pid)];
+  const { stdout } = childProcess().spawnSync(program!, args, { encoding: "utf8" });
+  return stdout?.match(/\d+/g)?.map(Number) ?? [];
+}
+
+/** A shell does not pass a signal on to its pipeline. */
+const withDescendants = (pid: number): number[] => [pid, ...childrenOf(pid).flatMap(withDescendants)];
+
 export interface PipeResult {
   /** The exit code, or 128 plus the number of a signal; null if the shell around the command has failed. */
   readonly code: number | null;
@@ -83,10 +95,12 @@ export class PipedCommand {
   /** Sends SIGTERM before it ends the input, so that the command does not take a part of its input for the whole. */
   async terminate(): Promise<void> {
     await this.#started;
-    try {
-      if (this.#numbers.length === 1) process.kill(this.#numbers[0]!, "SIGTERM");
-    } catch {
-      // The command has just exited.
+    for (const pid of this.#numbers.length === 1 ? withDescendants(this.#numbers[0]!) : []) {
+      try {
+        process.kill(pid, "SIGTERM");
+      } catch {
+        // The process has just exited.
+      }
     }
     await this.end();
   }
