@@ -138,7 +138,7 @@ _sluice() {
     option=$prev=
   fi
   case $last:\${typed[1]} in
-    1:*) words="${names(tree.commands)} --help --version" ;;
+    1:*) words="${names(tree.commands)} --help --version ${LEADING_OPTIONS.join(" ")}" ;;
 ${groups.join("\n")}
     *) __sluice_words ;;
   esac

@@ -89,6 +89,7 @@ end
 complete -c sluice -f
 ${[...top, ...groups].join("\n")}
 ${line("__sluice_at", "-l version -d 'Print the version'")}
+${line("__sluice_at", LEADING_OPTIONS.map(flagOf).join(" "))}
 ${line("__sluice_at", "-s h -l help -d 'Show help'")}
 ${leavesOf(tree).flatMap(leafLines).join("\n")}
 `;
@@ -106,8 +107,10 @@ function leafLines({ path, leaf }: LeafPath): string[] {
   return lines;
 }
 
+const flagOf = (name: string) => name.startsWith("--") ? `-l ${name.slice(2)}` : `-s ${name.slice(1)}`;
+
 function optionSpec({ names, brief, values }: WordOption): string {
-  const flags = names.map((name) => name.startsWith("--") ? `-l ${name.slice(2)}` : `-s ${name.slice(1)}`);
+  const flags = names.map(flagOf);
   const value = values === null ? "" : ` ${valueSpec(values)}`;
   return `${flags.join(" ")}${value} -d ${quoted(brief)}`;
 }

@@ -25,7 +25,7 @@ export function powershellScript(tree: WordTree): string {
     return `'choices ${lists.get(list)}'`;
   };
   const entries = [
-    entry("", [...namesIn(tree), "--help", "--version"]),
+    entry("", [...namesIn(tree), "--help", "--version", ...LEADING_OPTIONS]),
     ...groupsOf(tree).map((group) => entry(group.name, namesIn(group))),
     ...leavesOf(tree).map(({ path, leaf: { options, argument, hasLaterFiles } }) => {
       const valued = options.flatMap(({ names, values }) =>

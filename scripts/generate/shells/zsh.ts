@@ -69,6 +69,7 @@ _sluice() {
     esac
   done
   if ((CURRENT == 2)); then
+    [[ $PREFIX == -* ]] && compadd -- --help --version ${LEADING_OPTIONS.join(" ")}
 ${commandList(tree)}
     return
   fi

@@ -78,6 +78,7 @@ const cases: readonly (readonly [line: string, wanted: readonly string[], unwant
   ],
   ["sluice topic alter --config retention.ms=1 --command-config c ", ["configured"], ["orders"]],
   ["sluice --context trial ", ["consume", "topic"], ["create"]],
+  ["sluice --co", ["--config", "--context"], ["consume"]],
   ["sluice --context ", ["production", "trial"], ["consume"]],
   ["sluice --context=trial -b h topic ", ["create", "describe"], ["broker"]],
   ["sluice --context trial schema show ", ["bills-value"], ["orders-value"]],
