@@ -119,7 +119,7 @@ _sluice() {
     option=$prev=
   fi
   case $last:${typed[1]} in
-    1:*) words="broker controller topic produce consume work group backup mirror schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor telemetry context fault demo help completions --help --version" ;;
+    1:*) words="broker controller topic produce consume work group backup mirror schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor telemetry context fault demo help completions --help --version -b --bootstrap --context --config --command-config --set --ca --cert --user --password-file --timeout" ;;
     2:topic) words="create list describe producers clone analyze alter delete undelete trim clean accept-loss --help" ;;
     2:group) words="list describe wait reset delete remove-member redrive jobs cancel-job run-job clone export import --help" ;;
     2:backup) words="create list show verify prune restore --help" ;;

@@ -203,6 +203,7 @@ complete -c sluice -n '__sluice_at fault' -a list -d 'List the rules and their h
 complete -c sluice -n '__sluice_at fault' -a remove -d 'Remove a rule'
 complete -c sluice -n '__sluice_at fault' -a clear -d 'Remove all rules'
 complete -c sluice -n '__sluice_at' -l version -d 'Print the version'
+complete -c sluice -n '__sluice_at' -s b -l bootstrap -l context -l config -l command-config -l set -l ca -l cert -l user -l password-file -l timeout
 complete -c sluice -n '__sluice_at' -s h -l help -d 'Show help'
 complete -c sluice -n '__sluice_in broker' -l config -r -F -d 'Read configs from a YAML file'
 complete -c sluice -n '__sluice_in broker' -l set -x -a '$__sluice_broker_configs' -d 'Set a config by its Kafka name'

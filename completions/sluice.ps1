@@ -4,7 +4,7 @@ Register-ArgumentCompleter -Native -CommandName sluice, sluice.exe -ScriptBlock 
     param($current, $command, $cursor)
     # Values is a list of pairs, because the keys of a table ignore case.
     $commands = @{
-        '' = @{ Words = 'broker controller topic produce consume work group backup mirror schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor telemetry context fault demo help completions --help --version' }
+        '' = @{ Words = 'broker controller topic produce consume work group backup mirror schema config apply export user transaction acl quota cluster certificate log stream dashboard bench doctor telemetry context fault demo help completions --help --version -b --bootstrap --context --config --command-config --set --ca --cert --user --password-file --timeout' }
         'topic' = @{ Words = 'create list describe producers clone analyze alter delete undelete trim clean accept-loss' }
         'group' = @{ Words = 'list describe wait reset delete remove-member redrive jobs cancel-job run-job clone export import' }
         'backup' = @{ Words = 'create list show verify prune restore' }

@@ -33,7 +33,7 @@ const details: Details = {
     message`An rpk line without value is a tombstone. A line of rpk or kcat is refused if it contains U+FFFD, because rpk and jq print that character in place of binary data.`,
   ],
   "CSV cells": [
-    message`The first row is the header. Each row is sent as it arrives. If one of the first 20 rows has another number of columns than the header, as below a title, the input ends there. A header of one column may be a title, so its rows wait until 20 have been read. A first column without a name, the index that pandas and R write, gets the name index. In TSV, a quote that does not enclose a cell is text.`,
+    message`The first row is the header. Each row is sent as it arrives. If one of the first 20 rows has another number of columns than the header, as below a title, the input ends there. A header of one column may be a title, so its rows wait until 20 have been read. A first column without a name, the index that pandas and R write, gets the name index. In TSV, a quote that does not enclose a cell is text. A cell that begins with a quote may continue on later lines, so its row waits for the next quote or the end of the input.`,
     message`With a schema, an empty cell whose type has no empty value is null where the field allows it, and is otherwise left out. A row with an empty key cell has no key, so a compacted topic refuses it. Write dates and times with separators, as in 2026-01-31; 20260131 is refused as ambiguous. Column options ignore letter case if only one column matches. A first line such as Excel's sep=; sets the delimiter.`,
   ],
   "Choice of the partitioner": [
@@ -59,7 +59,7 @@ const flags = {
   files: multiple(argument(string({ metavar: "FILE" }))),
   flaggedFiles: multiple(option("-f", "--file", string({ metavar: "FILE" }), {
     description:
-      message`Read a file instead of standard input. May be repeated, and files may also follow the topic.`,
+      message`Read a file instead of standard input. May be repeated. Files may also follow the topic, or a single --file.`,
   })),
   format: withDefault(
     option("-o", "--format", choice(["line", "json", "csv"], { metavar: "FORMAT" }), {

@@ -40,6 +40,9 @@ type CsvLine = Line<NewRecord | null>;
 const INDEX_NAME = "index";
 /** The values of rows share buffers of this size. */
 const BUFFER_BYTES = 65_536;
+const SEVERAL_ROWS =
+  "a cell begins with a quote that a later line closes, but each of these lines could also be a row; " +
+  'put each cell with a quote in quotes and write that quote as "", or save the file as CSV';
 const TITLE_ADVICE = "if the first line is a title, remove it";
 
 /** The numbers that may be a date or time without separators, rather than a count of days or milliseconds. */
@@ -84,7 +87,13 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, li
         if (checked === 1 || (checked === 0 && !startsWith(header, '"'))) {
           recordOf = converterFor(names!, options);
         }
-        lines.push(checked++ === 0 ? null : recordOf!(row.cells));
+        lines.push(
+          checked++ === 0
+            ? null
+            : mayBeSeveralRows(row)
+            ? new UsageError(SEVERAL_ROWS)
+            : recordOf!(row.cells),
+        );
       }
       if (isHolding()) continue;
       hasSentRows ||= checked > 1;
@@ -343,16 +352,34 @@ function parsed(lines: Buffer, delimiter: string | string[], isEnd = false) {
         record_delimiter: ["\r\n", "\n", "\r"],
         relax_column_count: true,
         on_record: (cells, { bytes }) =>
-          void rows.push({ cells, raw: lines.subarray(length, length = start + bytes) }),
+          void rows.push({
+            cells: quote ? cells : cells.map(unquoted),
+            raw: lines.subarray(length, length = start + bytes),
+          }),
       });
       if (quote) return { rows, length };
     } catch (error) {
       if (!(error instanceof CsvError)) throw error;
-      // Many programs write TSV without quoting, so a line whose quotes do not enclose cells is read without quoting.
+      // Many programs write TSV without quoting, so a line with an irregular quote is split at every tab.
       const isBare = delimiter === "\t" && (isEnd || error.code !== "CSV_QUOTE_NOT_CLOSED");
       if (!isBare) return { rows, length, error };
     }
   }
+}
+
+/** Removes quotes that enclose a cell. The quotes within it are doubled, or follow a backslash as R writes them. */
+function unquoted(cell: string): string {
+  const escape = ['""', '\\"'].find((one) =>
+    /^"[^"]*"$/.test(cell.slice(0, 1) + cell.slice(1, -1).replaceAll(one, "") + cell.slice(1).slice(-1))
+  );
+  return escape === undefined ? cell : cell.slice(1, -1).replaceAll(escape, '"');
+}
+
+/** Whether a row of TSV spans several lines, each of which could also be a row with a bare quote. */
+function mayBeSeveralRows({ cells, raw }: Row): boolean {
+  if (cells.length === 1 || !cells.some((cell) => cell.includes("\t"))) return false;
+  const lines = raw.toString().split(/\r\n|\n|\r/).filter((line) => line !== "");
+  return lines.length > 1 && lines.every((line) => line.split("\t").length === cells.length);
 }
 
 /** Returns the delimiter of the first row that is not blank; undefined if there is no such row. */

@@ -43,6 +43,17 @@ export class Inputs {
     this.#context = context;
     this.#given = givenLines(options, context);
     const files = filesOf(options);
+    const { flaggedFiles: [flagged, ...others], files: [first] } = options;
+    const { args } = context.process;
+    // The parser does not keep the order between options and arguments.
+    if (
+      flagged !== undefined && first !== undefined &&
+      (others.length > 0 || args.lastIndexOf(first) < args.findIndex((word) => word.endsWith(flagged)))
+    ) {
+      throw new UsageError(
+        `the order of "${first}" and --file is unclear; name all files after the topic, or each with --file`,
+      );
+    }
     this.#files = files.length === 0 ? [undefined] : files;
     const parts = this.#files.map((file) => {
       const source = openSource(file, context);

@@ -10,7 +10,13 @@ import { encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
 import { indexOfBytes, isSameList } from "../../common/core/collections/lists.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { counted } from "../../common/core/text/amounts.ts";
-import { jsonBytesOf, type JsonData, JsonScanner, OPEN_OBJECT } from "../../common/core/text/json_scanner.ts";
+import {
+  jsonBytesOf,
+  type JsonData,
+  JsonScanner,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+} from "../../common/core/text/json_scanner.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { checkedDraftOf, mustBeUtf8, OPTION_NAMES, recordIn } from "../shared/records/json_record.ts";
 
@@ -104,8 +110,15 @@ function lineMaker(format: LineFormat, { headers, isSkipped }: Parts): (line: Ui
   if (format.tombstone) return (line) => record(keyOf(line), null);
   if (keyField !== undefined) {
     const fieldOf = fieldReader(keyField);
+    // The same object can be written in many ways, and an Avro union with or without the name of its type.
+    const plainKeyOf = ({ utf8, isString }: JsonData) => {
+      if (isString || (utf8[0] !== OPEN_OBJECT && utf8[0] !== OPEN_ARRAY)) return utf8;
+      throw new UsageError(
+        `the field "${keyField}" is an object or array; name a field within it, or pass --key-schema`,
+      );
+    };
     const bytesOf = format.keySchema === undefined
-      ? (data: JsonData) => data.utf8
+      ? plainKeyOf
       : (data: JsonData) => new JsonPart(jsonBytesOf(data));
     return (line) => {
       if (isSkipped(line)) return null;

@@ -275,13 +275,21 @@ Deno.test("produce reads the files of pandas and R, whose first column has no na
 });
 
 Deno.test("a quote in TSV is text unless it encloses a cell", async () => {
-  const cells = ['5" disk', '"Hello" she said', '"open', '"too', '"quoted ""x""\n\ty"', '"last'];
+  const cells = ['5" disk', '"Hello" she said', '"open', '"too', '"quoted\t""x""\ny"', '"last'];
   const { records } = await produced(
     ["--format", "csv"],
     `n\ttext\r\n${cells.map((one) => `1\t${one}\r\n`).join("")}`,
     "%v",
   );
-  assert.deepEqual(records.map((one) => JSON.parse(one).text), cells.with(4, 'quoted "x"\n\ty'));
+  assert.deepEqual(records.map((one) => JSON.parse(one).text), cells.with(4, 'quoted\t"x"\ny'));
+  const mixed = await produced(
+    ["--format", "csv", "--key-column", "k"],
+    'k\tv\n"ann"\t"5\\" disk"\n"b""en"\t5"\n',
+  );
+  assert.deepEqual(mixed.records, ['ann={"k":"ann","v":"5\\" disk"}', 'b"en={"k":"b\\"en","v":"5\\""}']);
+  const merged = await produced(["--format", "csv"], 'k\tv\n1\t"Heroes\n2\tx\n3\tdisk 5"\n');
+  assert.match(merged.stderr, /row 2: .* each of these lines could also be a row/);
+  assert.deepEqual(merged.records, []);
 });
 
 Deno.test("produce reads several files in their order, and stores nothing if one is missing or invalid", async () => {
@@ -292,6 +300,15 @@ Deno.test("produce reads several files in their order, and stores nothing if one
   ]);
   const lines = await produced(["-f", saved("1.txt", "a\nb"), "-f", saved("2.txt", "c\n")]);
   assert.deepEqual(lines.records, ["=a", "=b", "=c"]);
+  assert.deepEqual((await produced(["-f", `${folder}/2.txt`, `${folder}/1.txt`])).records, [
+    "=c",
+    "=a",
+    "=b",
+  ]);
+  assert.match(
+    (await produced([`${folder}/2.txt`, "-f", `${folder}/1.txt`])).stderr,
+    /the order of .* is unclear/,
+  );
   for (
     const [last, reason] of [[saved("3.csv", "id,n\nc,x\n"), /3\.csv: row 2: column "n"/], [
       `${folder}/4.csv`,

@@ -125,15 +125,11 @@ Deno.test("a value equal to the null marker becomes a tombstone, and in tombston
 
 Deno.test("a key can come from a field of the JSON value, which is stored unchanged", () => {
   const line =
-    `{"id": 12345678901234567890, "user": {"name": "Zo\\u00eb"}, "a.b": {"c": [1, 2]}, "none": null}`;
+    `{"id": 12345678901234567890, "user": {"name": "Zo\\u00eb"}, "a.b": {"c": 1.50}, "none": null}`;
   const keyOf = (keyField: string) => made(line, { keyField })[0];
   assert.deepEqual(made(line, { keyField: "id" }), ["12345678901234567890", line]);
-  assert.deepEqual(["user.name", "a.b.c", "user", "none"].map(keyOf), [
-    "Zoë",
-    "[1,2]",
-    '{"name":"Zoë"}',
-    null,
-  ]);
+  assert.deepEqual(["user.name", "a.b.c", "none"].map(keyOf), ["Zoë", "1.50", null]);
+  assert.throws(() => keyOf("user"), /the field "user" is an object or array/);
   assert.throws(() => keyOf("user.id"), /the value has no field "user.id"/);
   assert.throws(() => made(`{"id":1,"id":2}`, { keyField: "id" }), /has the field "id" twice/);
   assert.throws(() => made(`{"id":1,`, { keyField: "id" }), /the value is not JSON/);
