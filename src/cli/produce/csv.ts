@@ -42,7 +42,7 @@ const INDEX_NAME = "index";
 const BUFFER_BYTES = 65_536;
 const SEVERAL_ROWS =
   "a cell begins with a quote that a later line closes, but each of these lines could also be a row; " +
-  'put each cell with a quote in quotes and write that quote as "", or save the file as CSV';
+  "save the file as CSV";
 const TITLE_ADVICE = "if the first line is a title, remove it";
 
 /** The numbers that may be a date or time without separators, rather than a count of days or milliseconds. */
@@ -80,6 +80,7 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, li
           lines.push(null);
           continue;
         }
+        if (mayBeSeveralRows(row)) throw new UsageError(SEVERAL_ROWS);
         header ??= row;
         if (checked <= 1) names = headerOf(hasRowNames(header, row) ? ["", ...header.cells] : header.cells);
         if (checked < CHECKED_ROWS) checkShape(row, names!.length, options);
@@ -87,13 +88,7 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, li
         if (checked === 1 || (checked === 0 && !startsWith(header, '"'))) {
           recordOf = converterFor(names!, options);
         }
-        lines.push(
-          checked++ === 0
-            ? null
-            : mayBeSeveralRows(row)
-            ? new UsageError(SEVERAL_ROWS)
-            : recordOf!(row.cells),
-        );
+        lines.push(checked++ === 0 ? null : recordOf!(row.cells));
       }
       if (isHolding()) continue;
       hasSentRows ||= checked > 1;
@@ -379,7 +374,9 @@ function unquoted(cell: string): string {
 function mayBeSeveralRows({ cells, raw }: Row): boolean {
   if (cells.length === 1 || !cells.some((cell) => cell.includes("\t"))) return false;
   const lines = raw.toString().split(/\r\n|\n|\r/).filter((line) => line !== "");
-  return lines.length > 1 && lines.every((line) => line.split("\t").length === cells.length);
+  // A line that begins with a tab is indented text, as in a stack trace.
+  return lines.length > 1 &&
+    lines.every((line) => !line.startsWith("\t") && line.split("\t").length === cells.length);
 }
 
 /** Returns the delimiter of the first row that is not blank; undefined if there is no such row. */

@@ -290,6 +290,8 @@ Deno.test("a quote in TSV is text unless it encloses a cell", async () => {
   const merged = await produced(["--format", "csv"], 'k\tv\n1\t"Heroes\n2\tx\n3\tdisk 5"\n');
   assert.match(merged.stderr, /row 2: .* each of these lines could also be a row/);
   assert.deepEqual(merged.records, []);
+  const trace = await produced(["--format", "csv"], 'k\tv\n1\t"Error\n\tat a\n\tat b"\n', "%v");
+  assert.deepEqual(trace.records.map((one) => JSON.parse(one).v), ["Error\n\tat a\n\tat b"]);
 });
 
 Deno.test("produce reads several files in their order, and stores nothing if one is missing or invalid", async () => {
