@@ -1,6 +1,6 @@
 /**
  * Keeps a `TopicWriter` for each topic that a client sends to. A client opens it before its first record for the topic,
- * and again after a refusal, an admin operation, or a change of the topic's partitions or of its `key.partitioner`.
+ * and again after a refusal, an admin operation, or a change of its `key.partitioner`.
  */
 
 import type { Cluster } from "../../client/cluster.ts";
@@ -51,7 +51,9 @@ export class TopicWriters {
 
   isReadyFor(topic: string, hasKeys: boolean): boolean {
     const opened = this.#opened.get(topic);
-    return opened !== undefined && (!hasKeys || (opened.takesKeys && opened.count === opened.writer.count));
+    if (opened === undefined || !hasKeys) return opened !== undefined;
+    // A topic of one partition shows no partitioner. Any other keeps its own, although its keys no longer fit.
+    return opened.takesKeys && (opened.count > 1 || opened.writer.count === 1);
   }
 
   /** The cluster must have the metadata of the topic. */
