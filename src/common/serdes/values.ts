@@ -232,6 +232,8 @@ function nearestJson(value: unknown, depth: number): string | undefined {
   if (typeof value === "number" && !Number.isFinite(value)) {
     throw new UsageError(`${value} cannot be represented in JSON`);
   }
+  // Without an exponent, such a number would be read back as a bigint, like those beside it.
+  if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) return value.toExponential();
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (depth > MAX_DEPTH) isJson(value, depth);
   refusePromise(value, "a key or value");

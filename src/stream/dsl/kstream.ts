@@ -390,6 +390,7 @@ export class KStream<K, V> {
       ...serdes,
       isTest: () => application.schemas.isTest,
       partitioner: partitioner as Partitioner | undefined,
+      inheritsValueSerde: options.value === undefined,
       hasSourceKey: copiesKeys,
       hasSourceValue: hasSourceValue && serdes.valueSerde === valueSerde,
     });

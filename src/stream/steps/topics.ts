@@ -5,7 +5,7 @@ import { UsageError } from "../../common/core/errors.ts";
 import { topicNameProblem } from "../../common/core/topic_names.ts";
 import { ownValueOf } from "../../common/schemas/json/values.ts";
 import { typeOf } from "../../common/schemas/typed.ts";
-import { SCHEMA_HEADERS, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
+import { hasTypeHeader, SCHEMA_HEADERS, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
 import type { MakeStep, Node, Step, TopicName } from "../graph/node.ts";
 import { copyOfHeaders, type SourceRecord } from "../records.ts";
 import {
@@ -95,6 +95,8 @@ export interface WritingOptions extends Serdes {
    */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
+  /** Whether the sink names no format for values, and so has that of its input. */
+  readonly inheritsValueSerde?: boolean;
   /** Whether the application runs in a test, which reads the records back. */
   readonly isTest?: () => boolean;
   /** Returns an explicit partition for a record. If it is absent, the key determines the partition. */
@@ -119,6 +121,7 @@ export const writing = (
     valueSerde,
     hasSourceKey = false,
     hasSourceValue = false,
+    inheritsValueSerde = false,
     partitionOf,
     partitioner,
     isTest,
@@ -128,13 +131,14 @@ export const writing = (
   const fixed = typeof name === "function" ? null : task.topic(name);
   const topicFor = typeof name === "function" ? name : null;
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
+  const isInternal = typeof name !== "function" && name.repartition !== undefined;
   // The names of the headers to drop. Each header names the schema or the type of the source record's key or value. The
-  // header becomes wrong when an operator changes that key or value.
+  // header becomes wrong when an operator changes that key or value. An internal topic passes the type on to the sink.
   const outdated: readonly string[] = [
     ...hasSourceKey ? [] : [SCHEMA_HEADERS.key, TYPE_HEADERS.key],
-    ...hasSourceValue ? [] : [SCHEMA_HEADERS.value, TYPE_HEADERS.value],
+    ...hasSourceValue ? [] : [SCHEMA_HEADERS.value],
+    ...hasSourceValue || isInternal ? [] : [TYPE_HEADERS.value],
   ];
-  const isInternal = typeof name !== "function" && name.repartition !== undefined;
   const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
   // The producers of a source hash the JSON of a large integer, which differs from its form in an internal topic.
   const hashesJson = isInternal && isOfJson(keySerde) && task.isJoinedWithSource(fixed!);
@@ -143,17 +147,23 @@ export const writing = (
   // timestamp.
   const sent = isInternal ? task.mark("sent") : { ms: Infinity };
   const isRead = isTest?.() ?? false;
-  const statesType = !isInternal && !hasSourceValue && valueSerde === plainSerde;
+  const statesType = !isInternal && !hasSourceValue;
+  // A source reads a value with a type header as that type, and JSON alone would not give it back.
+  const followsHeader = statesType && inheritsValueSerde && valueSerde === jsonSerde;
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);
     if (timestamp > sent.ms) sent.ms = timestamp;
     const topic = topicOf(value, key);
     const keyBytes = hasSourceKey ? task.source.key : key === null ? null : keySerde.serialize(key, topic);
     const kept = headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key));
-    const typeHeader = statesType && value !== null ? typeHeaderOf("value", value) : null;
+    const isTyped = followsHeader && typeof value !== "string" && hasTypeHeader(headers, "value");
+    const serde = isTyped ? plainSerde : valueSerde;
+    const typeHeader = statesType && serde === plainSerde && value !== null
+      ? typeHeaderOf("value", value)
+      : null;
     task.send(topic, {
       key: keyBytes,
-      value: hasSourceValue ? task.source.value : value === null ? null : valueSerde.serialize(value, topic),
+      value: hasSourceValue ? task.source.value : value === null ? null : serde.serialize(value, topic),
       timestamp,
       headers: typeHeader === null ? kept : [...kept, typeHeader],
       partition: partitionOf?.(value),
@@ -163,7 +173,7 @@ export const writing = (
         : keySerde.partitionKey?.(key, topic) ??
           (hashesJson && !isJson(key) ? jsonSerde.serialize(key, topic) : undefined),
       exactSerdes: isRead
-        ? { keySerde: exactSerdeOf(keySerde, key), valueSerde: exactSerdeOf(valueSerde, value) }
+        ? { keySerde: exactSerdeOf(keySerde, key), valueSerde: exactSerdeOf(serde, value) }
         : undefined,
     });
   };

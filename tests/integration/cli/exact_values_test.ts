@@ -9,7 +9,7 @@ import { PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import { Decimal } from "../../../src/common/schemas/decimal.ts";
-import { start, stream, testStream } from "../../../src/stream/index.ts";
+import { type KStream, start, stream, testStream } from "../../../src/stream/index.ts";
 import { bootstrapOf, sharedBroker, temporaryDirectory } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
@@ -89,7 +89,16 @@ const value = fc.oneof(
     noNullPrototype: true,
   }),
   fc.array(fc.constantFrom(7, 0.1, 1e20, "7"), { maxLength: 3 }),
+  fc.tuple(large, fc.constantFrom(2 ** 53, 2 ** 60, 1e20, -1e300)),
 );
+
+function parsedIfJson(text: string): unknown {
+  try {
+    return /^[1-9]\d{15,}$/.test(text) ? BigInt(text) : JSON.parse(text);
+  } catch {
+    return text;
+  }
+}
 
 Deno.test("what is written is read back equal", async () => {
   await holds(
@@ -120,13 +129,31 @@ Deno.test("what is written is read back equal", async () => {
         values.filter(isJson),
       );
 
-      // Text from another producer prints as it was written.
+      // Text from another producer is parsed if it is valid JSON.
       const other = await newTopic();
       await post(other, JSON.stringify({ value: foreign }));
       const read = (await consumed(other, 1))[0]!.value;
-      assert.equal(typeof read === "string" ? read : JSON.stringify(read), foreign);
+      assert.deepEqual(read, parsedIfJson(foreign));
     },
   );
+});
+
+Deno.test("a value with a type header keeps its type through the operators of a stream application", async () => {
+  const source = await newTopic();
+  const values = [encodeUtf8("abc"), "7", { n: 2 ** 60 }];
+  await using kafka = await client();
+  await kafka.send(source, values.map((value, index) => ({ key: `k${index}`, value })));
+  for (
+    const step of [
+      (rows: KStream<string, unknown>) => rows.mapValues((value) => value),
+      (rows: KStream<string, unknown>) => rows.repartition(),
+      (rows: KStream<string, unknown>) => rows.toTable(),
+    ]
+  ) {
+    const sink = await newTopic();
+    await runUntil(() => step(stream(source)).to(sink), sink, values.length);
+    assert.deepEqual((await consumed(sink, values.length)).map(({ value }) => value), values);
+  }
 });
 
 Deno.test("reading never rounds a number or merges two keys", async () => {
