@@ -106,14 +106,17 @@ async function registry({ session, bootstrap }: Bench): Promise<void> {
   await run("schema check order.proto-value next.proto");
   if (IS_EMULATED) return;
   // Only the limit of memory ends this record's job; the next record needs a new helper.
-  session.write("empty.avsc", '{"type":"array","items":{"type":"record","name":"Empty","fields":[]}}');
-  await run("produce empty --format json", '{"valueBase64":"gKDZ5h0="}\n{"valueBase64":"AgA="}\n');
+  session.write("empty.json", '{"type":"array","items":{"pattern":"^a+$"}}');
+  await run("topic create empty -c max.message.bytes=16MiB");
+  await run("produce empty", `[${"{},".repeat(4_000_000)}{}]\n[{}]\n`);
   const env = { SLUICE_SCHEMA_JOB_MAX_MEMORY_BYTES: "48MiB", SLUICE_SCHEMA_JOB_MAX_MS: "60s" };
   const shown = await session.run(
-    `consume empty --exit --value-as empty.avsc --format json -b ${bootstrap} --timeout ${TIMEOUT}`,
+    `consume empty --exit --value-as empty.json --format json -b ${bootstrap} --timeout ${TIMEOUT}`,
     { env },
   );
-  assert.match(shown, /schema.job.max.memory.bytes.*\n.*"decodedValue":\[\{\}\]/);
+  const [first, second] = shown.trim().split("\n").map((line) => JSON.parse(line));
+  assert.match(first.valueProblem, /schema.job.max.memory.bytes/);
+  assert.deepEqual(second.decodedValue, [{}]);
 }
 
 async function folderAsStore({ session, run }: Bench): Promise<void> {
