@@ -230,8 +230,8 @@ export class TopicWriter {
    */
   placed<T extends InputRecord>(record: T, chosen: PartitionerChoice | undefined): T {
     const { key, value, partition, timestamp, keyHash } = record;
-    if (this.hasSchemas && !this.#options.ignoresSchemas) this.#mustBeEncoded(record);
     if (value === null && this.#isCompacted) this.#mustDeleteKey(record);
+    if (this.hasSchemas && !this.#options.ignoresSchemas) this.#mustBeEncoded(record);
     if (timestamp !== undefined) this.#checkExpiry?.(timestamp, this.#cluster.options.clock.wallMs());
     const exists = partition !== undefined && partition < this.count;
     if (
