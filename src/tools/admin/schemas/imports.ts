@@ -21,6 +21,8 @@ export async function linkImports(
   root: SchemaBody,
   register?: (subject: string, body: SchemaBody) => Promise<unknown>,
 ): Promise<Linked> {
+  // The body of a request goes to the registry as it is, which validates it.
+  if (root.imports === undefined) return { body: root, missing: [] };
   const found = new Map<string, SchemaReference>();
   const missing: SchemaImport[] = [];
   const linked = ({ imports = [], ...body }: SchemaBody): SchemaBody => ({
