@@ -95,6 +95,8 @@ export interface WritingOptions extends Serdes {
    */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
+  /** Whether the key is serialized again, but unchanged, so that its type header is kept. */
+  readonly hasKeyType?: boolean;
   /** Whether the sink names no format for values, and so has that of its input. */
   readonly inheritsValueSerde?: boolean;
   /** Whether the application runs in a test, which reads the records back. */
@@ -121,6 +123,7 @@ export const writing = (
     valueSerde,
     hasSourceKey = false,
     hasSourceValue = false,
+    hasKeyType = false,
     inheritsValueSerde = false,
     partitionOf,
     partitioner,
@@ -135,7 +138,8 @@ export const writing = (
   // The names of the headers to drop. Each header names the schema or the type of the source record's key or value. The
   // header becomes wrong when an operator changes that key or value. An internal topic passes the type on to the sink.
   const outdated: readonly string[] = [
-    ...hasSourceKey ? [] : [SCHEMA_HEADERS.key, TYPE_HEADERS.key],
+    ...hasSourceKey ? [] : [SCHEMA_HEADERS.key],
+    ...hasSourceKey || hasKeyType ? [] : [TYPE_HEADERS.key],
     ...hasSourceValue ? [] : [SCHEMA_HEADERS.value],
     ...hasSourceValue || isInternal ? [] : [TYPE_HEADERS.value],
   ];

@@ -156,6 +156,19 @@ Deno.test("a value with a type header keeps its type through the operators of a 
   }
 });
 
+Deno.test("a key keeps its type header through a repartition topic, unless an operator changes it", async () => {
+  const [source, kept, changed] = [await newTopic(), await newTopic(), await newTopic()];
+  await using kafka = await client();
+  await kafka.send(source, { key: 5, value: 1 });
+  await runUntil(() => stream(source).repartition().filter(() => true).to(kept), kept, 1);
+  await runUntil(
+    () => stream(source).repartition().selectKey(() => "6").repartition().to(changed),
+    changed,
+    1,
+  );
+  assert.deepEqual([(await consumed(kept, 1))[0]!.key, (await consumed(changed, 1))[0]!.key], [5, "6"]);
+});
+
 Deno.test("reading never rounds a number or merges two keys", async () => {
   const keys = fc.uniqueArray(fc.integer({ min: 0x80, max: 0xff }), { minLength: 2, maxLength: 4 });
   await holds(fc.tuple(large, precise, keys), { runs: 3 }, async ([id, price, bytes]) => {

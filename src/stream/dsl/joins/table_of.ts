@@ -161,6 +161,7 @@ export function joinTable(
     node,
     valueSerde: serdeAfter(stream.valueSerde),
     hasSourceKey: false,
+    hasKeyType: false,
     hasSourceValue: false,
   };
 }
