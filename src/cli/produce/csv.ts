@@ -9,7 +9,7 @@ import { UsageError } from "../../common/core/errors.ts";
 import { parseGiven, printExact } from "../../common/core/text/exact_json.ts";
 import { emptyRecord, type NewRecord } from "../../tools/admin/records/new_record.ts";
 import { ByteWriter, encodeUtf8 } from "../../common/core/bytes/bytes.ts";
-import { BACKSLASH, CLOSE_OBJECT, OPEN_OBJECT, QUOTE } from "../../common/core/text/json_scanner.ts";
+import { BACKSLASH, CLOSE_OBJECT, OPEN_OBJECT, QUOTE } from "../../common/core/text/json_characters.ts";
 import { bytesOfText } from "../../common/serdes/small_bytes.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../../common/schemas/cell_types.ts";
 import type { RecordPart } from "../../common/schemas/wire_format.ts";

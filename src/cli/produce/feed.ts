@@ -6,14 +6,14 @@
 
 import { OperationError } from "../../tools/admin/errors.ts";
 import { type Draft, type InputRecord, isEncoded } from "../../tools/admin/records/input_record.ts";
-import { isPlainJson, type TopicWriter } from "../../tools/admin/records/input/topic_writer.ts";
+import { isCompacted, isPlainJson, type TopicWriter } from "../../tools/admin/records/input/topic_writer.ts";
 import type { PartitionerName } from "../../client/partitioner.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { recordBytes } from "../../client/producer/batch.ts";
 import type { DeliveryReport } from "../../client/producer/options.ts";
 import type { Producer } from "../../client/producer/producer.ts";
 import { Delays } from "../../client/share/due_time.ts";
-import { OPEN_OBJECT } from "../../common/core/text/json_scanner.ts";
+import { OPEN_OBJECT } from "../../common/core/text/json_characters.ts";
 import { encodeUtf8 } from "../../common/core/bytes/utf8.ts";
 import { indexOfBytes } from "../../common/core/collections/lists.ts";
 import { UsageError } from "../../common/core/errors.ts";
@@ -394,7 +394,7 @@ export class BrokerRules {
     this.#before = limitOf(keepsTimestamps ? "message.timestamp.before.max.ms" : "");
     this.#after = limitOf(keepsTimestamps ? "message.timestamp.after.max.ms" : "");
     this.#producer = producer;
-    this.needsKeys = configs.get("cleanup.policy")?.includes("compact") ?? false;
+    this.needsKeys = isCompacted(configs);
     this.safeBytes = Math.min(this.#sizeLimit.value, producer.maxRequestBytes) / 2 - BATCH_HEADER_BYTES;
   }
 

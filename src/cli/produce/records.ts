@@ -10,13 +10,8 @@ import { encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
 import { indexOfBytes, isSameList } from "../../common/core/collections/lists.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { counted } from "../../common/core/text/amounts.ts";
-import {
-  jsonBytesOf,
-  type JsonData,
-  JsonScanner,
-  OPEN_ARRAY,
-  OPEN_OBJECT,
-} from "../../common/core/text/json_scanner.ts";
+import { OPEN_ARRAY, OPEN_OBJECT } from "../../common/core/text/json_characters.ts";
+import { jsonBytesOf, type JsonData, JsonScanner } from "../../common/core/text/json_scanner.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { checkedDraftOf, mustBeUtf8, OPTION_NAMES, recordIn } from "../shared/records/json_record.ts";
 

@@ -5,20 +5,22 @@
 
 import { decodeUncached, decodeUtf8, encodeUtf8 } from "../bytes/utf8.ts";
 import { MAX_NESTING } from "./exact_json.ts";
+import {
+  BACKSLASH,
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COLON,
+  COMMA,
+  MINUS,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  POINT,
+  QUOTE,
+  ZERO,
+} from "./json_characters.ts";
 
-export const QUOTE = 0x22;
-export const OPEN_ARRAY = 0x5b;
-export const OPEN_OBJECT = 0x7b;
-const CLOSE_ARRAY = 0x5d;
-export const CLOSE_OBJECT = 0x7d;
 const SPACE = 0x20;
 const PLUS = 0x2b;
-const COMMA = 0x2c;
-const MINUS = 0x2d;
-const DOT = 0x2e;
-const ZERO = 0x30;
-const COLON = 0x3a;
-export const BACKSLASH = 0x5c;
 const LETTER_E = 0x65;
 const LETTER_U = 0x75;
 /** Turns an ASCII letter into lower case. */
@@ -184,7 +186,7 @@ export class JsonScanner {
     for (; at < bytes.length && isDigit(bytes[at]!); at++) value = 10 * value + (bytes[at]! - ZERO);
     const next = at < bytes.length ? bytes[at]! : END;
     if (at === from || at - from > (first === ZERO ? 1 : MAX_DIGITS)) return -1;
-    if (next === DOT || (next | LOWER_CASE) === LETTER_E) return -1;
+    if (next === POINT || (next | LOWER_CASE) === LETTER_E) return -1;
     this.#at = at;
     return value;
   }
@@ -246,7 +248,7 @@ export class JsonScanner {
   #copyNumber(): void {
     this.#copyIf(MINUS);
     if (!this.#copyIf(ZERO)) this.#copyDigits();
-    if (this.#copyIf(DOT)) this.#copyDigits();
+    if (this.#copyIf(POINT)) this.#copyDigits();
     if (!this.#copyIf(LETTER_E) && !this.#copyIf(LETTER_E & ~LOWER_CASE)) return;
     if (!this.#copyIf(PLUS)) this.#copyIf(MINUS);
     this.#copyDigits();

@@ -15,17 +15,22 @@ import {
   setField,
   WrittenNumber,
 } from "../../core/text/exact_json.ts";
+import {
+  BACKSLASH,
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COLON,
+  COMMA,
+  MINUS,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  POINT,
+  QUOTE,
+  ZERO,
+} from "../../core/text/json_characters.ts";
 import type { Sink, Write } from "../encoding.ts";
 import { SchemaError } from "../schema.ts";
 
-const QUOTE = 0x22;
-const COMMA = 0x2c;
-const MINUS = 0x2d;
-const POINT = 0x2e;
-const ZERO = 0x30;
-const COLON = 0x3a;
-const BACKSLASH = 0x5c;
-const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 const END = -1;
 
 /** Up to this many digits, a number is an exact integer divided by an exact power of ten. */

@@ -8,7 +8,14 @@ import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
 import type { ByteWriter } from "../../../common/core/bytes/byte_writer.ts";
 import { decodeUncached, decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { BoundedMap } from "../../../common/core/collections/bounded_map.ts";
-import { JsonScanner, QUOTE } from "../../../common/core/text/json_scanner.ts";
+import {
+  BACKSLASH,
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COMMA,
+  QUOTE,
+} from "../../../common/core/text/json_characters.ts";
+import { JsonScanner } from "../../../common/core/text/json_scanner.ts";
 import { LongString } from "../../../common/core/text/long_string.ts";
 import { visible } from "../../../common/core/text/visible.ts";
 import {
@@ -37,11 +44,6 @@ const MAX_PARSED_BYTES = 4_194_304;
 
 /** The limit for the cached text before the value of a header. */
 const MAX_CACHED_LENGTH = 256;
-
-const COMMA = 0x2c;
-const BACKSLASH = 0x5c;
-const CLOSE_ARRAY = 0x5d;
-const CLOSE_OBJECT = 0x7d;
 
 type Headers = ReadableRecord["headers"];
 

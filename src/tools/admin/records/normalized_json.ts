@@ -6,17 +6,19 @@
  */
 
 import { ByteWriter, decodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import {
+  BACKSLASH,
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COLON,
+  COMMA,
+  MINUS,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  QUOTE,
+  ZERO,
+} from "../../../common/core/text/json_characters.ts";
 
-const QUOTE = 0x22;
-const COMMA = 0x2c;
-const MINUS = 0x2d;
-const ZERO = 0x30;
-const COLON = 0x3a;
-const BACKSLASH = 0x5c;
-const OPEN_LIST = 0x5b;
-const CLOSE_LIST = 0x5d;
-const OPEN_OBJECT = 0x7b;
-const CLOSE_OBJECT = 0x7d;
 /** A double keeps this many digits. */
 const EXACT_DIGITS = 15;
 
@@ -77,15 +79,15 @@ export class JsonNormalizer extends ByteWriter {
     const first = this.#next();
     if (first === QUOTE) return this.#string();
     if (first === OPEN_OBJECT) return this.#object();
-    if (first !== OPEN_LIST) return this.#word();
-    this.buffer[this.position++] = OPEN_LIST;
+    if (first !== OPEN_ARRAY) return this.#word();
+    this.buffer[this.position++] = OPEN_ARRAY;
     const start = this.position;
-    for (this.#at++; this.#next() !== CLOSE_LIST;) {
+    for (this.#at++; this.#next() !== CLOSE_ARRAY;) {
       if (this.position > start) this.buffer[this.position++] = COMMA;
       this.#value();
     }
     this.#at++;
-    this.buffer[this.position++] = CLOSE_LIST;
+    this.buffer[this.position++] = CLOSE_ARRAY;
   }
 
   /** Writes the members as they come, copies them in order behind themselves, and moves that copy back. */

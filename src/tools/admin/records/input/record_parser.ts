@@ -6,12 +6,8 @@
 import { decodeUncached, encodeUtf8 } from "../../../../common/core/bytes/utf8.ts";
 import { indexOfBytes } from "../../../../common/core/collections/lists.ts";
 import { parseExact, WrittenJson } from "../../../../common/core/text/exact_json.ts";
-import {
-  type JsonScanner,
-  OPEN_ARRAY,
-  OPEN_OBJECT,
-  QUOTE,
-} from "../../../../common/core/text/json_scanner.ts";
+import { OPEN_ARRAY, OPEN_OBJECT, QUOTE } from "../../../../common/core/text/json_characters.ts";
+import type { JsonScanner } from "../../../../common/core/text/json_scanner.ts";
 import { InvalidValue, quoted, sameName, type Schema, type Shape, unknownField } from "../../schema.ts";
 import {
   emptyRecord,

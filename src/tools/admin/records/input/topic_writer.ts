@@ -23,7 +23,7 @@ import {
 } from "../../../../client/partitioner.ts";
 import { partsWithSubject, type SchemaParts } from "../../../../client/topic_schemas.ts";
 import type { Long } from "../../../../common/core/bytes/long.ts";
-import { OPEN_OBJECT } from "../../../../common/core/text/json_scanner.ts";
+import { OPEN_OBJECT } from "../../../../common/core/text/json_characters.ts";
 import { latin1Of } from "../../../../common/core/text/text_file.ts";
 import { isInternalTopic } from "../../../../common/core/topic_names.ts";
 import {
@@ -79,6 +79,10 @@ export interface WriterOptions {
   readonly replacesMissingPartitions?: boolean;
   /** Whether the user has chosen to write without schema ids, so that plain text is meant. */
   readonly ignoresSchemas?: boolean;
+}
+
+export function isCompacted(configs: Configs): boolean {
+  return configs.get("cleanup.policy")?.includes("compact") ?? false;
 }
 
 /** Whether a value is a JSON object without a schema. {@link TopicWriter.examine} shows whether it needs one. */
@@ -161,7 +165,7 @@ export class TopicWriter {
    */
   async examine(configs: Configs, client = this.#cluster): Promise<void> {
     const topic = this.topic;
-    this.#isCompacted = configs.get("cleanup.policy")?.includes("compact") ?? false;
+    this.#isCompacted = isCompacted(configs);
     this.#checkExpiry = expiryCheckOf(configs);
     if (this.count === Infinity) return;
     const config = configs.get("key.partitioner") ?? undefined;

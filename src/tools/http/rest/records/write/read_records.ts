@@ -5,7 +5,8 @@
 
 import type { Long } from "../../../../../common/core/bytes/long.ts";
 import { encodeUtf8 } from "../../../../../common/core/bytes/utf8.ts";
-import { JsonScanner, OPEN_ARRAY, OPEN_OBJECT } from "../../../../../common/core/text/json_scanner.ts";
+import { OPEN_ARRAY, OPEN_OBJECT } from "../../../../../common/core/text/json_characters.ts";
+import { JsonScanner } from "../../../../../common/core/text/json_scanner.ts";
 import { charged } from "../../../../../common/core/work/meter.ts";
 import { type Loop, runSteps } from "../../../../../common/core/work/runner.ts";
 import { mapSteps, type PlainSteps } from "../../../../../common/core/work/steps.ts";
