@@ -138,11 +138,8 @@ export class ApplicationHost {
     const { clock, timers, random } = this.#writing.options;
     const { name } = program;
     const headers = [{ key: "broker", value: encodeUtf8(String(this.#parts.brokerId)) }];
-    const limited = (lines = new PrintedLines()) => (line: string) => {
-      for (const kept of lines.take(line, clock.monotonicMs())) {
-        this.#write(APPLICATION_LOGS_TOPIC, { key: encodeUtf8(name), value: encodeUtf8(kept), headers });
-      }
-    };
+    const store = (line: string) =>
+      this.#write(APPLICATION_LOGS_TOPIC, { key: encodeUtf8(name), value: encodeUtf8(line), headers });
     return new ApplicationSupervisor(program, {
       platform: { clock, timers, random },
       start: (_, onLine) => this.#start(program, onLine),
@@ -150,9 +147,7 @@ export class ApplicationHost {
         this.#log(name, status);
         this.#report(name, status);
       },
-      // Each has a limit of its own, so that an application that prints much loses no warning.
-      onLine: limited(),
-      onWarning: limited(),
+      onLine: store,
     });
   }
 
@@ -187,36 +182,5 @@ export class ApplicationHost {
   #warn(message: string, error: unknown): void {
     if (error === null) return;
     this.#writing.options.logger.warn(`stream applications: ${message}`, { reason: messageOf(error) });
-  }
-}
-
-// Limits the stored output of an application: the length of a line, and the lines per second.
-
-const MAX_LINE_CHARACTERS = 4_096;
-const MAX_LINES_PER_SECOND = 50;
-
-export class PrintedLines {
-  #second = -1;
-  #taken = 0;
-  #leftOut = 0;
-
-  /**
-   * Applies the rate limit to a `line` that the application has printed. Returns the lines to store:
-   * - possibly a note that says how many earlier lines were dropped;
-   * - `line` itself, unless the limit is exceeded.
-   */
-  take(line: string, nowMs: number): string[] {
-    const second = Math.floor(nowMs / 1_000);
-    const kept: string[] = [];
-    if (second !== this.#second) {
-      if (this.#leftOut > 0) kept.push(`${this.#leftOut} lines were dropped`);
-      this.#second = second;
-      this.#taken = this.#leftOut = 0;
-    }
-    if (this.#taken < MAX_LINES_PER_SECOND) {
-      this.#taken++;
-      kept.push(line.slice(0, MAX_LINE_CHARACTERS));
-    } else this.#leftOut++;
-    return kept;
   }
 }

@@ -4,6 +4,7 @@ import { messageOf } from "../../common/core/errors.ts";
 import type { Platform } from "../../common/platform/platform.ts";
 import { type ChildEnd, type SupervisedChild, Supervisor } from "../../common/platform/supervisor.ts";
 import type { Application, InstanceStatus } from "../../client/stream_applications.ts";
+import { PrintedLines } from "./printed_lines.ts";
 
 /** The back-off before a restart, in milliseconds. */
 const BACKOFF = { firstMs: 1_000, maxMs: 60_000 };
@@ -27,16 +28,17 @@ export interface ApplicationSupervisorParts {
   /** Starts the application's process. Throws if this broker cannot run the application. */
   start(application: Application, onLine: (line: string) => void): Promise<SupervisedChild>;
   onStatus(status: InstanceStatus): void;
-  /** Called with each line that the application prints. */
+  /** Called with the lines that the application prints, Sluice's warnings about it, and the reason why it has ended. */
   onLine(line: string): void;
-  /** Called with each warning of Sluice about the application, and with the reason why it has ended. */
-  onWarning(line: string): void;
 }
 
 export class ApplicationSupervisor {
   readonly program: Application;
   readonly #parts: ApplicationSupervisorParts;
   readonly #supervisor: Supervisor;
+  /** Each has a limit of its own, so that an application that prints much loses no warning. */
+  readonly #output: PrintedLines;
+  readonly #warnings: PrintedLines;
   #tasks: readonly string[] = [];
   #failure: string | null = null;
   #lastError: string | null = null;
@@ -44,6 +46,8 @@ export class ApplicationSupervisor {
   constructor(application: Application, parts: ApplicationSupervisorParts) {
     this.program = application;
     this.#parts = parts;
+    this.#output = new PrintedLines(parts.platform, parts.onLine);
+    this.#warnings = new PrintedLines(parts.platform, parts.onLine);
     this.#reportStatus("starting");
     this.#supervisor = new Supervisor({
       platform: parts.platform,
@@ -55,11 +59,14 @@ export class ApplicationSupervisor {
   }
 
   /** Stops the application and resolves when its process has exited. The process is killed after a timeout. */
-  stop(): Promise<void> {
-    return this.#supervisor.stop();
+  async stop(): Promise<void> {
+    await this.#supervisor.stop();
+    this.#output.flush();
+    this.#warnings.flush();
   }
 
   #onEnded({ code, error, attempt }: ChildEnd): "now" | "later" {
+    this.#output.flush();
     const exit = code === 0 ? null : `it exited with code ${code}`;
     const reason = code === null ? messageOf(error) : this.#failure ?? exit;
     this.#failure = null;
@@ -69,19 +76,19 @@ export class ApplicationSupervisor {
     if (reason === null && attempt === 1) return "now";
     this.#lastError = reason ?? "it exited";
     this.#reportStatus("failing", this.#lastError);
-    this.#parts.onWarning(`error: ${this.program.name}: ${this.#lastError}`);
+    this.#warnings.take(`error: ${this.program.name}: ${this.#lastError}`);
     return "later";
   }
 
   #onOutputLine(line: string): void {
     if (!line.startsWith(WORD_MARK)) {
-      if (line !== "") this.#parts.onLine(line);
+      if (line !== "") this.#output.take(line);
       return;
     }
     const word = parseStatusMessage(line);
     if (word === null) return;
     if ("failure" in word) this.#failure = String(word.failure);
-    else if ("warning" in word) this.#parts.onWarning(word.warning);
+    else if ("warning" in word) this.#warnings.take(word.warning);
     else {
       this.#tasks = word.tasks;
       this.#reportStatus("running");

@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
-import { changesTo, PrintedLines } from "../../../../src/stream/deploy/host.ts";
+import { changesTo } from "../../../../src/stream/deploy/host.ts";
+import { PrintedLines } from "../../../../src/stream/deploy/printed_lines.ts";
+import { ManualTime } from "../../../harness/log_world.ts";
 import {
   type ApplicationRecord,
   Applications,
@@ -78,9 +80,21 @@ Deno.test("a broker stops paused, removed and redeployed applications, and start
   assert.deepEqual(starts.map(({ name }) => name), ["missing", "newer"]);
 });
 
-Deno.test("an application's output lines beyond 50 per second are dropped, and the number of dropped lines is reported", () => {
-  const lines = new PrintedLines();
-  const kept = Array.from({ length: 60 }, (_, index) => lines.take(`line ${index}`, 5_000 + index)).flat();
-  assert.equal(kept.length, 50);
-  assert.deepEqual(lines.take("x".repeat(5_000), 6_000), ["10 lines were dropped", "x".repeat(4_096)]);
+Deno.test("a burst of output is stored whole, and of a flood the last lines of each second with the number of the others", () => {
+  const time = new ManualTime();
+  const stored: string[] = [];
+  const lines = new PrintedLines({ clock: time.clock, timers: time }, (line) => stored.push(line));
+  const numbers = Array.from({ length: 1_300 }, (_, index) => `${index}`);
+  for (const line of numbers) lines.take(line);
+  time.advance(1_000);
+  assert.deepEqual(stored.splice(0), [
+    ...numbers.slice(0, 1_000),
+    "250 lines were dropped",
+    ...numbers.slice(-50),
+  ]);
+  lines.take("x".repeat(5_000));
+  assert.deepEqual(stored.splice(0), [`${"x".repeat(4_096)} [904 characters were dropped]`]);
+
+  for (let tick = 0; tick < 1_000; tick++, time.advance(100)) for (const line of numbers) lines.take(line);
+  assert.ok(stored.length < 101 * 102, `${stored.length} lines in 100 s`);
 });

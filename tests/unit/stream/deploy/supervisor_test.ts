@@ -25,7 +25,6 @@ const application: Application = {
 class SupervisorWorld {
   readonly statuses: InstanceStatus[] = [];
   readonly lines: string[] = [];
-  readonly warnings: string[] = [];
   readonly signals: ChildSignal[] = [];
   readonly pausesMs: number[] = [];
   starts = 0;
@@ -55,7 +54,6 @@ class SupervisorWorld {
     },
     onStatus: (status) => this.statuses.push(status),
     onLine: (line) => this.lines.push(line),
-    onWarning: (line) => this.warnings.push(line),
   });
 
   say(word: ApplicationWord): void {
@@ -75,7 +73,7 @@ Deno.test("the supervisor restarts a failed application with doubling backoff, a
     { state: "running", reason: null, lastError: null, tasks: ["0_1"], version: 7 },
     { state: "failing", reason: "no luck", lastError: "no luck", tasks: [], version: 7 },
   ]);
-  assert.deepEqual([world.lines, world.warnings], [["hello"], ["error: a: no luck"]]);
+  assert.deepEqual(world.lines, ["hello", "error: a: no luck"]);
   for (const code of [137, 137]) {
     world.endPause();
     const { starts, pausesMs } = world;
@@ -117,12 +115,18 @@ Deno.test("output that looks like a malformed supervisor message does not break 
   await world.supervisor.stop();
 });
 
-Deno.test("an application's warning messages are logged as warnings, separately from its printed output", async () => {
+Deno.test("an application's flood of output loses neither its warnings nor the stack trace of its crash", async () => {
   const world = new SupervisorWorld();
-  world.print("hello");
+  for (let count = 0; count < 2_000; count++) world.print("hello");
   world.say({ warning: "a record is dropped" });
-  assert.deepEqual([world.lines, world.warnings], [["hello"], ["a record is dropped"]]);
-  const stopped = world.supervisor.stop();
-  world.end(0);
-  await stopped;
+  world.print("Error: no luck");
+  world.end(1);
+  await until(() => world.statuses.at(-1)!.state === "failing", "the crash");
+  assert.deepEqual(world.lines.filter((line) => line !== "hello"), [
+    "a record is dropped",
+    "951 lines were dropped",
+    "Error: no luck",
+    "error: a: it exited with code 1",
+  ]);
+  await world.supervisor.stop();
 });
