@@ -461,10 +461,12 @@ class AppendCheck {
 
   #refuseFault(fault: BatchFault, cursor: BatchView): AppendRefused {
     const error = errorOfFault[fault] ?? "corrupt-message";
-    const wanted = fault === "too large"
-      ? `, expected at most ${this.#config.maxMessageBytes} bytes (max.message.bytes)`
-      : "";
-    return refused(error, `append record batch: ${fault} at ${cursor.at}${wanted}`);
+    return refused(
+      error,
+      fault === "too large"
+        ? `the record batch has ${cursor.sizeBytes} bytes; expected at most ${this.#config.maxMessageBytes} (max.message.bytes)`
+        : `append record batch: ${fault} at ${cursor.at}`,
+    );
   }
 
   #checkBatch(batch: BatchView, options: AppendOptions, nowMs: number): AppendRefused | null {
