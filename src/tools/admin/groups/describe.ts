@@ -46,7 +46,7 @@ import { diagnose } from "./diagnosis/diagnose.ts";
 import { groupFinding } from "./diagnosis/facts.ts";
 import { refusalText } from "./diagnosis/members.ts";
 import { uncommittedPartitions } from "./diagnosis/offsets.ts";
-import { firstDueJob } from "./jobs.ts";
+import { deadJobsText, firstDueJob } from "./jobs.ts";
 import { nextTimestamp } from "./next_timestamp.ts";
 import { listUserGroups } from "./redrive_position.ts";
 
@@ -276,7 +276,7 @@ export const describeGroup = operation({
     records: withDefault(
       boolean({
         description:
-          `Also look for producers' mistakes in the newest records of up to ${MAX_SAMPLED_TOPICS} topics, those with the largest lag.`,
+          `Also look for producers' mistakes in the newest records of up to ${MAX_SAMPLED_TOPICS} topics, those with the largest lag, and for the dead jobs of a share group.`,
       }),
       false,
     ),
@@ -353,6 +353,9 @@ export const describeGroup = operation({
       ...new Set(sampled.sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0)).map(({ topic }) => topic)),
     ];
     const ofRecords = await recordFindings(cluster, topics.slice(0, MAX_SAMPLED_TOPICS));
+    const dead = records && description.protocolType === SHARE_PROTOCOL
+      ? await deadJobsText(cluster, group).catch(unlessUnavailable)
+      : null;
     const { lag, isLagComplete } = totalLag({
       lags,
       lacksOffsets: findings.some(({ kind }) => kind === "no-offsets"),
@@ -370,6 +373,7 @@ export const describeGroup = operation({
       members,
       findings: [
         ...findings.map(({ kind, text }) => ({ kind, text })),
+        ...dead ? [{ kind: "dead-jobs", text: dead }] : [],
         ...ofRecords.map(({ topic, kind, text }) => ({ kind, text: `in topic "${topic}", ${text}` })),
       ],
       ...topics.length > MAX_SAMPLED_TOPICS && { unsampledTopics: topics.length - MAX_SAMPLED_TOPICS },

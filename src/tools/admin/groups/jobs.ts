@@ -10,6 +10,7 @@ import { GroupAdmin } from "../../../client/group/group_admin.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { comparePlaces, type TopicPartition } from "../../../client/leaders.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
 import { FETCHES, mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { DELIVERED_STATES, JOB_STATES } from "../../../common/protocol/own/share_jobs.ts";
@@ -307,7 +308,20 @@ export async function firstDueJob(
   return first ?? null;
 }
 
-async function deadJobs(cluster: Cluster, { group, limit }: Wanted): Promise<Job[]> {
+const MAX_COUNTED_DEAD = 100;
+
+/** Says how many dead jobs a queue has, because its lag leaves them out; null if it has none. */
+export async function deadJobsText(cluster: Cluster, group: string): Promise<string | null> {
+  const { length } = await deadJobs(cluster, { group, limit: MAX_COUNTED_DEAD + 1 });
+  const amount = `${length > MAX_COUNTED_DEAD ? "over " : ""}${
+    counted(Math.min(length, MAX_COUNTED_DEAD), "dead job")
+  }`;
+  return length === 0
+    ? null
+    : `it has ${amount}; list them with "sluice group jobs", and retry them with "sluice group redrive"`;
+}
+
+async function deadJobs(cluster: Cluster, { group, limit }: Pick<Wanted, "group" | "limit">): Promise<Job[]> {
   const topic = limit > 0 ? await letterTopicOf(cluster, group) : "";
   if (topic === "") return [];
   const ranges = await letterRanges(cluster, { group, topic }).catch((error) => {

@@ -17,7 +17,7 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { diagnose } from "../groups/diagnosis/diagnose.ts";
 import { RECENT_MS } from "../groups/diagnosis/facts.ts";
 import { departuresWithoutCommit } from "../groups/diagnosis/members.ts";
-import { listJobs } from "../groups/jobs.ts";
+import { deadJobsText, listJobs } from "../groups/jobs.ts";
 import { deletionExtents, type Extent, holderText } from "../topics/deletion_preview.ts";
 import { type Finding, shortened } from "./finding.ts";
 import { listUserGroups } from "../groups/redrive_position.ts";
@@ -67,8 +67,8 @@ async function checkGroups(cluster: Cluster): Promise<Finding[]> {
   );
 }
 
-// The check of `sluice doctor` that share groups can write to their dead-letter topics. It reads configs and job
-// states, and produces nothing. A healthy group gets no finding.
+// The check of `sluice doctor` that share groups can write to their dead-letter topics, and have no dead jobs. It
+// produces nothing. A healthy group gets no finding.
 
 /** How long the write of a dead letter may take before it is reported. */
 const WRITE_MS = 1_000;
@@ -88,6 +88,8 @@ export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
             ? await refusedLetters(cluster, group, topic)
             : null);
         if (detail !== null) findings.push({ status: "wrong", check, detail });
+        const dead = detail === null ? await deadJobsText(cluster, group) : null;
+        if (dead !== null) findings.push(note(`group ${group}`, dead));
       } catch (error) {
         findings.push({ status: "note", check, detail: `cannot be checked: ${messageOf(error)}` });
       }
