@@ -38,7 +38,7 @@ import { deletionExtents, extentDetails, freedBy, holdWarnings } from "../topics
 import { guardOwnState, inheritanceWarning, OWN_STATE_TOPICS } from "../topics/own_state.ts";
 import { keptOffsets, overtakenGroups, stateTexts } from "../topics/readers.ts";
 import { configsOn, type KnownConfigs, knownConfigs } from "./known_configs.ts";
-import { sentValue, tableOf } from "./values.ts";
+import { sentValue, shownValue, tableOf, withAcceptedForms } from "./values.ts";
 
 /** The configs of brokers that decide who can connect. */
 const ACCESS_CONFIGS = /^((advertised\.)?listeners$|(listener|ssl|sasl|principal)\.|max\.connections)/;
@@ -151,7 +151,9 @@ export async function configStep(
     action: "change",
     ...source === "cluster" ? { kind: "config", name: "all brokers" } : { kind: source, name: resource.name },
     details: [
-      ...sent.map((config) => detailOf(config, { ...known, ...options, resource })),
+      ...sent.map((config, at) =>
+        detailOf(config, { ...known, ...options, resource, written: configs[at]! })
+      ),
       ...isSame ? [NO_CHANGE] : [],
     ],
     ...resource.type === ResourceType.BROKER && sent.some(({ name }) => ACCESS_CONFIGS.test(name)) &&
@@ -162,7 +164,14 @@ export async function configStep(
   const send = async (validateOnly: boolean) =>
     mustSucceed(
       `cannot ${options.action ?? "set the configs of"} ${resourceText(resource)}`,
-      withoutSecrets(await alterConfigs(cluster, resource, sent, { validateOnly }), sent),
+      withoutSecrets(
+        withAcceptedForms(
+          await alterConfigs(cluster, resource, sent, { validateOnly }),
+          tableOf(resource),
+          sent,
+        ),
+        sent,
+      ),
     );
   const isCordoned = source === "broker" && sent.some(({ name, value }) => name === CORDON && value === "*");
   const results = isSame ? [] : [...effects?.freed ?? [], ...isCordoned ? effect("broker-cordoned") : []];
@@ -294,8 +303,10 @@ function whyIneffective(
 /** Formats the old and the new value of a config, unless they are secrets. */
 function detailOf(
   { name, value, isSecret }: WantedConfig,
-  { resource, now, effective, hidesInherited }: KnownConfigs & {
+  { resource, written, now, effective, hidesInherited }: KnownConfigs & {
     readonly resource: ConfigResource;
+    /** The config as the user has written it. */
+    readonly written: ConfigChange;
     readonly hidesInherited?: boolean;
   },
 ): string {
@@ -309,9 +320,11 @@ function detailOf(
   const shown = before ??
     (hidesInherited ? "" : now === null ? "unknown" : inheritedText(name, effective, resource));
   if (before === undefined && !hidesInherited && shown === value) {
-    return `${name}: ${value}, no longer inherited`;
+    return `${name}: ${shownValue(written, value)}, no longer inherited`;
   }
-  return `${name}: ${shown === "" && before === undefined ? "" : `${shown} -> `}${value}`;
+  return `${name}: ${shown === "" && before === undefined ? "" : `${shownValue(written, shown)} -> `}${
+    shownValue(written, value)
+  }`;
 }
 
 /** The values that a resource inherits on the brokers. A broker's own value stays when that of all brokers is set. */

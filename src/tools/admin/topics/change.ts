@@ -16,7 +16,7 @@ import { ClusterPermission, TopicPermission } from "../../../common/security/acl
 import type { Change } from "../change.ts";
 import { moveOf, moveSteps, type PlannedMove, throttle } from "../cluster/moves.ts";
 import { configStep, type WantedConfig, withoutSecrets } from "../configs/step.ts";
-import { sentValue } from "../configs/values.ts";
+import { sentValue, shownValue, withAcceptedForms } from "../configs/values.ts";
 import { OperationError } from "../errors.ts";
 import { changesOf, configChanges, configValue, MAX_CONFIGS, topicName, topicNames } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
@@ -60,6 +60,21 @@ type Settings = ShapeOf<typeof topicSettings>;
 
 const createdTopic = struct({ name: string(), partitions: integer(), replicationFactor: integer() });
 
+/** A shorter time without a unit was probably meant as seconds, hours or days. */
+const PLAUSIBLE_RETENTION_MS = 1_000;
+
+function shortRetentionWarning({ name, value }: WantedConfig): string[] {
+  const isShort = name === "retention.ms" && /^\s*\d+\s*$/.test(value!) &&
+    Number(value) < PLAUSIBLE_RETENTION_MS;
+  return isShort
+    ? [
+      `retention.ms=${value} deletes records after ${Number(value)} milliseconds; for days, write ${
+        Number(value)
+      }d`,
+    ]
+    : [];
+}
+
 /** Plans the creation of topics with the same settings. The output has the topics that were accepted. */
 export async function planCreation(
   cluster: Cluster,
@@ -76,7 +91,7 @@ export async function planCreation(
   const shown = configs.map((
     [name, value],
     at,
-  ) => [name, settings.configs[at]!.isSecret ? "new secret" : value]);
+  ) => [name, settings.configs[at]!.isSecret ? "new secret" : shownValue(settings.configs[at]!, value)]);
   const details = [...Object.entries({ partitions, replicationFactor }), ...shown]
     .flatMap(([name, value]) => value === undefined ? [] : `${name}: ${value}`);
   const counts = { partitions: partitions ?? -1, replicationFactor: replicationFactor ?? -1 };
@@ -88,12 +103,18 @@ export async function planCreation(
       .map(({ name, partitions, replicationFactor }) => ({ name, partitions, replicationFactor }));
     return errorsByName(
       names,
-      outcomes.map((one) => withoutSecrets(one, settings.configs)),
+      outcomes.map((one) =>
+        withoutSecrets(withAcceptedForms(one, topicTable, settings.configs), settings.configs)
+      ),
       (name) => `create topic "${name}"`,
     );
   };
   const changes = names.map((name): Change => {
-    const text = [warning ?? [], expiryWarning(name, withStateDefaults(name, configs)) ?? []].flat().join(
+    const text = [
+      warning ?? [],
+      ...settings.configs.map(shortRetentionWarning),
+      expiryWarning(name, withStateDefaults(name, configs)) ?? [],
+    ].flat().join(
       "; ",
     );
     return { action: "create", kind: "topic", name, details, ...text !== "" && { warning: text } };

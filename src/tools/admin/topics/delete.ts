@@ -147,6 +147,10 @@ async function planPurge(
   return planOf(...deletions.map((one) => ({ ...one, isIndependent: false })), ...purges);
 }
 
+const purge = optional(
+  boolean({ description: "Free the space at once. A name that no topic has stands for its deleted topics." }),
+);
+
 export const deleteTopic = changeOperation({
   name: "deleteTopic",
   route: "DELETE /topics/{topic}",
@@ -154,8 +158,8 @@ export const deleteTopic = changeOperation({
   summary: "Deletes a topic with all its records",
   description: "A topic with the cluster's own state needs `force`.",
   needs: [TopicPermission.DELETE],
-  input: { topic: topicName, force },
-  plan: (cluster, input) => planDeletion(cluster, [input.topic], input),
+  input: { topic: topicName, force, purge },
+  plan: (cluster, input) => (input.purge ? planPurge : planDeletion)(cluster, [input.topic], input),
 });
 
 export const deleteTopics = changeOperation({
@@ -163,15 +167,7 @@ export const deleteTopics = changeOperation({
   tag: "Topics",
   summary: "Deletes several topics with all their records",
   needs: [TopicPermission.DELETE],
-  input: {
-    topics: topicNames,
-    force,
-    purge: optional(
-      boolean({
-        description: "Free the space at once. A name that no topic has stands for its deleted topics.",
-      }),
-    ),
-  },
+  input: { topics: topicNames, force, purge },
   plan: (cluster, input) => (input.purge ? planPurge : planDeletion)(cluster, input.topics, input),
 });
 

@@ -1,8 +1,8 @@
 /** The dashboard's words for configs. */
 
 import assert from "node:assert/strict";
-import { parseDuration, parseSize } from "../../../../../src/common/config/units.ts";
-import { retentionText, withUnit } from "../../../../../src/tools/http/dashboard/client/words.ts";
+import { parseDuration, parseSize, withUnit } from "../../../../../src/common/config/units.ts";
+import { retentionText } from "../../../../../src/tools/http/dashboard/client/words.ts";
 
 Deno.test("a duration or size formatted with a unit parses back to exactly the same number", () => {
   for (const value of [1, 999, 1_000, 1_024, 90_000, 2_592_000_000, 2 ** 30, 2 ** 40 + 1]) {
