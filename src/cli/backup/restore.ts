@@ -27,7 +27,7 @@ import { checkEmpty, fillNewDirectory } from "../shared/node/new_directory.ts";
 import { outputFlags, printJson } from "../shared/terminal/output.ts";
 import { showProgress } from "../shared/terminal/progress.ts";
 import { integer, message, option, optional, string, toggle } from "../shared/values/options.ts";
-import { shellWord } from "../shared/values/shell_word.ts";
+import { shellWord } from "../../common/core/text/shell_word.ts";
 import { offsetRangesOf, partialWarnings, timeOf, userTopicNamesOf, userTopicsOf } from "./list.ts";
 import {
   atFlag,

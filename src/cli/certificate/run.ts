@@ -19,7 +19,7 @@ import { pemContent } from "../../common/security/certificates/key_store.ts";
 import { earliestExpiry, expiryText } from "../../common/security/certificates/validity.ts";
 import { type CliContext, print, sayLine } from "../context.ts";
 import { readTextFile } from "../../tools/access/files.ts";
-import { shellWord } from "../shared/values/shell_word.ts";
+import { shellWord } from "../../common/core/text/shell_word.ts";
 import type { CertificateOptions } from "./command.ts";
 
 const CA_VALIDITY_DAYS = 3650;

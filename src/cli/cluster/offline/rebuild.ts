@@ -22,7 +22,7 @@ import { StoreNote } from "../../../engine/tier/store/store_note.ts";
 import { type CliContext, ExitCode, print, say } from "../../context.ts";
 import { openStoreAt } from "../../shared/connection/store_access.ts";
 import { checkEmpty, fillNewDirectory } from "../../shared/node/new_directory.ts";
-import { shellWord } from "../../shared/values/shell_word.ts";
+import { shellWord } from "../../../common/core/text/shell_word.ts";
 import type { RecoverOptions } from "./recover.ts";
 
 /** The default data directory of `sluice broker`. */

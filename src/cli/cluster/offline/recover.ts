@@ -28,7 +28,7 @@ import {
   string,
   valueOf,
 } from "../../shared/values/options.ts";
-import { shellWord } from "../../shared/values/shell_word.ts";
+import { shellWord } from "../../../common/core/text/shell_word.ts";
 import { storeFlags } from "../../shared/connection/store_access.ts";
 import { whileStopped } from "./stopped_node.ts";
 

@@ -5,7 +5,7 @@ import { BrokerError } from "../../../../../src/client/errors.ts";
 import { type CliContext, complain, print, say } from "../../../../../src/cli/context.ts";
 import { exitCodeOf } from "../../../../../src/cli/exit.ts";
 import { printJson, printTable } from "../../../../../src/cli/shared/terminal/output.ts";
-import { shellWord } from "../../../../../src/cli/shared/values/shell_word.ts";
+import { shellWord } from "../../../../../src/common/core/text/shell_word.ts";
 import { styleFor } from "../../../../../src/cli/shared/terminal/style.ts";
 import { CommandError } from "../../../../../src/common/core/command_error.ts";
 import { unixTest } from "../../../../harness/systems.ts";

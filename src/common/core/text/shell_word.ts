@@ -1,6 +1,6 @@
 /** Quotes words for the shell, so that users can paste the command lines that Sluice prints. */
 
-import { visible } from "../../../common/core/text/visible.ts";
+import { visible } from "./visible.ts";
 
 /** Quotes `text` as one word for bash and zsh. Adds quotes only if they are needed. */
 export function shellWord(text: string): string {
