@@ -90,7 +90,7 @@ export class SearchStep {
   unreadable: UnreadableRecords | undefined;
   /** Whether records of a range were deleted before the step came to them. */
   hasMissed = false;
-  /** For each partition that was read backward: the timestamp of the last record that the step has passed. */
+  /** For each partition that was read: the latest timestamp that the step has passed, or backward the earliest. */
   readonly reached = new Map<number, Long>();
   readonly #cluster: Cluster;
   readonly #options: SearchOptions;
@@ -141,10 +141,12 @@ export class SearchStep {
   async #readForward(range: ScanRange, wanted: number): Promise<void> {
     const { scan, page } = this.#options;
     const enough = this.#matches + wanted;
+    let latest = this.reached.get(range.partition);
     await this.#readOnce(range, {
-      wants: () => {
+      wants: ({ timestamp }) => {
         if (this.#matches >= enough || this.scanned >= scan || page.isFull) return false;
         this.scanned++;
+        if (latest === undefined || timestamp > latest) latest = timestamp;
         return true;
       },
       take: (record, origin) => {
@@ -153,6 +155,11 @@ export class SearchStep {
       },
       onUnreadable: (one) => this.unreadable = addUnreadable(this.unreadable, one),
     });
+    if (latest !== undefined) this.reached.set(range.partition, latest);
+  }
+
+  #reachBack(partition: number, timestamp: Long): void {
+    if (timestamp < (this.reached.get(partition) ?? Infinity)) this.reached.set(partition, timestamp);
   }
 
   /** Reads a window of offsets at the end of `range`, and reports up to `wanted` matches, newest first. */
@@ -201,12 +208,12 @@ export class SearchStep {
       this.#matches++;
       page.take(record, origin);
       range.end = record.offset;
-      this.reached.set(partition, record.timestamp);
+      this.#reachBack(partition, record.timestamp);
       unread = ordinal - 1;
     }
     const isWhole = !hasMore && last.length === 0;
     if (isWhole) range.end = start;
-    if (isWhole && firstTimestamp !== undefined) this.reached.set(partition, firstTimestamp);
+    if (isWhole && firstTimestamp !== undefined) this.#reachBack(partition, firstTimestamp);
     this.scanned += isWhole ? count : count - unread;
     // The next window reads the offsets below `range.end` again.
     this.unreadable = unreadable.filter(({ offset }) => offset >= range.end).reduce(

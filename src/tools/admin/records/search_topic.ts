@@ -49,7 +49,11 @@ export const searchInput = {
     boolean({ description: "Leave out the partitions that have no leader, instead of failing." }),
   ),
   continuation: optional(
-    string({ description: "The `continuation` of the previous response.", maxLength: 32_768 }),
+    string({
+      description:
+        "The `continuation` of the previous response. With `partition`, the others wait for a later request.",
+      maxLength: 32_768,
+    }),
   ),
 };
 
@@ -75,7 +79,12 @@ export const searchProgress = {
   unfinished: optional(
     list(struct({ partition: partitionIndex, timestamp: optional(long()) }), {
       description:
-        "With `order=newest`: the partitions that have unread records, each with the timestamp down to which this request has read it.",
+        "With `order=oldest` or `newest`: the partitions that have unread records, each with the timestamp to which this request has read it.",
+    }),
+  ),
+  endOffsets: optional(
+    list(struct({ partition: partitionIndex, offset: integer() }), {
+      description: "In the first response: where the search ends, so that a stream can continue there.",
     }),
   ),
   isDone: boolean({ description: "Whether the search has read all records." }),
@@ -134,13 +143,16 @@ export async function searchTopic(
         filter.matches(record, partition),
     },
   });
-  const left = await step.run(ranges);
+  const endOffsets = ranges.map(({ partition, end }) => ({ partition, offset: end }));
+  const isRead = ({ partition }: ScanRange) => partitions?.includes(partition) ?? true;
+  const left = [...await step.run(ranges.filter(isRead)), ...ranges.filter((one) => !isRead(one))];
   return {
     scanned: step.scanned,
     total,
     remaining: offsetsIn(left),
     isDone: left.length === 0,
-    ...input.order === "newest" && left.length > 0 &&
+    ...continuation === undefined && { endOffsets },
+    ...input.order !== "partition" && left.length > 0 &&
       { unfinished: left.map(({ partition }) => ({ partition, timestamp: step.reached.get(partition) })) },
     ...step.unreadable && { unreadable: step.unreadable },
     ...offlinePartitions.length > 0 && { offlinePartitions },

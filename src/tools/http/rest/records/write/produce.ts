@@ -28,7 +28,7 @@ import { acksNames, type ProduceTarget } from "./producers.ts";
 import { newRecord, newRecords, recordsOf, recordsOfLines, type SentRecord } from "./read_records.ts";
 import { partitionerChoice } from "../../../../admin/records/input/topic_writer.ts";
 import type { PartitionerChoice } from "../../../../../client/partitioner.ts";
-import { produceRecords } from "../../../../admin/records/operations.ts";
+import { consumePartition, produceRecords } from "../../../../admin/records/operations.ts";
 import type { RestContext } from "../../context.ts";
 import type { Sender } from "../../../sender.ts";
 import { declaredBy } from "../../mount.ts";
@@ -82,6 +82,10 @@ export const produceRoute = route({
       "all",
     ),
     partitioner: partitionerChoice,
+    topicId: optional(string({
+      description: "The id that the topic must have. A missing topic is then not created.",
+      maxLength: 36,
+    })),
   },
   storesRecords: true,
   rawBody: {
@@ -96,12 +100,13 @@ export const produceRoute = route({
     schema: either("one or many", [stored, outcomes]),
     also: { 207: "Some records are stored." },
   },
-  problems: [404, 422],
-  async handle({ params: { topic }, query: { acks, partitioner }, request, sender }, rest) {
+  problems: [404, 409, 422],
+  async handle({ params: { topic }, query, request, sender }, rest) {
     const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
+    if (query.topicId !== undefined) await consumePartition.identify(rest.reading, topic, query.topicId);
     const to = { rest, sender, topic };
     const records = contentTypeOf(request) === LINES_TYPE ? recordsOfLines(text, to) : recordsOf(text, to);
-    const { status, body } = await produceAll(rest, { topic, acks, partitioner, sender }, await records);
+    const { status, body } = await produceAll(rest, { ...query, topic, sender }, await records);
     // The number of results is limited, so they are printed in one step, which is several times faster.
     return { status, body: new WrittenJson(encodeUtf8(printExact(body))) as unknown as typeof body };
   },

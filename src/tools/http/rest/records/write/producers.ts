@@ -28,6 +28,8 @@ export type AcksName = (typeof acksNames)[number];
 export interface ProduceTarget {
   readonly topic: string;
   readonly acks: AcksName;
+  /** Set if the sender means an existing topic, which must not be created again. */
+  readonly topicId?: string | undefined;
 }
 
 const acksOf: Readonly<Record<AcksName, -1 | 0 | 1>> = { all: -1, "1": 1, "0": 0 };
@@ -88,12 +90,13 @@ export class Producers {
   readonly #clients: Clients;
   readonly #createsTopics: boolean;
   /**
-   * The producers for each acks setting: one (`plain`) for records without a schema id, and a pool (`slots`) for
-   * records with a schema id.
+   * The producers for each acks setting: one (`plain`) for records without a schema id, a pool (`slots`) for records
+   * with a schema id, and one (`existing`) that creates no topics.
    */
-  readonly #byAcks = new Map(
-    acksNames.map((acks) => [acks, { plain: newSlot(), slots: Array.from({ length: MAX_SLOTS }, newSlot) }]),
-  );
+  readonly #byAcks = new Map(acksNames.map((acks) => [
+    acks,
+    { plain: newSlot(), existing: newSlot(), slots: Array.from({ length: MAX_SLOTS }, newSlot) },
+  ]));
   #isClosed = false;
 
   constructor(clients: Clients, createsTopics: boolean) {
@@ -104,7 +107,7 @@ export class Producers {
   /** Closes the producers. Waits briefly for pending records, and then aborts the rest. */
   async close(timers: Timers): Promise<void> {
     this.#isClosed = true;
-    const producers = [...this.#byAcks.values()].flatMap(({ plain, slots }) => [plain, ...slots])
+    const producers = [...this.#byAcks.values()].flatMap((all) => Object.values(all).flat())
       .flatMap(({ open }) => open?.producer ?? []);
     await within(timers, CLOSE_MS, Promise.all(producers.map((one) => one.close())));
     for (const producer of producers) producer.abort();
@@ -115,13 +118,13 @@ export class Producers {
    * must choose the same partition for a key.
    */
   async use<T>(
-    { topic, acks }: ProduceTarget,
+    { topic, acks, topicId }: ProduceTarget,
     records: readonly ProducerRecord[],
     send: (producer: Producer) => Promise<T>,
   ): Promise<T> {
     if (this.#isClosed) throw serverStopping();
-    const { plain, slots } = this.#byAcks.get(acks)!;
-    const slot = records.some(namesSchema) ? slotFor(topic, slots) : plain;
+    const { plain, existing, slots } = this.#byAcks.get(acks)!;
+    const slot = topicId !== undefined ? existing : records.some(namesSchema) ? slotFor(topic, slots) : plain;
     if (slot.requests++ === 0) slot.topic = topic;
     try {
       const { producer, cluster } = this.#producerOf(slot, acks);
@@ -150,7 +153,7 @@ export class Producers {
     const producer = new Producer(cluster, {
       ...options,
       acks: acksOf[acks],
-      createsTopics: this.#createsTopics,
+      createsTopics: this.#createsTopics && slot !== this.#byAcks.get(acks)!.existing,
     });
     return slot.open = { producer, cluster };
   }
