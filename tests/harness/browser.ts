@@ -36,6 +36,8 @@ export interface Window {
   readonly width: number;
   readonly height: number;
   readonly colours: "light" | "dark";
+  /** The browser's time zone; UTC by default. */
+  readonly zone?: string;
 }
 
 const wideWindow: Window = { width: 1440, height: 900, colours: "light" };
@@ -64,11 +66,12 @@ export class TestBrowser implements AsyncDisposable {
     );
   }
 
-  async show({ width, height, colours }: Window = wideWindow): Promise<WatchedPage> {
+  async show({ width, height, colours, zone = "UTC" }: Window = wideWindow): Promise<WatchedPage> {
     // Without a graphics card, an animation takes much of a core.
     const page = await this.#browser.newPage({
       viewport: { width, height },
       colorScheme: colours,
+      timezoneId: zone,
       reducedMotion: "reduce",
     });
     page.setDefaultTimeout(60_000);

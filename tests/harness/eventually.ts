@@ -38,5 +38,5 @@ export async function until(
  * background.
  */
 export async function becomes<T>(read: () => Promise<T> | T, expected: T): Promise<void> {
-  await eventually(async () => assert.equal(await read(), expected));
+  await eventually(async () => assert.deepEqual(await read(), expected));
 }

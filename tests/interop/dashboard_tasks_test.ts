@@ -9,7 +9,16 @@ import { becomes, eventually } from "../harness/eventually.ts";
 import { createTopic } from "../harness/requests.ts";
 import { requires } from "../harness/requires.ts";
 import { Rest } from "../harness/rest.ts";
-import { newQueue, progressOf, REJECT, send, SHARE_CONFIGS, ShareMember } from "../harness/share_member.ts";
+import {
+  ACCEPT,
+  newQueue,
+  progressOf,
+  REJECT,
+  RELEASE,
+  send,
+  SHARE_CONFIGS,
+  ShareMember,
+} from "../harness/share_member.ts";
 import { WireClient } from "../harness/wire.ts";
 import { dialog, go, press, rowsOf, shows, submit } from "./console/steps.ts";
 
@@ -64,7 +73,7 @@ test(
     await page.getByLabel("Start at").selectOption("time");
     await page.getByLabel("Time (UTC)").fill("-10m");
     await press(page, "Search");
-    await shows(page, ".panel header", "50 matches; read 50 of 100");
+    await shows(page, ".panel header", "50 matches so far; read 50 of 100");
     await press(page, "Export all matches");
     await submit(page, "Export");
     await shows(page, ".notice", "Exported 100 records");
@@ -88,7 +97,7 @@ test("following counts the records that a pause has skipped, and survives a send
   await shows(page, ".records", /later 300\s*300 records skipped here.*first/s);
   await press(page, "Send a record");
   await submit(page, "Send", { Value: "by hand" });
-  await shows(page, ".panel header", "202 records shown, 502 arrived");
+  await shows(page, ".panel header", "202 records shown, 502 arrived, 300 skipped");
 });
 
 test(
@@ -132,6 +141,18 @@ test(
     await shows(page, "dialog footer [role=alert]", "exists");
     assert.doesNotMatch(await dialog(page).innerText(), /This creates/);
     assert.ok(await button(page, "Create").isDisabled());
+    const configs = dialog(page).getByLabel("Configs");
+    await dialog(page).getByLabel("Topic", { exact: true }).fill("free");
+    await configs.fill("retention.ms=2");
+    await shows(page, "dialog .note.warn", "after 2 milliseconds");
+    await configs.fill("retention.ms=2 days");
+    await shows(
+      page,
+      "dialog footer",
+      '"2 days" is not a duration; expected a whole number of milliseconds or',
+    );
+    await configs.fill("retention.ms=2d");
+    await shows(page, "dialog td", "retention.ms: 2d");
     await go(page, "#/topics/taken/configs?find=retention.ms");
     await press(page, "Change retention.ms");
     assert.ok(await button(page, "Preview").isDisabled());
@@ -155,6 +176,9 @@ test("a reset covers whole topics, and a group's offsets can be sorted", async (
   await submit(page, "Reset", { "Shift": "", "To": "-10m", "Type partial to confirm": "partial" });
   await shows(page, ".notice", "119 offsets");
   await shows(page, "main", "Rows 1 to 100 of 120");
+  await page.getByLabel("Find in Offsets").fill("11");
+  await becomes(() => rowsOf(page, "Offsets", ["Partition"]), [["11"]]);
+  await page.getByLabel("Find in Offsets").fill("");
   await page.getByRole("region", { name: "Offsets" }).getByRole("button", { name: "Lag" }).click();
   await eventually(async () =>
     assert.deepEqual((await rowsOf(page, "Offsets", ["Partition", "Lag"]))[0], ["110", "7"])
@@ -168,6 +192,9 @@ test("deleting the group of an application with stores is refused until it is fo
   await produce(rest, "counted", 3, () => ({ value: "v" }));
   await reset(rest, "counter", { to: "latest", topics: [{ topic: "counted" }] });
   const page = await open("#/groups/counter");
+  await press(page, "Remove offsets of a topic");
+  await shows(page, "dialog footer [role=alert]", "count twice");
+  await press(page, "Cancel");
   await press(page, "Delete");
   await shows(page, "dialog footer [role=alert]", "count twice");
   assert.ok(await button(page, "Confirm deletion").isDisabled());
@@ -194,7 +221,13 @@ test("dead jobs can be inspected beyond the first hundred, and redriven by selec
   await press(page, `Show the value of ${name(120)}`);
   await shows(page, "tr", /@120.*dead.*job 120.*\d{4}-\d\d-\d\d/);
   for (const offset of [120, 129]) await page.getByLabel(`Select ${name(offset)}`).check();
-  await press(page, "Redrive selected");
+  await page.getByLabel("Find").fill("@12");
+  await page.getByRole("link", { name: name(120) }).click();
+  await page.goBack();
+  await becomes(() => page.locator("td input:checked").count(), 2);
+  assert.equal(await page.getByLabel("Find").inputValue(), "@12");
+  await page.getByLabel("Find").fill("");
+  await press(page, "Redrive dead-letter records");
   await shows(page, "dialog footer", "2 dead jobs will be redriven.");
   await submit(page, "Redrive");
   await shows(page, ".notice", "2 dead jobs were redriven.");
@@ -203,6 +236,23 @@ test("dead jobs can be inspected beyond the first hundred, and redriven by selec
     await commands(shared.broker).output(`consume ${queue.topic} --from 130 --exit`),
     "job 120\njob 129\n",
   );
+
+  // The position of redrives is no group, and the remaining dead jobs are in view.
+  await go(page, `#/groups?find=${queue.groupId}`);
+  await shows(page, "tr", "Over 100 dead jobs");
+  assert.deepEqual(await rowsOf(page, "Groups", ["Group"]), [[queue.groupId]]);
+  await go(page, `#/groups/${queue.groupId}.redrive`);
+  await shows(page, "main", "There is no such group");
+  assert.match(
+    (await commands(shared.broker).run(`group describe ${queue.groupId}`)).stderr,
+    /over 100 dead jobs/,
+  );
+  assert.match((await commands(shared.broker).run("doctor")).stdout, /over 100 dead jobs/);
+  await go(page, `#/groups/${queue.groupId}?state=dead`);
+  await page.getByLabel("Select all").check();
+  await press(page, "Redrive selected");
+  await shows(page, "dialog footer", "128 dead jobs will be redriven.");
+  await press(page, "Cancel");
 
   // The redrive's transaction marker is in the lag, but is no job.
   await shows(page, ".figures", /Lag\s*up to 3\srecords/);
@@ -258,6 +308,31 @@ test("a new version of a schema begins with the latest, and a refusal is in view
   const box = (await refusal.boundingBox())!;
   assert.ok(box.y >= 0 && box.y + box.height <= 800);
   assert.ok(await button(page, "Register").isDisabled());
+
+  await editor.fill(text);
+  await shows(page, "dialog footer", "This changes nothing.");
+  await rest.done("POST", "/subjects/s/versions", { schema: schemaOf(...many, "added", "meanwhile") });
+  await editor.fill(schemaOf(...many, "added", "mine"));
+  await shows(page, "dialog footer", /began with version 2 .* is now 3/);
+  await press(page, "Cancel");
+  await press(page, "New version");
+  await submit(page, "Register", { Schema: schemaOf(...many, "added", "meanwhile", "mine") });
+  await shows(page, ".notice", /Registered version 4 of s, with id \d+\./);
+});
+
+test("a reset that keeps a queue's start offset says that finished jobs run again", async (_, open) => {
+  using client = await WireClient.connect(shared.broker.address);
+  const queue = await newQueue(client);
+  await send(client, queue, 8);
+  const member = new ShareMember(client, queue);
+  await member.take();
+  await member.close([[0, 0, RELEASE], [1, 7, ACCEPT]]);
+  const page = await open(`#/groups/${queue.groupId}`);
+  await page.getByRole("button", { name: "Reset offsets", disabled: false }).click();
+  await dialog(page).getByLabel("To", { exact: true }).fill("0");
+  await shows(page, "dialog footer", "Up to 7 finished jobs will run again");
+  await submit(page, "Reset", { [`Type ${queue.groupId} to confirm`]: queue.groupId });
+  await shows(page, ".notice", "Up to 7 finished jobs will run again");
 });
 
 test("the row of all topic policies asks for a prefix", async (rest, open) => {
@@ -365,24 +440,38 @@ test("names, binary headers, schema references and empty searches are not misrea
   assert.doesNotMatch(await page.locator("main").innerText(), /No users/);
   await press(page, "Create a user");
   await dialog(page).getByLabel("User", { exact: true }).fill("shop ");
-  await shows(page, "dialog [role=alert]", "ends with a space");
+  await submit(page, "Preview", { Password: "other" });
+  await shows(page, "dialog [role=alert]", /"shop" .*exists/);
 });
 
 test("a deleted topic is undeleted, and purged", async (rest, open) => {
   const { succeed } = commands(shared);
   await succeed("produce regretted", "a\n");
-  await rest.done("DELETE", "/topics/regretted");
-  const page = await open("#/topics?find=regretted");
-  const deleted = page.getByRole("region", { name: "Deleted topics" });
-  await eventually(async () => assert.match(await deleted.innerText(), /1 of 1/));
+  const page = await open("#/topics/regretted");
   const dialog = page.getByRole("dialog");
-  await deleted.getByRole("button", { name: "Undelete" }).click();
+  const confirmation = { "Type regretted to confirm": "regretted" };
+  await press(page, "Delete");
+  await shows(page, "dialog", /kept with its configs, offsets and jobs for .*About \d+ B will stay/s);
+  await submit(page, "Confirm deletion", confirmation);
+  await shows(page, "h1", "Topics");
+  await succeed("produce regretted", "newer\n");
+  await rest.done("DELETE", "/topics/regretted");
+  await succeed("produce regretted", "purged\n");
+  await go(page, "#/topics/regretted");
+  await press(page, "Delete");
+  await dialog.getByLabel("Purge").check();
+  await shows(page, "dialog footer", "will be freed");
+  await submit(page, "Confirm deletion", confirmation);
+  await shows(page, "h1", "Topics");
+  await go(page, "#/topics?find=regretted");
+  const deleted = page.getByRole("region", { name: "Deleted topics" });
+  await becomes(() => rowsOf(page, "Deleted topics", ["Partitions kept"]), [["1 of 1"], ["1 of 1"]]);
+  await deleted.getByRole("button", { name: "Undelete" }).last().click();
   await shows(page, "dialog", "This creates 1 topic");
   await dialog.getByRole("button", { name: "Undelete" }).click();
-  await deleted.waitFor({ state: "detached" });
+  await becomes(() => deleted.locator("tbody tr").count(), 1);
   assert.equal((await succeed("consume regretted --from start --exit")).stdout, "a\n");
 
-  await rest.done("DELETE", "/topics/regretted");
   await deleted.getByRole("button", { name: "Purge" }).click();
   await dialog.getByRole("textbox").fill("regretted");
   await dialog.getByRole("button", { name: "Delete records" }).click();

@@ -347,7 +347,7 @@ async function chartsBeginBefore({ page }: WatchedPage, url: string): Promise<vo
   await becomes(async () => (await samples()).length >= 3, true);
   const times = await samples();
   // A pixel may stand for some seconds.
-  const early = times.slice(0, 5).map((time) => new Date(time * 1_000).toTimeString().slice(0, 8));
+  const early = times.slice(0, 5).map((time) => new Date(time * 1_000).toISOString().slice(11, 19));
   await page.goto(url);
   await shows(page, ".side footer", "Healthy");
   await page.locator("figure .u-over").first().hover({ position: { x: 1, y: 20 } });

@@ -9,7 +9,7 @@ import { dialog, go, press, shows, submit } from "./steps.ts";
 
 async function records(page: Page, rest: Rest): Promise<void> {
   await go(page, "#/topics/pages/records");
-  await shows(page, ".panel", /50 matches; read \d+ of 120/);
+  await shows(page, ".panel", /50 matches so far; read \d+ of 120/);
   await page.getByLabel("Filter").fill("value.total >");
   await page.keyboard.press("Enter");
   await shows(page, "[role=alert]", "invalid filter");

@@ -76,6 +76,7 @@ const operations = list(
   parsed(parseOperation, {
     description: "An operation; `all` stands for each one. In filters, `any` matches all ACLs.",
     examples: ["read", "describe-configs"],
+    format: "keyword",
   }),
   { minItems: 1, maxItems: 20 },
 );

@@ -155,6 +155,7 @@ export const describeLayout = operation({
     brokers: list(struct(brokerFields)),
     topics: list(struct({
       name: string(),
+      topicId: string(),
       minInsyncReplicas: integer({
         description: "Read only for a topic with replicas out of sync; otherwise 1.",
       }),
@@ -189,8 +190,9 @@ export const describeLayout = operation({
     const moving = new Map(moves?.map((one) => [keyOf(one), one]));
     return {
       brokers,
-      topics: topics.map(({ name, partitions }) => ({
+      topics: topics.map(({ name, topicId, partitions }) => ({
         name,
+        topicId,
         minInsyncReplicas: Number(minIsr.get(name) ?? 1),
         partitions: partitions.map((one) => {
           const move = moving.get(keyOf({ topic: name, partition: one.index }));

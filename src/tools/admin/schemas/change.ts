@@ -119,6 +119,8 @@ interface NextVersion {
   readonly subject: string;
   readonly body: SchemaBody;
   readonly normalize: boolean;
+  /** The version from which the schema was edited. If the subject has a later one, the edit would undo its changes. */
+  readonly basedOn?: unknown;
 }
 
 /**
@@ -136,13 +138,21 @@ export async function planRegistration(registry: RegistryApi, wanted: NextVersio
 
 async function planVersion(
   registry: RegistryApi,
-  { subject, body: given, normalize }: NextVersion,
+  { subject, body: given, normalize, basedOn }: NextVersion,
 ): Promise<Plan<number>> {
   const query = `?normalize=${normalize}`;
   // The registry can neither find nor check a schema before it has its imports.
   const { body, missing } = await linkImports(registry, given);
   const versions = await seen<number[]>(registry.ask("GET", versionsPath(subject)));
   const target = await resolveSubject(registry, subject);
+  const latest = Array.isArray(versions) ? versions.at(-1) : basedOn;
+  if (basedOn !== undefined && latest !== basedOn) {
+    throw new OperationError(
+      "conflict",
+      `this edit began with version ${basedOn} of subject "${target.subject}", but its latest version is now ${latest}`,
+      "Copy your changes, and begin again with the latest version.",
+    );
+  }
   const found = Array.isArray(versions) && missing.length === 0
     ? await sameVersion(registry, { subject, body, query }, target.subject)
     : null;

@@ -34,6 +34,7 @@ export interface PartitionLayout extends ReplicaSets {
 
 export interface TopicLayout {
   readonly name: string;
+  readonly topicId: string;
   readonly isInternal: boolean;
   readonly minInsyncReplicas: number;
   readonly partitions: readonly PartitionLayout[];
@@ -182,6 +183,9 @@ export interface Past {
   /** The values of each series, one for each entry of `times`; null where the value is unknown. */
   readonly series: Readonly<Record<string, readonly (number | null)[]>>;
 }
+
+/** Names the login session of a response. A request with this header is refused in any other session. */
+export const SESSION_HEADER = "sluice-session";
 
 /** The response to the page's first request. It lists the optional features that the page may show. */
 export interface Session {

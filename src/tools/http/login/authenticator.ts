@@ -18,6 +18,7 @@ import {
 import type { Principal } from "../../../common/security/principal.ts";
 import type { CheckToken } from "../../../common/security/sasl/oauth/oauth_bearer.ts";
 import { KeysUnavailable } from "../../../common/security/sasl/oauth/provider_keys.ts";
+import { SESSION_HEADER } from "../dashboard/snapshot.ts";
 import { pathOf } from "../origin/url.ts";
 import { refusal, relativePath, wantsPage } from "./responses.ts";
 import { loginPage } from "./page.ts";
@@ -45,6 +46,7 @@ export interface AuthenticatorParts {
 const MAX_CHECKS = 100;
 const MAX_REFUSALS_PER_SECOND = 10;
 const MAX_FORM_BYTES = 8_192;
+const SESSION_ENDED = "The session has ended.";
 const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /**
@@ -73,7 +75,11 @@ export class Authenticator {
     const pathname = pathOf(request.url);
     if (pathname === "/login") return await this.#onLogin(request, info);
     if (pathname === "/logout") return this.#onLogout(request);
-    const found = this.#sessions.find(request)?.principal ?? await this.#byHeader(request, info);
+    const session = this.#sessions.find(request);
+    if ((request.headers.get(SESSION_HEADER) ?? session?.label) !== session?.label) {
+      return unauthorized(request, "/", SESSION_ENDED);
+    }
+    const found = session?.principal ?? await this.#byHeader(request, info);
     if (found === null) {
       return unauthorized(
         request,
@@ -93,12 +99,13 @@ export class Authenticator {
     const session = this.#sessions.find(request);
     const response = await respond();
     if (session === null) return response;
+    response.headers.set(SESSION_HEADER, session.label);
     // A change that was made still gets its result.
     if (request.method !== "GET" || session.isValid()) {
       return streamedWhile(response, session.isValid, session.loggedOut);
     }
     await fetchResponseOf(response).body?.cancel();
-    return unauthorized(request, "/", "The session has ended.");
+    return unauthorized(request, "/", SESSION_ENDED);
   }
 
   #byHeader(request: HttpRequest, info: HttpRequestInfo): Promise<AuthenticationResult> | null {

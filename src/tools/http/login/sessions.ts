@@ -32,13 +32,14 @@ export interface LoggedIn {
 export type DigestOf = (name: string, password?: string) => string | null;
 
 interface Session extends LoggedIn {
+  /** Tells sessions apart for the scripts of a page. Unlike the cookie, it is no secret. */
+  readonly label: string;
   readonly endsMs: number;
   readonly loggedOut: AbortController;
 }
 
 /** A session as one of its requests sees it. */
-export interface OpenSession {
-  readonly principal: Principal;
+export interface OpenSession extends Pick<Session, "principal" | "label"> {
   readonly loggedOut: AbortSignal;
   isValid(): boolean;
 }
@@ -67,6 +68,7 @@ export class Sessions {
     const id = this.#random.bytes(33).toBase64({ alphabet: "base64url" });
     const session = {
       ...user,
+      label: this.#random.bytes(12).toHex(),
       endsMs: this.#clock.monotonicMs() + SESSION_MS,
       loggedOut: new AbortController(),
     };
@@ -80,7 +82,7 @@ export class Sessions {
     const session = id === null ? undefined : this.#sessions.get(id);
     if (session === undefined) return null;
     const isValid = () => this.#sessions.get(id!) === session && this.#isValid(session);
-    if (isValid()) return { principal: session.principal, loggedOut: session.loggedOut.signal, isValid };
+    if (isValid()) return { ...session, loggedOut: session.loggedOut.signal, isValid };
     this.#sessions.delete(id!);
     return null;
   }

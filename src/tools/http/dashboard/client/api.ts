@@ -1,11 +1,14 @@
 /** The dashboard's HTTP requests, from the browser to the node or `sluice dashboard` process that serves the page. */
 
 import { signal } from "@preact/signals";
+import { createParser, type EventSourceMessage } from "eventsource-parser";
 import { messageOf } from "../../../../common/core/errors.ts";
 import { urlPath } from "../../../../common/core/text/url_path.ts";
 import { parseGiven, printExact } from "../../../../common/core/text/exact_json.ts";
 import { type Infer } from "../../../admin/schema.ts";
 import { type problemSchema } from "../../../admin/problem_schema.ts";
+import { SESSION_HEADER } from "../snapshot.ts";
+import { announceSessionChange, checkSession, isLoggedOut, sessionId } from "./state/session.ts";
 
 /** A failed HTTP request, with a message for the user. */
 export class ApiError extends Error {
@@ -71,15 +74,18 @@ export async function request<T>(
   body?: unknown,
   stop?: AbortSignal,
 ): Promise<T> {
-  const { response, text } = await send(method, address, body, stop);
-  let result: unknown = null;
+  const response = await send(address, {
+    method,
+    headers: { accept: "application/json", ...body !== undefined && { "content-type": "application/json" } },
+    body: body === undefined ? null : printExact(body),
+    signal: stop ?? null,
+  });
+  const text = await overNetwork(response.text(), stop);
   try {
-    result = text === "" ? null : parseGiven(text);
+    return (text === "" ? null : parseGiven(text)) as T;
   } catch {
-    if (response.ok) throw new ApiError("The response is not JSON.", response.status);
+    throw new ApiError("The response is not JSON.", response.status);
   }
-  if (!response.ok) throw new ApiError(refusal(result, response), response.status, result);
-  return result as T;
 }
 
 /** Like {@link request}, for a request that changes something. Throws {@link UnknownOutcome} unless it was refused. */
@@ -99,30 +105,71 @@ export async function write<T>(method: string, address: string, body?: unknown):
   }
 }
 
-async function send(method: string, address: string, body: unknown, stop?: AbortSignal) {
-  const url = here(address);
+interface Listener {
+  readonly stop: AbortSignal;
+  /** The stream counts as broken after this long without data. */
+  readonly silenceMs: number;
+  readonly lastEventId?: string;
+  /** Gets each event, and each id on its own. If it throws, the stream ends with that error. */
+  onEvent(event: EventSourceMessage): void;
+}
+
+/**
+ * Receives server-sent events until the stream ends or `stop` aborts, and then throws. `EventSource` cannot do this job,
+ * because it sends no headers and hides the reason of a failure.
+ */
+export async function listen(
+  address: string,
+  { stop, silenceMs, lastEventId, onEvent }: Listener,
+): Promise<never> {
+  const cut = new AbortController();
+  const awaitData = () => setTimeout(() => cut.abort(new ApiError("No updates arrive.", 504)), silenceMs);
+  let silence = awaitData();
+  const signal = AbortSignal.any([stop, cut.signal]);
+  const headers = { accept: "text/event-stream", ...lastEventId && { "last-event-id": lastEventId } };
+  const parser = createParser({ onEvent, onId: (id) => onEvent({ id, data: "" }) });
   try {
-    const response = await fetch(url, {
-      method,
-      headers: {
-        accept: "application/json",
-        ...(body === undefined ? {} : { "content-type": "application/json" }),
-      },
-      ...(body === undefined ? {} : { body: printExact(body) }),
-      ...(stop === undefined ? {} : { signal: stop }),
-    });
-    return { response, text: await response.text() };
-  } catch (error) {
-    if (stop?.aborted) throw error;
-    throw new ApiError("The server of this page does not respond. Is it running?", 0);
+    const { body } = await send(address, { headers, signal, cache: "no-store" });
+    for (const reader = body!.pipeThrough(new TextDecoderStream()).getReader();; silence = awaitData()) {
+      const { value } = await overNetwork(reader.read(), signal);
+      if (value === undefined) throw new ApiError(NO_RESPONSE, 0);
+      clearTimeout(silence);
+      parser.feed(value);
+    }
+  } finally {
+    clearTimeout(silence);
+    cut.abort();
   }
 }
 
-function refusal(result: unknown, response: Response): string {
-  if (result !== null && typeof result === "object") {
-    const { title, detail, message } = result as Record<string, unknown>;
-    const words = [detail, message, title].filter((one) => typeof one === "string" && one !== "");
-    if (words.length > 0) return String(words[0]);
-  }
-  return `The server responded with ${response.status} ${response.statusText}.`;
+/** Ends the session in all tabs. Throws {@link ApiError} if it may still exist. */
+export async function logOut(): Promise<void> {
+  await send("/logout", { method: "POST" });
+  announceSessionChange();
+  isLoggedOut.value = true;
+}
+
+const NO_RESPONSE = "The server of this page does not respond.";
+
+async function overNetwork<T>(transfer: Promise<T>, stop: AbortSignal | null | undefined): Promise<T> {
+  const result = await transfer.catch(() => {
+    throw stop?.aborted ? stop.reason : new ApiError(NO_RESPONSE, 0);
+  });
+  stop?.throwIfAborted();
+  return result;
+}
+
+/** Sends a request in the page's session. Throws {@link ApiError} unless it succeeds. */
+async function send(address: string, init: RequestInit): Promise<Response> {
+  const headers = { ...init.headers, ...sessionId.peek() && { [SESSION_HEADER]: sessionId.peek()! } };
+  const response = await overNetwork(fetch(here(address), { ...init, headers }), init.signal);
+  checkSession(response);
+  if (response.ok) return response;
+  // A proxy responds with a page of its own.
+  const problem = await response.json().catch(() => null);
+  const text = [problem?.detail, problem?.message, problem?.title].find((one) =>
+    one && typeof one === "string"
+  );
+  const { status, statusText } = response;
+  throw new ApiError(text ?? `The server responded with ${status} ${statusText}.`, status, problem);
 }

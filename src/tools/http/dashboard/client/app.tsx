@@ -20,7 +20,8 @@ import { Overview } from "./screens/overview.tsx";
 import { Quorum } from "./screens/quorum.tsx";
 import { Topic } from "./screens/topics/topic.tsx";
 import { Topics } from "./screens/topics/topics.tsx";
-import { loadSession, session, startLive } from "./state/live.ts";
+import { startLive } from "./state/live.ts";
+import { session, startSession } from "./state/session.ts";
 import { pageAt, type PageName } from "./state/pages.ts";
 import { startQueries } from "./state/response.ts";
 import { followLocation, route } from "./state/route.ts";
@@ -92,8 +93,8 @@ function App() {
 
 startTheme();
 followLocation();
+startSession();
 startQueries();
 startLive();
 startChecks();
-void loadSession();
 render(<App />, document.body);

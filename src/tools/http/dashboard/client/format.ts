@@ -75,7 +75,8 @@ function digitsBehindMs(value: number | bigint): number {
 }
 
 /**
- * Formats a record's timestamp as `2026-11-20 14:03:07.123+01:00`, in the user's time zone. Filters accept this form.
+ * Formats a record's timestamp as `2026-11-20 14:03:07.123 UTC`. Fields, filters and commands accept this form, and read a
+ * time without a zone as UTC too.
  * - A very large value is taken as microseconds or nanoseconds, which some producers send. It gets more digits.
  * - A value that cannot be a time is shown as a plain number.
  */
@@ -85,18 +86,7 @@ export function timestamp(value: number | bigint | null | undefined): string {
   const whole = String(BigInt(value));
   const at = new Date(Number(whole.slice(0, whole.length - digits)));
   if (Number.isNaN(at.getTime())) return whole;
-  const day = `${at.getFullYear()}-${padded(at.getMonth() + 1)}-${padded(at.getDate())}`;
-  return `${day} ${clock(at)}.${padded(at.getMilliseconds(), 3)}${whole.slice(whole.length - digits)}${
-    zone(at)
-  }`;
-}
-
-/** The offset of the user's time zone from UTC at a moment, such as `+01:00`. */
-export function zone(at = new Date()): string {
-  const minutes = Math.round(Math.abs(at.getTimezoneOffset()));
-  return `${at.getTimezoneOffset() > 0 ? "-" : "+"}${padded(Math.floor(minutes / 60))}:${
-    padded(minutes % 60)
-  }`;
+  return `${at.toISOString().slice(0, -1).replace("T", " ")}${whole.slice(whole.length - digits)} UTC`;
 }
 
 /** Formats the sum of sizes, of which the negative or null ones are unknown. */
@@ -106,14 +96,8 @@ export function totalBytes(sizes: readonly (number | null)[]): string {
   return known.length === 0 ? UNKNOWN : `at least ${bytes(sum(known))}`;
 }
 
-/** Formats a time of day, such as `14:03:07`, in the user's time zone. */
-export function clock(at: Date): string {
-  return [at.getHours(), at.getMinutes(), at.getSeconds()].map((part) => padded(part)).join(":");
-}
-
-function padded(part: number, width = 2): string {
-  return String(part).padStart(width, "0");
-}
+/** Formats Unix milliseconds as a time of day in UTC, such as `14:03:07`. */
+export const clock = (ms: number): string => new Date(ms).toISOString().slice(11, 19);
 
 /** Formats a count with its noun, such as `1 partition` or `3 partitions`. */
 export function plural(amount: number, one: string, many = `${one}s`): string {

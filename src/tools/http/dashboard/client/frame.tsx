@@ -1,20 +1,15 @@
 /** @jsxImportSource preact */
 /** The layout around every screen: the logo, the navigation and the connection status. */
 
+import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
+import { messageOf } from "../../../../common/core/errors.ts";
 import { visible } from "../../../../common/core/text/visible.ts";
-import { Chip } from "./parts/basics.tsx";
+import { logOut } from "./api.ts";
+import { Chip, Note, PageHead } from "./parts/basics.tsx";
 import { Icon, type IconName } from "./icons.tsx";
-import {
-  connection,
-  hasRegistry,
-  isLoggedOut,
-  layout,
-  loginHref,
-  problem,
-  pulse,
-  session,
-} from "./state/live.ts";
+import { connection, layout, problem, pulse, refusal } from "./state/live.ts";
+import { hasRegistry, isLoggedOut, session } from "./state/session.ts";
 import { clock } from "./format.ts";
 import { DialogHost } from "./parts/dialog.tsx";
 import { outdatedSince } from "./state/response.ts";
@@ -84,6 +79,7 @@ function Navigation() {
 /** The cluster's health in one word. */
 function HealthStatus() {
   if (isLoggedOut.value) return <Chip tone="warn">Logged out</Chip>;
+  if (refusal.value !== null) return <Chip tone="warn">Not allowed</Chip>;
   if (connection.value === "lost") return <Chip tone="warn">No connection</Chip>;
   if (connection.value === "connecting") return <Chip>Connecting</Chip>;
   const [worst] = troubles.value;
@@ -106,37 +102,31 @@ function FollowersNote() {
   );
 }
 
-function StaleNote() {
-  if (isLoggedOut.value) {
-    return (
-      <div class="lost" role="status">
-        Your session has ended. To keep what you have typed here,
-        <a href={loginHref()} target="_blank" rel="noopener">log in again in a new tab</a>
-      </div>
-    );
+/** The reason why the page may be outdated; null if it is current. */
+function staleText(): string | null {
+  if (connection.value === "lost") {
+    return `${problem.value} The page shows the last known state, and keeps retrying.`;
   }
-  if (!isStale.value) {
-    return outdatedSince.value === null ? null : (
-      <div class="lost" role="status">
-        Some data could not be refreshed, and is shown as of {clock(new Date(outdatedSince.value))}.
-      </div>
-    );
+  if (isStale.value) {
+    return "The cluster has no active controller. The page shows the last known brokers and leaders.";
   }
-  return (
-    <div class="lost" role="status">
-      {connection.value === "lost"
-        ? `No broker responds${
-          problem.value === null ? "" : ` (${problem.value})`
-        }. The page shows the last known state, and keeps retrying.`
-        : "The cluster has no active controller. The page shows the last known brokers and leaders."}
-    </div>
-  );
+  if (outdatedSince.value === null) return null;
+  return `Some data could not be refreshed, and is shown as of ${clock(outdatedSince.value)} UTC.`;
+}
+
+/** The screen, unless the user may no longer see what it has loaded. */
+function Content({ children }: { children: ComponentChildren }) {
+  if (isLoggedOut.value) return <PageHead title="Logged out" />;
+  if (refusal.value !== null) return <PageHead title="You may not see this" lead={refusal.value} />;
+  const stale = staleText();
+  return <>{stale !== null && <div class="lost" role="status">{stale}</div>}{children}</>;
 }
 
 /** The top bar: the clusters of `sluice dashboard`, and the logged-in user. */
 function SessionBar() {
   const { remote, user } = session.value;
-  if (remote === undefined && user === undefined) return null;
+  const failure = useSignal<string | null>(null);
+  if (isLoggedOut.value || (remote === undefined && user === undefined)) return null;
   return (
     <div class="remote row small">
       {remote !== undefined && (
@@ -158,11 +148,12 @@ function SessionBar() {
         <button
           type="button"
           class="button compact"
-          onClick={() => void fetch("logout", { method: "POST" }).finally(() => location.reload())}
+          onClick={() => logOut().catch((error) => failure.value = messageOf(error))}
         >
           Log out {visible(user)}
         </button>
       )}
+      {failure.value !== null && <Note tone="bad">{`You may still be logged in. ${failure.value}`}</Note>}
     </div>
   );
 }
@@ -194,7 +185,7 @@ export function Frame({ children }: { children: ComponentChildren }) {
             {layout.value &&
               `Sluice ${layout.value.software}${
                 layout.value.nodeId < 0 ? "" : `, by broker ${layout.value.nodeId}`
-              }`}
+              }. Times are UTC.`}
           </span>
           <span>
             <ThemeButton />
@@ -204,9 +195,8 @@ export function Frame({ children }: { children: ComponentChildren }) {
       <main class="main" id="content">
         <SessionBar />
         <FollowersNote />
-        <StaleNote />
         <DialogHost />
-        {children}
+        <Content>{children}</Content>
       </main>
     </div>
   );

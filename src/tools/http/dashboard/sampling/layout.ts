@@ -21,8 +21,9 @@ const byName = (a: Pick<TopicLayout, "name">, b: Pick<TopicLayout, "name">) => c
 /** The layout from a node's own metadata, which is available even when no broker responds. */
 export function layoutOfImage(image: MetadataImage, { node, config }: HttpContext): Omit<Layout, "version"> {
   const byDefault = brokerConfigs(image).get("min.insync.replicas") ?? config.get("min.insync.replicas");
-  const topics = [...image.topics.byName.values()].sort(byName).map(({ name, partitions }) => ({
+  const topics = [...image.topics.byName.values()].sort(byName).map(({ id, name, partitions }) => ({
     name,
+    topicId: id,
     isInternal: isInternal(name),
     minInsyncReplicas: Number(topicConfigs(image, name).get("min.insync.replicas") ?? byDefault),
     partitions: partitions.map((
@@ -43,8 +44,9 @@ export function layoutOfImage(image: MetadataImage, { node, config }: HttpContex
 /** Builds the layout of a remote cluster from Kafka protocol requests. */
 export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "version">> {
   const { brokers, topics: all } = await describeLayout.run(cluster, {});
-  const topics = all.toSorted(byName).map(({ name, partitions, minInsyncReplicas }) => ({
+  const topics = all.toSorted(byName).map(({ name, topicId, partitions, minInsyncReplicas }) => ({
     name,
+    topicId,
     isInternal: isInternal(name),
     minInsyncReplicas,
     partitions: partitions.map(({ leaderId: leader, leaderEpoch, replicas, isr, adding, removing }) => ({

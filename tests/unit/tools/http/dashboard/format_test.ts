@@ -59,11 +59,11 @@ Deno.test("a count of one is formatted with the singular noun, and other counts 
 Deno.test("millisecond, microsecond and nanosecond timestamps are shown as times, -1 as a dash, and other values as numbers", () => {
   const at = Date.UTC(2026, 10, 20, 14, 3, 7, 123);
   const shown = timestamp(at);
-  assert.match(shown, /^2026-11-2\d \d\d:\d\d:07\.123[+-]\d\d:\d\d$/);
+  assert.equal(shown, "2026-11-20 14:03:07.123 UTC");
   assert.equal(parseMoment(shown), at, "a filter reads the shown time as the same moment");
   assert.equal(timestamp(at * 1000 + 456), shown.replace(".123", ".123456"));
   assert.equal(timestamp(BigInt(at) * 1_000_000n + 456_789n), shown.replace(".123", ".123456789"));
   assert.equal(timestamp(90_071_992_547_409_931n), "90071992547409931");
   assert.equal(timestamp(2n ** 63n - 1n).slice(0, 4), "2262");
-  assert.deepEqual([timestamp(0).slice(-10, -6), timestamp(-1n)], [".000", "–"]);
+  assert.deepEqual([timestamp(0), timestamp(-1n)], ["1970-01-01 00:00:00.000 UTC", "–"]);
 });

@@ -12,6 +12,7 @@ export function layoutOf(leaders: readonly number[]): Layout {
     brokers: [],
     topics: [{
       name: "a",
+      topicId: "id",
       isInternal: false,
       minInsyncReplicas: 1,
       partitions: leaders.map((leader) => ({ leader, leaderEpoch: 0, replicas: [1], isr: [1] })),

@@ -27,6 +27,15 @@ Deno.test("a form sends only the fields that have an entry, in the spellings of 
     address: "/consumer-groups/a%2Fb/reset",
     body: { to: "-10m", topics: [{ topic: "t", partitions: [0, 2] }] },
   });
+  const acl = { user: "shop ", operations: "read, write", resources: "group:a,b\n" };
+  assert.deepEqual(requestOf(formOf(openApi, "addAcls"), {}, acl).change?.body, {
+    user: "shop",
+    operations: ["read", "write"],
+    resources: ["group:a,b"],
+  });
+  assert.deepEqual(requestOf(formOf(openApi, "resetGroup"), { group: "g" }, { shift: "+5" }).change?.body, {
+    shift: 5,
+  });
   const drain = requestOf(formOf(openApi, "drainBroker"), { broker: "1" }, { throttle: "10MiB" });
   assert.deepEqual(drain.change?.body, { throttle: 10_485_760 });
   const quota = requestOf(formOf(openApi, "setQuota"), {}, {
@@ -50,7 +59,6 @@ Deno.test("a form with an invalid entry or without a required one has no request
         "limits",
         /invalid limit "Infinity"/,
       ],
-      ["createUser", { user: "shop ", password: "p" }, "user", /ends with a space/],
       ["createTopic", { topic: "t", partitions: "1e3" }, "partitions", /not a whole number/],
       ["createTopic", { topic: "t", configs: "retention.ms" }, "configs", /name=value/],
     ] as const

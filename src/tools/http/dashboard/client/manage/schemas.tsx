@@ -6,7 +6,6 @@
 
 import { useSignal } from "@preact/signals";
 import { COMPATIBILITY_LEVELS } from "../../../../../common/config/table/schema_registry.ts";
-import { messageOf } from "../../../../../common/core/errors.ts";
 import { visible, visibleLines } from "../../../../../common/core/text/visible.ts";
 import { subjectBehind, subjectSegment } from "../../../../registry/subjects.ts";
 import { path } from "../api.ts";
@@ -15,7 +14,6 @@ import { ChangeDialog, DialogButton, FormDialog } from "../parts/dialog.tsx";
 import { Choice, TextArea, TextField } from "../parts/fields.tsx";
 import { ValueView } from "../parts/json_view.tsx";
 import { List } from "../parts/table.tsx";
-import { checkedName } from "../parts/operation_form.ts";
 import { usePlan } from "../parts/plan.tsx";
 import { nameText } from "../words.ts";
 import { isJson, prettyJson } from "../records/json_text.ts";
@@ -56,28 +54,24 @@ function RegisterDialog({ latest }: { latest?: Version }) {
   const subject = useSignal(latest?.subject ?? "");
   const schemaType = useSignal(latest?.schemaType ?? "AVRO");
   const schema = useSignal(latest === undefined ? "" : linesOf(latest));
-  let fault: string | undefined;
-  try {
-    if (latest === undefined) checkedName(subject.value);
-  } catch (error) {
-    fault = messageOf(error);
-  }
-  const body = { schema: schema.value, schemaType: schemaType.value, references: latest?.references ?? [] };
-  const address = path("subjects", subjectSegment(subject.value), "versions");
-  const isComplete = subject.value !== "" && schema.value !== "" && fault === undefined;
-  const plan = usePlan(isComplete ? { method: "POST", address, body } : null);
+  const name = latest?.subject ?? subject.value.trim();
+  const { references = [], version: basedOn } = latest ?? {};
+  // The editor shows the schema with other white space, which some registries would take for a change.
+  const text = latest !== undefined && schema.value === linesOf(latest) ? latest.schema : schema.value;
+  const body = { schema: text, schemaType: schemaType.value, references, basedOn };
+  const address = path("subjects", subjectSegment(name), "versions");
+  const plan = usePlan(name !== "" && text !== "" ? { method: "POST", address, body } : null);
   return (
     <ChangeDialog
       title="Register a schema"
       action="Register"
       plan={plan}
-      onDone={() => latest ?? goTo(["schemas", subject.value])}
+      onDone={() => latest ?? goTo(["schemas", name])}
     >
       <TextField
         label="Subject"
         value={subject}
         disabled={latest !== undefined}
-        fault={fault}
         hint={latest ? `The form began with version ${latest.version}.` : "TOPIC-value or TOPIC-key"}
       />
       <Choice label="Type" value={schemaType} options={Object.entries(SCHEMA_TYPES)} />

@@ -9,7 +9,7 @@ import { type Signal, useSignal, useSignalEffect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import type uPlot from "uplot";
 import { visible } from "../../../../../common/core/text/visible.ts";
-import { clock, duration, zone } from "../format.ts";
+import { clock, duration } from "../format.ts";
 import { beat, history } from "../state/live.ts";
 import type { Sample } from "../../history/history.ts";
 import { noteInAddress, route } from "../state/route.ts";
@@ -53,7 +53,7 @@ export function SpanChoice() {
   const shown = shownMinutes();
   return (
     <div class="spans" role="group" aria-label="Time range of charts">
-      <span class="quiet small zone">UTC{zone()}</span>
+      <span class="quiet small zone">UTC</span>
       {spans.map(([minutes, label]) => (
         <button
           key={minutes}
@@ -88,7 +88,7 @@ function Legend(
           {visible(label)} <b>{format(at === null ? history.latest(series) : history.series(series)[at])}</b>
         </span>
       ))}
-      {seconds !== undefined && <span>at {clockOf(seconds)} UTC{zone(new Date(seconds * 1_000))}</span>}
+      {seconds !== undefined && <span>at {clock(seconds * 1_000)} UTC</span>}
     </div>
   );
 }
@@ -208,7 +208,7 @@ function axes(format: ChartProps["format"], steps: NonNullable<ChartProps["steps
       grid: { show: false },
       size: 26,
       space: 90,
-      values: (_plot, splits) => splits.map(clockOf),
+      values: (_plot, splits) => splits.map((seconds) => clock(seconds * 1_000)),
     },
     {
       ...both,
@@ -219,8 +219,4 @@ function axes(format: ChartProps["format"], steps: NonNullable<ChartProps["steps
       values: (_plot, splits) => splits.map((value) => format(value)),
     },
   ];
-}
-
-function clockOf(seconds: number): string {
-  return clock(new Date(seconds * 1_000));
 }

@@ -7,7 +7,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { messageOf } from "../../../../../common/core/errors.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { UnknownOutcome } from "../api.ts";
-import { session } from "../state/live.ts";
+import { isLoggedOut, session } from "../state/session.ts";
 import { parseRoute, route, visits } from "../state/route.ts";
 import { Note } from "./basics.tsx";
 import { TextField } from "./fields.tsx";
@@ -30,6 +30,9 @@ export function DialogHost() {
   // Returns the focus when the dialog closes. `useEffect` would run a frame later, and take the focus from whatever the
   // user has moved to.
   useLayoutEffect(() => void (openDialog.value === null && opener?.focus()), [openDialog.value]);
+  // The server then shows its login page, or the dashboard in the browser's new session.
+  const mustLeave = isLoggedOut.value && openDialog.value === null;
+  useLayoutEffect(() => void (mustLeave && location.reload()), [mustLeave]);
   const shown = notice.value?.page === route.value.path.join("/") ? notice.value : null;
   return (
     <>
@@ -45,6 +48,19 @@ export function DialogHost() {
     </>
   );
 }
+
+/** Replaces the content of a dialog, which comes back if the same user logs in again. */
+const LOGGED_OUT = (
+  <form method="dialog">
+    <h2>Your session has ended</h2>
+    <p>
+      To keep what you have typed here, <a href="./login" target="_blank">log in again in a new tab</a>.
+    </p>
+    <footer class="actions">
+      <button type="submit" class="button">Close</button>
+    </footer>
+  </form>
+);
 
 const FIELDS = "input, select, textarea, summary";
 
@@ -97,6 +113,8 @@ export function FormDialog(
   const close = () => element.current?.isConnected && closeDialog();
   const busy = useSignal(false);
   const problem = useSignal<{ readonly error: unknown } | null>(null);
+  /** Whether a text area has an edit that Escape would discard, and whether the user has been told. */
+  const edit = useSignal<"none" | "unsaved" | "warned">("none");
   const submit = async (event: Event) => {
     event.preventDefault();
     event.stopPropagation();
@@ -105,6 +123,7 @@ export function FormDialog(
     problem.value = null;
     try {
       if (await onSubmit() !== "stay") close();
+      edit.value = "none";
     } catch (error) {
       problem.value = { error };
     } finally {
@@ -112,6 +131,10 @@ export function FormDialog(
     }
   };
   const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key === "Escape" && edit.value === "unsaved") {
+      event.preventDefault();
+      edit.value = "warned";
+    }
     if (event.key !== "Enter" || event.target instanceof HTMLTextAreaElement) return;
     if (event.repeat || (sendsRecords && !(event.target instanceof HTMLButtonElement))) {
       event.preventDefault();
@@ -119,40 +142,46 @@ export function FormDialog(
   };
   // Closing would not take back a request that has been sent, but would hide its result.
   const mustStay = busy.value && !isStoppable;
+  const onInput = ({ target }: Event) => target instanceof HTMLTextAreaElement && (edit.value = "unsaved");
   return (
     <dialog
       ref={element}
       class={wide ? "wide" : ""}
-      aria-label={title}
+      aria-label={isLoggedOut.value ? "Logged out" : title}
       onClose={close}
       onCancel={(event) => mustStay && event.preventDefault()}
     >
-      <form onSubmit={(event) => void submit(event)} onKeyDown={onKeyDown}>
-        <h2>{visible(title)}</h2>
-        {children}
-        <footer>
-          {footer}
-          {problem.value !== null && (
-            <Note tone={problem.value.error instanceof UnknownOutcome ? "warn" : "bad"}>
-              {messageOf(problem.value.error)}
-            </Note>
-          )}
-          <div class="actions">
-            <button type="button" class="button" disabled={mustStay} onClick={close}>{closing}</button>
-            <button
-              type="submit"
-              class={`button main-action ${danger ? "danger" : ""}`}
-              // A disabled button would lose the keyboard focus while it works.
-              disabled={!ready}
-              aria-disabled={busy.value}
-              // The second click of a double click would repeat the action, or confirm a plan that nobody has read.
-              onClick={(event) => event.detail > 1 && event.preventDefault()}
-            >
-              {busy.value ? "Working…" : action}
-            </button>
-          </div>
-        </footer>
-      </form>
+      {isLoggedOut.value
+        ? LOGGED_OUT
+        : (
+          <form key="form" onSubmit={submit} onKeyDown={onKeyDown} onInput={onInput}>
+            <h2>{visible(title)}</h2>
+            {children}
+            <footer>
+              {footer}
+              {edit.value === "warned" && <Note tone="warn">Press Escape again to discard your edit.</Note>}
+              {problem.value !== null && (
+                <Note tone={problem.value.error instanceof UnknownOutcome ? "warn" : "bad"}>
+                  {messageOf(problem.value.error)}
+                </Note>
+              )}
+              <div class="actions">
+                <button type="button" class="button" disabled={mustStay} onClick={close}>{closing}</button>
+                <button
+                  type="submit"
+                  class={`button main-action ${danger ? "danger" : ""}`}
+                  // A disabled button would lose the keyboard focus while it works.
+                  disabled={!ready}
+                  aria-disabled={busy.value}
+                  // The second click of a double click would repeat the action, or confirm a plan that nobody has read.
+                  onClick={(event) => event.detail > 1 && event.preventDefault()}
+                >
+                  {busy.value ? "Working…" : action}
+                </button>
+              </div>
+            </footer>
+          </form>
+        )}
     </dialog>
   );
 }
@@ -180,7 +209,7 @@ export function ChangeDialog({ plan, confirms, started, onDone, children, ...dia
     onDone?.();
     return announce([started ?? result[0], ...result.slice(1)].join(" "));
   };
-  const isAllowed = (confirms ?? "") === typed.value && !session.value.remote?.isReadOnly;
+  const isAllowed = (confirms ?? "").trim() === typed.value.trim() && !session.value.remote?.isReadOnly;
   return (
     <FormDialog
       {...dialog}

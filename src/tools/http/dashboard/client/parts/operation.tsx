@@ -4,6 +4,8 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
+import { millisecondsOf, positionOf } from "../../../../admin/positions.ts";
+import { timestamp } from "../format.ts";
 import { useResponse } from "../state/response.ts";
 import { goTo } from "../state/route.ts";
 import { Note, WithCode } from "./basics.tsx";
@@ -19,6 +21,7 @@ import {
   labelOf,
   type OpenApi,
   requestOf,
+  takesCommas,
 } from "./operation_form.ts";
 import { usePlan } from "./plan.tsx";
 
@@ -39,13 +42,23 @@ export interface OperationProps
   readonly children?: ComponentChildren;
 }
 
-function hintOf({ description, items, additionalProperties, format, type }: InputSchema): string {
+/** Repeats the time that an entry is understood as; undefined if it is no time. */
+function understoodTime(entry: string): string | undefined {
+  const time = positionOf(entry.trim());
+  if (time?.at !== "time" && time?.at !== "ago") return undefined;
+  return `Understood as ${time.at === "ago" ? "about " : ""}${timestamp(millisecondsOf(time, Date.now()))}.`;
+}
+
+function hintOf(
+  { description, items, additionalProperties, format, type }: InputSchema,
+  entry: unknown,
+): string {
   return [
     description ?? items?.description,
-    items && (hasType(items, "integer") ? "Separate them with commas." : "One per line."),
+    items && (takesCommas(items) ? "Separate them with commas." : "One per line."),
     additionalProperties && "One `name=value` per line.",
     format === "byte-rate" && "It may have a unit, as in `10MiB`.",
-    String(type) === "string,integer" && "A time without a zone is UTC.",
+    String(type) === "string,integer" && (understoodTime(`${entry}`) ?? "A time without a zone is UTC."),
   ].filter(Boolean).join(" ");
 }
 
@@ -68,7 +81,7 @@ function Input(props: InputProps) {
     },
   });
   if (hasType(schema.items, "object")) return <Rows {...props} />;
-  const field = { label: labelOf(name), hint: hintOf(schema), fault };
+  const field = { label: labelOf(name), hint: hintOf(schema, draft[name]), fault };
   if (hasType(schema, "boolean")) return <Check {...field} value={bound<boolean>(false)} />;
   const text = { ...field, value: bound<string>("") };
   if (schema.enum) return <Choice {...text} options={["", ...schema.enum].map((one) => [one, one])} />;
@@ -193,7 +206,7 @@ export function OperationButton(
 
 /** Deletes the object of a page after the user has typed its name, and then opens the screen `list`. */
 export function DeleteButton(
-  { label = "Delete", name, list, ...button }: Pick<OperationProps, "operation" | "given"> & {
+  { label = "Delete", name, list, ...button }: Pick<OperationProps, "operation" | "given" | "main"> & {
     label?: string;
     name: string;
     list: string;

@@ -93,6 +93,10 @@ export function inFormTerms(text: string, fields: readonly string[]): string {
 
 export const hasType = (schema: InputSchema | undefined, type: string) => [schema?.type].flat()[0] === type;
 
+/** Whether commas separate the items of a list, because no item can contain one. */
+export const takesCommas = (items: InputSchema) =>
+  hasType(items, "integer") || items.enum !== undefined || items.format === "keyword";
+
 export const isEntered = (entry: Draft[string] | undefined) =>
   entry === true || Boolean(entry && entry.length > 0);
 
@@ -115,16 +119,16 @@ function valueOf(schema: InputSchema, entry: Draft[string]): unknown {
   }
   if (meansNull(schema, entry)) return null;
   if (items !== undefined) {
-    const parts = linesOf(hasType(items, "integer") ? entry.replaceAll(",", "\n") : entry);
+    const parts = linesOf(takesCommas(items) ? entry.replaceAll(",", "\n") : entry);
     return parts.map((part) => valueOf(items, part));
   }
   if (element) return Object.fromEntries(linesOf(entry).map((line) => pairOf(line, element)));
   if (schema.format === "byte-rate") return parseRate(entry.trim());
   if (hasType(schema, "integer")) {
-    if (!/^-?\d{1,15}$/.test(entry.trim())) throw new Error(`"${entry}" is not a whole number`);
+    if (!/^[+-]?\d{1,15}$/.test(entry.trim())) throw new Error(`"${entry}" is not a whole number`);
     return Number(entry);
   }
-  return schema.format === "password" ? entry : checkedName(entry);
+  return schema.format === "password" ? entry : entry.trim();
 }
 
 /** Parses a line of a map. The only map of numbers is that of quotas. */
@@ -133,12 +137,6 @@ function pairOf(line: string, element: InputSchema): [string, unknown] {
   if (name === undefined) throw new Error(`"${line}" is not of the form name=value`);
   if (meansNull(element, text!)) return [name, null];
   return [name, hasType(element, "number") ? parseLimit(name, text!) : text];
-}
-
-/** A name with a space at one end would look like the name without it. */
-export function checkedName(name: string): string {
-  if (name !== name.trim()) throw new Error(`"${name}" begins or ends with a space`);
-  return name;
 }
 
 /**

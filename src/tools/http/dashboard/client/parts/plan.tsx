@@ -21,6 +21,7 @@ import { printExact } from "../../../../../common/core/text/exact_json.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { ApiError, type ChangeRequest, request, UnknownOutcome, write } from "../api.ts";
 import { count, plural, totalBytes } from "../format.ts";
+import { sessionId } from "../state/session.ts";
 import { Chip, Note, type Tone } from "./basics.tsx";
 import { inFormTerms } from "./operation_form.ts";
 import { List } from "./table.tsx";
@@ -44,8 +45,11 @@ interface Shown {
   readonly hasBegun?: boolean;
 }
 
-/** A rebalance reports refused reassignments in its response, and any operation may have warnings. */
+/** A rebalance reports refused reassignments, a registration its schema, and any operation may have warnings. */
 type Output = {
+  readonly subject?: string;
+  readonly version?: number;
+  readonly id?: number;
   readonly moves?: readonly { readonly problem?: { readonly detail: string } }[];
   readonly warnings?: readonly string[];
 } | null;
@@ -85,7 +89,7 @@ export function usePlan(change: ChangeRequest | null, fields: readonly string[] 
     if (change === null) return;
     const timer = setTimeout(() => void preview(), TYPING_MS);
     return () => clearTimeout(timer);
-  }, [key]);
+  }, [key, sessionId.value]);
   /** Resolves with the sentences that say what was done; null if the dialog shows why the change was not made. */
   const run = async (): Promise<readonly string[] | null> => {
     const plan = shown!.plan!;
@@ -95,7 +99,9 @@ export function usePlan(change: ChangeRequest | null, fields: readonly string[] 
       const refused = output?.moves?.flatMap(({ problem }) => problem?.detail ?? []) ?? [];
       if (refused.length === 0) {
         const warnings = output?.warnings?.map((text) => `Warning: ${text}.`) ?? [];
-        return [summaryOf(plan.changes, { isDone: true }), ...warnings];
+        const { subject, version, id } = output ?? {};
+        const registered = subject && `Registered version ${version} of ${subject}, with id ${id}.`;
+        return [registered || summaryOf(plan.changes, { isDone: true }), ...warnings];
       }
       const amount = `${count(refused.length)} of ${plural(plan.changes.length, "reassignment")}`;
       last.value = { key, problem: `${amount} refused: ${refused[0]}` };

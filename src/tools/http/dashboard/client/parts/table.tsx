@@ -72,6 +72,13 @@ function textOf(content: ComponentChildren): string {
 
 const valueOf = <T,>({ value, cell }: CellColumn<T>, row: T) => value ? value(row) : textOf(cell(row));
 
+/** Of the numbers, only a partition is searched, and it must match as a whole. */
+function matches<T>(column: CellColumn<T>, row: T, wanted: string): boolean {
+  const text = `${valueOf(column, row) ?? ""}`.toLowerCase();
+  if (column.class === "number") return column.head === "Partition" && text === wanted;
+  return !column.isHeadHidden && text.includes(wanted);
+}
+
 const collator = new Intl.Collator("en", { numeric: true });
 
 /** An unknown value is smaller than all others. */
@@ -111,11 +118,8 @@ export function List<T>(
   const page = useSignal(0);
   if (rows.length === 0) return <Empty title={empty} />;
   const columns = list.columns.map(withCell);
-  const wanted = find.value.toLowerCase();
-  const searched = columns.filter((one) => !one.isHeadHidden && one.class !== "number");
-  const matching = rows.filter((row) =>
-    wanted === "" || searched.some((one) => `${valueOf(one, row) ?? ""}`.toLowerCase().includes(wanted))
-  );
+  const wanted = find.value.trim().toLowerCase();
+  const matching = rows.filter((row) => wanted === "" || columns.some((one) => matches(one, row, wanted)));
   const isDown = sort.value.startsWith("-");
   const by = columns.find(({ head }) => head === sort.value.replace(/^-/, ""));
   const sorted = matching.map((row) => ({ row, value: by && valueOf(by, row) }))
@@ -188,12 +192,13 @@ function Cell<T>({ column, row }: { column: CellColumn<T>; row: T }) {
 
 /** The limit of a list that the server cuts, and the button that raises it up to `most`. */
 export function useLimit(first: number, most: number) {
-  const limit = useSignal(first);
-  const raise = () => limit.value = Math.min(most, limit.value * 10);
-  const button = limit.value < most && (
+  const noted = useAddress("limit", String(first));
+  const limit = Number(noted.value);
+  const raise = () => noted.value = String(Math.min(most, limit * 10));
+  const button = limit < most && (
     <div class="more">
       <button type="button" class="button" onClick={raise}>Load more</button>
     </div>
   );
-  return { limit: limit.value, button };
+  return { limit, button };
 }

@@ -7,6 +7,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { messageOf } from "../../../../../common/core/errors.ts";
+import { firstOf } from "../../../../../common/core/text/amounts.ts";
 import { printExact } from "../../../../../common/core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { count, plural } from "../format.ts";
@@ -28,6 +29,7 @@ import {
 
 /** The maximum size of an export in characters. It is limited because the browser holds the export in memory. */
 const MAX_EXPORT_LENGTH = 1_000_000_000;
+const MAX_NAMED = 10;
 const COMMITTED = { isolation: "read_committed" };
 
 /** Runs a search to its end, or until the dialog closes, and shows its progress. */
@@ -66,8 +68,8 @@ function useAllMatches(search: RecordSearch, overrides = {}) {
 /** Shows the conditions of the search that the dialog will run again. */
 function Conditions({ search: { isEdited, conditions, topic } }: { search: RecordSearch }) {
   if (isEdited) return <Note tone="bad">The search form has changed. Cancel, and press Search first.</Note>;
-  if (conditions.length === 0) return <p>The search has no filter: all records of {topic} match.</p>;
-  return <pre>{conditions.map(([name, text]) => `${name}: ${text}`).join("\n")}</pre>;
+  const lines = Object.entries(conditions).map(([name, text]) => `${name}: ${text}`).join("\n");
+  return lines === "" ? <p>The search has no filter: all records of {topic} match.</p> : <pre>{lines}</pre>;
 }
 
 export function ExportDialog(
@@ -184,7 +186,7 @@ export function SendAllDialog({ search }: { search: RecordSearch }) {
   const steps = useSignal(0);
   const isBusy = useSignal(false);
   const finished = useMemo(() => new Map<string, BulkSend>(), []);
-  const key = printExact([search.topic, search.conditions, target.address]);
+  const key = printExact([search.topic, search.topicId, search.conditions, target.address]);
   const bulk = finished.get(key) ?? unfinished.get(key);
   /** Throws, and discards the progress of the send, if the target topic was deleted and recreated. */
   const checkTargetUnchanged = async (sending: BulkSend) => {
@@ -198,8 +200,10 @@ export function SendAllDialog({ search }: { search: RecordSearch }) {
     );
   };
   const pass = async (sending: BulkSend) => {
-    const store: Store = (records) =>
-      stop.aborted ? Promise.reject(new ApiError("Cancelled.", 499)) : target.store(records);
+    const store: Store = async (records) => {
+      if (stop.aborted) throw new ApiError("Cancelled.", 499);
+      return (await target.send(records, sending.targetId)).map(({ problem }) => problem ?? null);
+    };
     unfinished.set(key, sending);
     sending.beginPass();
     for await (const { records, progress } of search.allMatches(stop, COMMITTED)) {
@@ -223,6 +227,7 @@ export function SendAllDialog({ search }: { search: RecordSearch }) {
       await checkTargetUnchanged(sending);
     } finally {
       isBusy.value = repeatsUnknown.value = false;
+      if (target.topic === search.topic) search.refresh();
     }
     return "stay" as const;
   };
@@ -266,7 +271,8 @@ export function SendAllDialog({ search }: { search: RecordSearch }) {
 function BulkResult({ bulk: { sent, gone, refused, unknown, left, problem } }: { bulk: BulkSend }) {
   const [first] = unknown;
   const rest = [
-    refused.size > 0 && `${count(refused.size)} refused`,
+    refused.size > 0 &&
+    `${count(refused.size)} refused, at partition/offset ${firstOf([...refused], MAX_NAMED)}`,
     unknown.size > 0 && `${count(unknown.size)} may be stored, from partition/offset ${first} on`,
     left > 0 && `${count(left)} not sent`,
   ].filter(Boolean);

@@ -13,6 +13,8 @@ import type { StoredRecord } from "./stored_record.ts";
 
 /** The maximum total length of the records in one request, in characters. A single record may be longer. */
 const REQUEST_LENGTH = 250_000;
+/** A pass stops after this many refusals, because the target probably refuses all records. */
+const MAX_NEW_REFUSALS = 100;
 
 /** Why a record was not stored, or may not have been. `status` is that of HTTP; 0 without a response. */
 export interface Failure {
@@ -68,6 +70,7 @@ export class BulkSend {
   #unseen = new Set<string>();
   /** The records that may be stored, and that were deleted from their topic since. */
   #unrepeatable = 0;
+  #mostRefused = MAX_NEW_REFUSALS;
 
   /**
    * `targetId` is the id of the topic that gets the copies. The dialog compares it to detect that the topic was
@@ -86,6 +89,7 @@ export class BulkSend {
   /** Called before the matches are given to {@link send} from their beginning. */
   beginPass(): void {
     this.#unseen = new Set([...this.refused, ...this.unknown]);
+    this.#mostRefused = this.refused.size + MAX_NEW_REFUSALS;
   }
 
   /** The number of matches that were not tried. */
@@ -112,14 +116,23 @@ export class BulkSend {
       let length = 0;
       const beyond = toSend.findIndex((one) => (length += printExact(one).length) > REQUEST_LENGTH);
       const some = toSend.splice(0, beyond < 0 ? toSend.length : Math.max(1, beyond));
-      const failures = await store(some).catch((error) =>
-        some.map(() => ({ status: Number(error.status ?? 0), detail: messageOf(error) }))
-      );
-      for (const [index, record] of some.entries()) this.#recordOutcome(record, failures[index] ?? null);
-      // Only a record's size and content concern that record alone.
-      if (failures.some((one) => one !== null && one.status !== 413 && one.status !== 422)) return false;
+      if (!await this.#sendTogether(some, store) || this.refused.size > this.#mostRefused) return false;
     }
     return true;
+  }
+
+  /** One bad record makes the server refuse its whole request or batch, so the refused records are tried in halves. */
+  async #sendTogether(records: readonly StoredRecord[], store: Store): Promise<boolean> {
+    const failures = await store(records).catch((error) =>
+      records.map(() => ({ status: Number(error.status ?? 0), detail: messageOf(error) }))
+    );
+    for (const [index, record] of records.entries()) this.#recordOutcome(record, failures[index] ?? null);
+    // Only a record's size and content concern that record alone.
+    if (failures.some((one) => one !== null && one.status !== 413 && one.status !== 422)) return false;
+    const refused = records.filter((_, index) => failures[index]);
+    if (refused.length < 2) return true;
+    const first = refused.splice(0, refused.length / 2);
+    return await this.#sendTogether(first, store) && await this.#sendTogether(refused, store);
   }
 
   /**

@@ -13,6 +13,7 @@ import { HeadCell, Table } from "../parts/table.tsx";
 import { columnsIn, fieldOf } from "./columns.ts";
 import { decodedOf, jsonLineOf, type StoredRecord, textOf } from "./stored_record.ts";
 import { SendAgainDialog } from "./send_again.tsx";
+import type { RecordSearch } from "./record_search.ts";
 import { RecordPart } from "./record_part.tsx";
 
 const PREVIEW = 160;
@@ -45,19 +46,31 @@ function isForRow(event: MouseEvent): boolean {
 
 /** Returns a link that opens the records screen at this record. */
 export function recordHref(
-  { topic, partition, offset }: Pick<StoredRecord, "topic" | "partition" | "offset">,
+  { topic, partition, offset, keyAs, valueAs, transaction }:
+    & Pick<StoredRecord, "topic" | "partition" | "offset">
+    & Partial<StoredRecord>,
 ): string {
-  const query = { partition: String(partition), from: "offset", offset: String(offset) };
+  const view = {
+    ...keyAs && { keyAs },
+    ...valueAs && { valueAs },
+    ...transaction && { isolation: "read_uncommitted" },
+  };
+  const query = { partition: String(partition), from: "offset", offset: String(offset), ...view };
   return hrefOf(["topics", topic, "records"], query);
 }
 
-function RecordRows(
-  { record, paths, onOpen }: { record: StoredRecord; paths: readonly string[]; onOpen: () => void },
-) {
+interface TableProps {
+  /** A comma-separated list of field paths to show as extra columns. */
+  readonly columns: string;
+  readonly search: RecordSearch;
+}
+
+function RecordRows({ record, columns, search }: TableProps & { record: StoredRecord }) {
+  const { paths } = columnsIn(columns);
   const open = useSignal(false);
   const toggle = () => {
     open.value = !open.value;
-    if (open.value) onOpen();
+    if (open.value) search.pause();
   };
   const { partition, offset, headers } = record;
   return (
@@ -107,7 +120,7 @@ function RecordRows(
                 })}
                 <CopyButton label="Copy the record" text={() => jsonLineOf(record)} />
                 <DialogButton label="Send again" look="compact">
-                  <SendAgainDialog record={record} />
+                  <SendAgainDialog record={record} onSent={search.refresh} />
                 </DialogButton>
               </div>
               <RecordPart record={record} part="value" />
@@ -151,34 +164,19 @@ const heads = [
 ];
 
 /** Rows are only drawn again when their record or the columns change, so that long lists stay smooth. */
-function CachedRows(
-  { record, columns, onOpen }: { record: StoredRecord; columns: string; onOpen: () => void },
-) {
-  return useMemo(() => <RecordRows record={record} paths={columnsIn(columns).paths} onOpen={onOpen} />, [
-    record,
-    columns,
-  ]);
+function CachedRows(props: TableProps & { record: StoredRecord }) {
+  return useMemo(() => <RecordRows {...props} />, [props.record, props.columns]);
 }
 
-/** The table of records. `columns` is a comma-separated list of field paths to show as extra columns. */
-export function RecordTable(
-  { records, columns, onOpen }: { records: readonly StoredRecord[]; columns: string; onOpen: () => void },
-) {
-  const fields = columnsIn(columns).paths.map((head) => ({ head }));
+export function RecordTable({ records, ...table }: TableProps & { records: readonly StoredRecord[] }) {
+  const fields = columnsIn(table.columns).paths.map((head) => ({ head }));
   return (
     <Table
       label="Records"
       class="records"
       heads={[...heads, ...fields, { head: "Value" }].map((one) => <HeadCell key={one.head} {...one} />)}
     >
-      {records.map((record) => (
-        <CachedRows
-          key={`${record.partition}/${record.offset}`}
-          record={record}
-          columns={columns}
-          onOpen={onOpen}
-        />
-      ))}
+      {records.map((one) => <CachedRows key={`${one.partition}/${one.offset}`} record={one} {...table} />)}
     </Table>
   );
 }

@@ -5,16 +5,16 @@
  */
 
 import type { Signal } from "@preact/signals";
-import { useEffect, useMemo } from "preact/hooks";
-import { count, plural, zone } from "../format.ts";
+import { useLayoutEffect } from "preact/hooks";
+import { count, plural } from "../format.ts";
 import { Empty, Note, Panel } from "../parts/basics.tsx";
 import { Choice, TextField } from "../parts/fields.tsx";
 import { DialogButton } from "../parts/dialog.tsx";
 import { bootstrap } from "../screens/first_record.tsx";
-import { hrefOf, noteInAddress, route, useAddress } from "../state/route.ts";
+import { hrefOf, noteInAddress, route, useAddress, visits } from "../state/route.ts";
 import type { TopicView } from "../state/view.ts";
 import { CountDialog, ExportDialog, SendAllDialog } from "./bulk.tsx";
-import { ALL, FOLLOW, MAX_DRAWN, MISSED, RecordSearch } from "./record_search.ts";
+import { ALL, FOLLOW, MAX_DRAWN, MISSED, type RecordSearch } from "./record_search.ts";
 import { RecordTable } from "./record_table.tsx";
 import { columnsIn } from "./columns.ts";
 import { unreadableText } from "../../../../admin/records/unreadable.ts";
@@ -49,7 +49,7 @@ function SearchForm(
       onSubmit={(event) => {
         event.preventDefault();
         noteInAddress(search.inAddress);
-        void search.start(topic.partitions.length);
+        search.start();
       }}
     >
       <Choice label="Partition" value={search.partition} options={partitions} class="narrow" />
@@ -71,15 +71,12 @@ function SearchForm(
         type="search"
         value={search.filter}
         class="widest mono"
-        hint={/timestamp|Date/.test(search.filter.value)
-          ? `A time without a zone is UTC; this page shows UTC${zone()}.`
-          : undefined}
         placeholder='value.total > 100 && key.startsWith("eu-")'
       />
       <TextField label="Columns" value={columns} class="grow mono" placeholder="value.total, headers.trace" />
       <button type="submit" class="button main-action">{from.value === FOLLOW ? "Follow" : "Search"}</button>
-      {search.held.value !== null
-        ? <button type="button" class="button" onClick={search.showHeld}>Resume</button>
+      {search.isPaused.value
+        ? <button type="button" class="button" onClick={search.resume}>Resume</button>
         : search.isFollowing && <button type="button" class="button" onClick={search.pause}>Pause</button>}
       {search.isBusy.value && !search.isFollowing && (
         <button
@@ -95,12 +92,12 @@ function SearchForm(
 }
 
 function statusOf(
-  { found, progress: { value: progress }, arrived, held, isBusy, offline }: RecordSearch,
+  { found, progress: { value: progress }, followed, isPaused, isBusy, offline }: RecordSearch,
 ): string {
-  if (arrived.value !== null) {
-    return `${held.value === null ? "" : "Paused: "}${plural(found.value.length, "record")} shown, ${
-      count(arrived.value)
-    } arrived`;
+  if (followed.value !== null) {
+    const { arrived, skipped } = followed.value;
+    const shown = `${isPaused.value ? "Paused: " : ""}${plural(found.value.length, "record")} shown`;
+    return `${shown}, ${count(arrived)} arrived${skipped > 0 ? `, ${count(skipped)} skipped` : ""}`;
   }
   if (progress === null) return isBusy.value ? "Searching" : "";
   const matches = plural(found.value.length, "match", "matches");
@@ -111,19 +108,19 @@ function statusOf(
   }
   const scope = offline.value.length > 0 ? " of the available partitions" : "";
   if (progress.isDone) return `${matches}; read all ${plural(progress.scanned, "record")}${scope}`;
-  return `${isBusy.value ? "Searching: " : ""}${matches}; read ${count(progress.covered)} of ${
+  return `${isBusy.value ? "Searching: " : ""}${matches} so far; read ${count(progress.covered)} of ${
     count(progress.total)
   }`;
 }
 
 function Nothing(
-  { search: { isBusy, arrived, progress, problem, topic, conditions, offline } }: { search: RecordSearch },
+  { search: { isBusy, followed, progress, problem, topic, conditions, offline } }: { search: RecordSearch },
 ) {
+  if (offline.value.length > 0) return <Empty title="No match in the available partitions" />;
   if (isBusy.value) {
-    return <Empty title={arrived.value === null ? "Searching" : "Waiting for the next record"} />;
+    return <Empty title={followed.value === null ? "Searching" : "Waiting for the next record"} />;
   }
   if (problem.value !== null || progress.value?.isDone !== true) return <Empty title="No match so far" />;
-  if (offline.value.length > 0) return <Empty title="No match in the available partitions" />;
   if (progress.value.unreadable !== undefined) return <Empty title="No match among the readable records" />;
   if (progress.value.scanned > 0) {
     return (
@@ -134,7 +131,7 @@ function Nothing(
       </Empty>
     );
   }
-  if (conditions.some(([name, text]) => name === "since" || (name === "from" && text !== "earliest"))) {
+  if ("since" in conditions || (conditions["from"] ?? "earliest") !== "earliest") {
     return <Empty title="No records at or after this position" />;
   }
   return (
@@ -174,18 +171,16 @@ function Pager({ search }: { search: RecordSearch }) {
   );
 }
 
-/** The most partitions that the note about resets names. */
-const MAX_RESETS = 3;
+/** The most partitions that the note about gaps names. */
+const MAX_GAPS = 3;
 
-function Resets({ texts }: { texts: readonly string[] }) {
+function Gaps({ texts }: { texts: readonly string[] }) {
   if (texts.length === 0) return null;
-  const more = texts.length > MAX_RESETS
-    ? `The position was reset in ${plural(texts.length, "partition")}. `
-    : "";
+  const more = texts.length > MAX_GAPS ? `${plural(texts.length, "partition")} have gaps. ` : "";
   return (
     <Note tone="warn">
       {`${more}${
-        texts.slice(0, MAX_RESETS).join(" ")
+        texts.slice(0, MAX_GAPS).join(" ")
       } Records may be missing here, or may be gone from the topic.`}
     </Note>
   );
@@ -207,7 +202,7 @@ function Offline({ partitions }: { partitions: readonly number[] }) {
 
 /** Says so if a search that begins at one record, as its link does, has found a later record first. */
 function MissingRecord({ search: { conditions, found } }: { search: RecordSearch }) {
-  const { partition, from, key, value, filter } = Object.fromEntries(conditions);
+  const { partition, from, key, value, filter } = conditions;
   const isLater = found.value.length > 0 && found.value.every(({ offset }) => offset > Number(from));
   if (partition === undefined || (key ?? value ?? filter) !== undefined || !isLater) return null;
   return (
@@ -219,32 +214,55 @@ function MissingRecord({ search: { conditions, found } }: { search: RecordSearch
   );
 }
 
-/** Each increase of `changes` repeats the search. Following shows new records by itself. */
-export function Records({ topic, changes }: { topic: TopicView; changes: number }) {
-  const search = useMemo(() => new RecordSearch(topic.name, route.peek().query), []);
-  useEffect(() => () => search.stop(), []);
-  useEffect(() => void (search.isFollowing || search.start(topic.partitions.length)), [changes]);
+/** The actions on all matches of a search, also on those that it has not found yet. */
+function BulkActions({ search, columns }: { search: RecordSearch; columns: string }) {
+  return (
+    <div class="actions">
+      {!search.progress.value?.isDone && (
+        <DialogButton label="Count all matches" hasPreview>
+          <CountDialog search={search} />
+        </DialogButton>
+      )}
+      <DialogButton label="Export all matches" hasPreview>
+        <ExportDialog search={search} columns={columnsIn(columns)} />
+      </DialogButton>
+      <DialogButton label="Send all matches again">
+        <SendAllDialog search={search} />
+      </DialogButton>
+    </div>
+  );
+}
+
+export function Records({ topic, search }: { topic: TopicView; search: RecordSearch }) {
+  useLayoutEffect(() => search.open(route.peek().query), [search, visits.value]);
   const columns = useAddress("columns");
   const { found: { value: found }, progress: { value: progress }, firstDrawn: { value: first } } = search;
+  const { since, until } = search.conditions;
   return (
     <div class="stack">
       <SearchForm search={search} topic={topic} columns={columns} />
-      {search.problem.value !== null && <Note tone="bad">{search.problem.value}</Note>}
+      {progress !== null && (since ?? until) !== undefined && (
+        <p class="quiet">From {since ?? "the start"} until {until ?? "the end"}.</p>
+      )}
+      {search.problem.value !== null && (
+        <Note tone={search.isBusy.value ? "warn" : "bad"}>{search.problem.value}</Note>
+      )}
       {columnsIn(columns.value).problems.map((text) => <Note key={text} tone="bad">{text}</Note>)}
       {search.unreadable.value && <Note tone="warn">{unreadableText(search.unreadable.value)}</Note>}
       {progress?.hasMissed && <Note tone="warn">{MISSED}</Note>}
       <Offline partitions={search.offline.value} />
-      <Resets texts={[...search.resets.value.values()]} />
+      <Gaps texts={[...search.gaps.value.values()]} />
       <MissingRecord search={search} />
-      {search.mayLackNewer.value && !search.isBusy.value && (
-        <Note tone="warn">
-          Some partitions are not read far enough, and may have newer matches. Continue the search.
-        </Note>
+      {search.isUnordered.value && (
+        <Note>The timestamps of a partition are out of order, so unread records may belong among these.</Note>
+      )}
+      {progress !== null && found.length > 0 && search.offline.value.length === 0 && (
+        <BulkActions search={search} columns={columns.value} />
       )}
       <Panel
         title="Records"
         flush
-        aside={<span role={search.arrived.value === null ? "status" : undefined}>{statusOf(search)}</span>}
+        aside={<span role={search.followed.value === null ? "status" : undefined}>{statusOf(search)}</span>}
       >
         <Pager search={search} />
         {found.length > 0
@@ -252,36 +270,15 @@ export function Records({ topic, changes }: { topic: TopicView; changes: number 
             <RecordTable
               records={found.slice(first, first + MAX_DRAWN)}
               columns={columns.value}
-              onOpen={search.pause}
+              search={search}
             />
           )
           : <Nothing search={search} />}
-        {progress !== null && (
-          <div class="more actions">
-            {!search.isBusy.value && !progress.isDone && (
-              <button
-                type="button"
-                class="button"
-                onClick={() => void search.continue()}
-              >
-                Continue the search
-              </button>
-            )}
-            {found.length > 0 && search.offline.value.length === 0 && (
-              <>
-                {!progress.isDone && (
-                  <DialogButton label="Count all matches" hasPreview>
-                    <CountDialog search={search} />
-                  </DialogButton>
-                )}
-                <DialogButton label="Export all matches" hasPreview>
-                  <ExportDialog search={search} columns={columnsIn(columns.value)} />
-                </DialogButton>
-                <DialogButton label="Send all matches again">
-                  <SendAllDialog search={search} />
-                </DialogButton>
-              </>
-            )}
+        {progress?.isDone === false && !search.isBusy.value && (
+          <div class="more">
+            <button type="button" class="button" onClick={() => search.continue()}>
+              Continue the search
+            </button>
           </div>
         )}
       </Panel>

@@ -15,12 +15,12 @@ import { FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice, TextArea } from "../parts/fields.tsx";
 import { HeaderFields, jsonOf } from "../screens/topics/produce.tsx";
 import { useResponse } from "../state/response.ts";
-import { session } from "../state/live.ts";
+import { session } from "../state/session.ts";
 import { decodedOf, type Header, type StoredRecord } from "./stored_record.ts";
 import { topicShapes } from "../state/view.ts";
 import { withLineEnds } from "./line_ends.ts";
 import { type BinaryType, plainBytes } from "./plain_bytes.ts";
-import type { Failure, Store } from "./bulk_send.ts";
+import type { Failure } from "./bulk_send.ts";
 
 const UUID_TEXT_LENGTH = 36;
 
@@ -42,9 +42,8 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   const sourcePartitionCount = topicShapes.value.find(({ name }) => name === source)?.partitions.length ??
     Infinity;
   const isSource = cluster.value === "" && topic.value === source;
-  const targetPartitionCount = isSource
-    ? sourcePartitionCount
-    : response?.topics.find(({ name }) => name === topic.value)?.partitions ?? 0;
+  const listed = response?.topics.find(({ name }) => name === topic.value);
+  const targetPartitionCount = isSource ? sourcePartitionCount : listed?.partitions ?? 0;
   if (partitionChoice.value === "same" && targetPartitionCount < sourcePartitionCount) {
     partitionChoice.value = "";
   }
@@ -93,8 +92,8 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
     </>
   );
   const address = `/${cluster.value}${path("topics", topic.value, "produce").slice(1)}`;
-  /** Stores copies of records, with the fields in `edits` replaced. */
-  const send = async (records: readonly StoredRecord[], edits: object = {}) => {
+  /** Stores copies of records, with the fields in `edits` replaced, if the target still has the id `topicId`. */
+  const send = async (records: readonly StoredRecord[], topicId: string, edits: object = {}) => {
     const copies = records.map(({ key, keyBase64, value, valueBase64, headers, ...rest }) => ({
       key,
       keyBase64,
@@ -115,13 +114,14 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
       readonly problem?: Failure;
       readonly warning?: string;
     };
-    const response = await write<{ records: readonly Outcome[] }>("POST", address, { records: copies });
+    const response = await write<{ records: readonly Outcome[] }>("POST", `${address}?topicId=${topicId}`, {
+      records: copies,
+    });
     for (const { warning } of response.records) {
       if (warning) warnings.value = { [address]: warning, ...warnings.value };
     }
     return response.records;
   };
-  const store: Store = async (records) => (await send(records)).map(({ problem }) => problem ?? null);
   /** Fetches the current topic id of the target, which changes if the topic is recreated. */
   const currentId = async () => {
     const { topics } = await request<OutputOf<typeof listTopics>>("GET", `/${cluster.value}topics`);
@@ -131,7 +131,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
   };
   const warning = warnings.value[address];
   const note = warning && <Note tone="warn">Warning: {visible(warning)}.</Note>;
-  return { topic: topic.value, currentId, address, fields, warnings, note, send, store };
+  return { topic: topic.value, topicId: listed?.topicId, currentId, address, fields, warnings, note, send };
 }
 
 /** The type that the page shows a key or value as; null if it shows the stored text or base64. */
@@ -175,6 +175,7 @@ function usePart(record: StoredRecord, part: "key" | "value") {
     ),
     changes() {
       if (!isEdited) return {};
+      if (part === "key" && edited === "") return { key: null, keyBase64: undefined, decodedKey: undefined };
       if (type !== null) return { [part]: undefined, [`${part}Base64`]: plainBytes(type, edited).toBase64() };
       if (!schema) return { [base64 === undefined ? part : `${part}Base64`]: edited };
       // The original bytes stay in the request, so that the server can tell whether the JSON has changed.
@@ -186,7 +187,7 @@ function usePart(record: StoredRecord, part: "key" | "value") {
   };
 }
 
-export function SendAgainDialog({ record }: { record: StoredRecord }) {
+export function SendAgainDialog({ record, onSent }: { record: StoredRecord; onSent: () => void }) {
   const key = usePart(record, "key");
   const value = usePart(record, "value");
   const target = useTarget(record.topic, { first: record.topic, isKeyEdited: key.isEdited });
@@ -195,6 +196,9 @@ export function SendAgainDialog({ record }: { record: StoredRecord }) {
   const isTombstone = useSignal(wasTombstone);
   const commits = useSignal(false);
   const sentTo = useSignal<string | null>(null);
+  // The same entries are not sent twice, so that a repeated Enter stores one copy.
+  const entries = JSON.stringify([target.address, key.text, value.text, headers, isTombstone]);
+  const sentEntries = useSignal("");
   const send = async () => {
     const sendsNull = isTombstone.value && !(wasTombstone && value.isEdited);
     const staleHeaders: string[] = [
@@ -204,7 +208,7 @@ export function SendAgainDialog({ record }: { record: StoredRecord }) {
     ];
     target.warnings.value = {};
     sentTo.value = null;
-    const [stored] = await target.send([record], {
+    const [stored] = await target.send([record], target.topicId!, {
       ...key.changes(),
       ...sendsNull
         ? { value: null, valueBase64: undefined, decodedValue: undefined }
@@ -214,6 +218,8 @@ export function SendAgainDialog({ record }: { record: StoredRecord }) {
       ...record.transaction === "aborted" && { transaction: undefined },
     });
     sentTo.value = `${target.topic}. It is in partition ${stored!.partition} at offset ${stored!.offset}`;
+    sentEntries.value = entries;
+    onSent();
     return "stay" as const;
   };
   return (
@@ -221,7 +227,8 @@ export function SendAgainDialog({ record }: { record: StoredRecord }) {
       title="Send this record again"
       action="Send"
       sendsRecords
-      ready={target.topic !== "" && (record.transaction === undefined || commits.value)}
+      ready={target.topicId !== undefined && entries !== sentEntries.value &&
+        (record.transaction === undefined || commits.value)}
       closing={sentTo.value === null ? "Cancel" : "Close"}
       onSubmit={send}
     >
@@ -240,7 +247,7 @@ export function SendAgainDialog({ record }: { record: StoredRecord }) {
         value={key.text}
         hint={key.hint}
         class="short"
-        placeholder={record.key === null ? "null" : ""}
+        placeholder={record.key === "" ? "" : "null"}
       />
       {key.note}
       {(wasTombstone || !isTombstone.value) && (

@@ -1,16 +1,20 @@
 /** @jsxImportSource preact */
 /** Getting-started instructions for an empty cluster. */
 
+import { shellWord } from "../../../../../common/core/text/shell_word.ts";
 import { Empty, Panel } from "../parts/basics.tsx";
+import { session } from "../state/session.ts";
 import { brokerViews, isClusterHidden } from "../state/view.ts";
 
 const DEFAULT_ADDRESS = "127.0.0.1:9092";
 
-/** The address of a broker, and the flag with which a command reaches it. */
+/** The address of a broker, and the flags with which a command reaches it as the same user. */
 export function bootstrap() {
   const broker = brokerViews.value.find(({ isServingPage }) => isServingPage) ?? brokerViews.value[0];
   const address = broker === undefined ? DEFAULT_ADDRESS : `${broker.host}:${broker.port}`;
-  return { address, option: address === DEFAULT_ADDRESS ? "" : ` --bootstrap ${address}` };
+  const { user } = session.value;
+  const option = address === DEFAULT_ADDRESS ? "" : ` --bootstrap ${address}`;
+  return { address, option: user === undefined ? option : `${option} --user ${shellWord(user)}` };
 }
 
 /** The topic in example commands. A user with limited permissions gets a placeholder, because ACLs decide their names. */
@@ -24,7 +28,7 @@ export function FirstRecord() {
       <Empty title="Send the first record">
         <p>
           {isClusterHidden.value
-            ? "There is no topic that you may see. Replace TOPIC with a name that you may use, and add your credentials."
+            ? "There is no topic that you may see. Replace TOPIC with a name that you may use."
             : "Nothing has been written yet."}{" "}
           A topic is created when a client first produces to it. These two commands create a topic and read
           it:

@@ -4,30 +4,28 @@
  * while. With many open tabs, it also closes between pulses to free a browser connection.
  */
 
-import { batch, signal } from "@preact/signals";
-import { here } from "../api.ts";
+import { batch, effect, signal } from "@preact/signals";
+import { messageOf } from "../../../../../common/core/errors.ts";
+import { ApiError, listen, request } from "../api.ts";
 import type {
   GroupSnapshot,
   Layout,
   Past,
   Pulse,
-  Session,
   StorageSnapshot,
   TransactionSnapshot,
 } from "../../snapshot.ts";
+import { isLoggedOut } from "./session.ts";
 import { mustShareConnection, ownStreams, startCountingTabs } from "./tabs.ts";
 import { History } from "../../history/history.ts";
 
 export type Connection = "connecting" | "live" | "lost";
 
 export const connection = signal<Connection>("connecting");
-/** The error message while `sluice dashboard` cannot reach its cluster; otherwise null. */
+/** The reason why the connection is lost; otherwise null. */
 export const problem = signal<string | null>(null);
-/** Whether the server wants a new login. The connection is then lost, although the cluster may be healthy. */
-export const isLoggedOut = signal(false);
-export const session = signal<Session>({ demo: false });
-/** Whether the cluster has a schema registry that this page can use; false until the session is loaded. */
-export const hasRegistry = signal(false);
+/** The server's refusal of the live updates, after the user has lost the permission to see the cluster. */
+export const refusal = signal<string | null>(null);
 export const layout = signal<Layout | null>(null);
 export const pulse = signal<Pulse | null>(null);
 export const groups = signal<readonly GroupSnapshot[] | null>(null);
@@ -62,83 +60,48 @@ const FIRST_RETRY_MS = 50;
 /** A tab that shares its connection opens its stream again after this many milliseconds, before the next update. */
 const PAUSE_MS = 700;
 
-let source: EventSource | null = null;
-/** The number of consecutive failures of the event stream. */
-let failures = 0;
-let hiding: ReturnType<typeof setTimeout> | undefined;
+/** Whether the page is visible, or has been hidden only briefly. */
+const isInUse = signal(true);
 
-function open(): void {
-  source?.close();
-  ownStreams.isLive = true;
-  const stream = source = new EventSource(here("/dashboard/events"));
-  stream.addEventListener("layout", (event) => {
-    layout.value = JSON.parse((event as MessageEvent<string>).data) as Layout;
-  });
-  const closeAndRetry = () => {
-    clearTimeout(silence);
-    stream.close();
-    if (source !== stream) return;
-    source = null;
-    // The page does not show "lost connection" after the first failure. A quick retry may succeed, because another node
-    // may be taking over the same address.
-    const isFirst = failures++ === 0;
-    if (!isFirst) connection.value = "lost";
-    void checkLogin();
-    const waitMs = isFirst ? FIRST_RETRY_MS : RETRY_MS;
-    setTimeout(() => source === null && document.visibilityState === "visible" && open(), waitMs);
-  };
-  let silence = setTimeout(closeAndRetry, SILENCE_MS);
-  stream.addEventListener("pulse", (event) => {
-    clearTimeout(silence);
-    silence = setTimeout(closeAndRetry, SILENCE_MS);
-    applyPulse(JSON.parse((event as MessageEvent<string>).data) as Pulse);
-    if (!mustShareConnection()) return;
-    clearTimeout(silence);
-    stream.close();
-    setTimeout(() => source === stream && open(), PAUSE_MS);
-  });
-  stream.addEventListener("problem", (event) => {
-    clearTimeout(silence);
-    problem.value = (JSON.parse((event as MessageEvent<string>).data) as { detail: string }).detail;
-    connection.value = "lost";
-  });
-  // Reconnects manually, because browsers stop retrying after a status other than 200, such as an error from a proxy.
-  stream.onerror = closeAndRetry;
+function lose(reason: string): void {
+  problem.value = reason;
+  connection.value = "lost";
 }
 
-/** The URL of the login page, which leads back to the current page. */
-export function loginHref(): string {
-  return here("/login") + location.hash;
-}
-
-/**
- * Opens the login page if the session has ended, unless the user has unsaved input. This needs its own request, because
- * `EventSource` does not expose the HTTP status.
- */
-async function checkLogin(): Promise<void> {
-  // Without a response the server is down, which the page already shows.
-  const response = await fetch(here("/dashboard/session"), { signal: AbortSignal.timeout(SILENCE_MS) }).catch(
-    () => null,
-  );
-  isLoggedOut.value = response?.status === 401;
-  // Leaving the page would discard what the user has typed.
-  const hasInput = document.querySelector("dialog[open]") !== null ||
-    [...document.querySelectorAll("textarea")].some(({ value }) => value !== "");
-  if (isLoggedOut.value && !hasInput) location.assign(loginHref());
-}
-
-function close(): void {
-  source?.close();
-  source = null;
-  ownStreams.isLive = false;
+/** Receives the live updates until `stop` aborts, and reconnects after any failure. */
+async function watch(stop: AbortSignal): Promise<void> {
+  for (let failures = 0; !stop.aborted;) {
+    const sharing = new AbortController();
+    const error = await listen("/dashboard/events", {
+      stop: AbortSignal.any([stop, sharing.signal]),
+      silenceMs: SILENCE_MS,
+      onEvent({ event, data }) {
+        if (event === "layout") layout.value = JSON.parse(data);
+        if (event === "problem") lose(`No broker responds (${JSON.parse(data).detail}).`);
+        if (event !== "pulse") return;
+        failures = 0;
+        applyPulse(JSON.parse(data));
+        if (mustShareConnection()) sharing.abort();
+      },
+    }).catch((error) => error);
+    if (stop.aborted) return;
+    const status = error instanceof ApiError ? error.status : null;
+    if (status === 401) isLoggedOut.value = true;
+    if (status === 403) refusal.value = messageOf(error);
+    // The first failure is not shown, because another node may be taking over the same address. A silence may be
+    // that of a cluster whose problem is shown already.
+    const isFirst = !sharing.signal.aborted && failures++ === 0;
+    if (!sharing.signal.aborted && !isFirst) lose((status === 504 && problem.value) || messageOf(error));
+    const waitMs = sharing.signal.aborted ? PAUSE_MS : isFirst ? FIRST_RETRY_MS : RETRY_MS;
+    await new Promise((resolve) => setTimeout(resolve, waitMs));
+  }
 }
 
 function applyPulse(next: Pulse): void {
-  failures = 0;
   batch(() => {
     connection.value = "live";
     problem.value = null;
-    isLoggedOut.value = false;
+    refusal.value = null;
     if (next.groups !== null) {
       groups.value = next.groups;
       mayHideGroups.value = next.mayHideGroups ?? false;
@@ -151,47 +114,32 @@ function applyPulse(next: Pulse): void {
   });
 }
 
-/** Receives live updates from the server while the page is visible. */
+/** Receives live updates from the server while the page is in use and has its session. */
 export function startLive(): void {
   startCountingTabs();
-  open();
-  void loadPast();
+  effect(() => {
+    ownStreams.isLive = isInUse.value && !isLoggedOut.value;
+    if (isLoggedOut.value) connection.value = "connecting";
+    if (!ownStreams.isLive) return undefined;
+    const stop = new AbortController();
+    void watch(stop.signal);
+    void loadPast();
+    return () => stop.abort();
+  });
+  let hiding: ReturnType<typeof setTimeout> | undefined;
   document.addEventListener("visibilitychange", () => {
     clearTimeout(hiding);
-    if (document.visibilityState === "visible") {
-      if (source === null) {
-        open();
-        void loadPast();
-      }
-      return;
-    }
-    hiding = setTimeout(close, HIDDEN_MS);
+    if (document.visibilityState === "visible") isInUse.value = true;
+    else hiding = setTimeout(() => isInUse.value = false, HIDDEN_MS);
   });
   // A page that is kept for the back button runs no timers, and would hold one of the browser's six connections.
-  addEventListener("pagehide", close);
+  addEventListener("pagehide", () => isInUse.value = false);
 }
 
 /** Loads the server's recorded history, to fill the charts for the time when the page was closed or hidden. */
 async function loadPast(): Promise<void> {
-  try {
-    const response = await fetch(here("/dashboard/history"));
-    if (!response.ok) return;
-    history.fill(await response.json() as Past);
-    beat.value++;
-  } catch {
-    // Without the history, the charts start from now, as they do on a new node.
-  }
-}
-
-/** Loads the session, which says which features this page may show. */
-export async function loadSession(): Promise<void> {
-  try {
-    const response = await fetch(here("/dashboard/session"));
-    if (!response.ok) return;
-    session.value = await response.json() as Session;
-    hasRegistry.value = session.value.remote?.hasRegistry ?? true;
-  } catch {
-    // The error can be ignored, because the event stream already reports an unreachable server. Without the session,
-    // the page still works, but hides its optional features.
-  }
+  // Without the history, the charts start from now, as they do on a new node.
+  const past = await request<Past>("GET", "/dashboard/history").catch(() => null);
+  if (past !== null) history.fill(past);
+  beat.value++;
 }

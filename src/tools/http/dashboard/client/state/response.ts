@@ -57,6 +57,8 @@ export interface ResponseState<T> {
   readonly response: T | null;
   /** The error message for the user; null when the request succeeded. */
   readonly problem: string | null;
+  /** The HTTP status of that error. */
+  readonly status?: number | undefined;
 }
 
 /** Loads JSON from the URL `address`, and keeps it up to date. A null address loads nothing. */
@@ -89,5 +91,6 @@ export function useResponse<T>(
   // The library clears the error of a query without data whenever it tries again.
   const lastError = useRef<Error | null>(null);
   if (!isPending || errorUpdateCount === 0) lastError.current = error;
-  return { response: voidsData(error) ? null : data ?? null, problem: lastError.current?.message ?? null };
+  const { message = null, status } = lastError.current as ApiError | null ?? {};
+  return { response: voidsData(error) ? null : data ?? null, problem: message, status };
 }

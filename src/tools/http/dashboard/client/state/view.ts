@@ -55,9 +55,7 @@ export interface PartitionView extends PartitionLayout, CountedPartition {
  */
 export type PartitionHealth = "offline" | "under-min-isr" | "under-replicated" | "well";
 
-export interface TopicView {
-  readonly name: string;
-  readonly isInternal: boolean;
+export interface TopicView extends Pick<TopicLayout, "name" | "topicId" | "isInternal"> {
   readonly replication: number;
   /**
    * The sum of the partitions' offset ranges, which is an upper bound of the record count. This and `sizeBytes`, the
@@ -81,7 +79,8 @@ export const brokerViews = computed(() => brokersOf(layout.value, pulse.value, s
 export const groupViews = computed(() => groups.value?.map(groupViewOf) ?? []);
 /** The reason why no broker lists some groups; null if all coordinators are available. */
 export const whyGroupsAreMissing = computed(() => {
-  if (connection.value === "lost" || hasNoController.value) return "the cluster does not respond";
+  if (connection.value === "lost") return "the page has no connection to the cluster";
+  if (hasNoController.value) return "the cluster does not respond";
   const offsets = layout.value?.topics.find(({ name }) => name === OFFSETS_TOPIC);
   if (offsets?.partitions.some(({ leader }) => leader < 0)) {
     return `a partition of ${OFFSETS_TOPIC} has no leader`;
@@ -156,13 +155,14 @@ function topicsOf(
 }
 
 export function topicViewOf(
-  { name, isInternal }: Pick<TopicLayout, "name" | "isInternal">,
+  { name, topicId, isInternal }: TopicLayout | TopicView,
   partitions: readonly PartitionView[],
 ): TopicView {
   const sum = (value: (one: PartitionView) => number) =>
     partitions.some((one) => value(one) < 0) ? -1 : partitions.reduce((total, one) => total + value(one), 0);
   return {
     name,
+    topicId,
     isInternal,
     replication: Math.max(
       0,

@@ -23,7 +23,7 @@ import { useResponse } from "../../state/response.ts";
 import { route } from "../../state/route.ts";
 import { type GroupView, groupViews, whyGroupsAreMissing } from "../../state/view.ts";
 import { GroupEvents } from "./group_events.tsx";
-import { GroupJobs, RedriveButton } from "./group_jobs.tsx";
+import { DeadJobs, GroupJobs, RedriveButton } from "./group_jobs.tsx";
 import { GroupStores } from "./group_stores.tsx";
 import { GroupState, LAG_COLUMN } from "./groups.tsx";
 
@@ -286,6 +286,7 @@ export function Group() {
     <span class="row">
       <GroupState state={group.state} />
       {group.type === "share" && <Chip tone="plain">Share group</Chip>}
+      {group.type === "share" && <DeadJobs groupId={groupId} />}
       {group.type === "streams" && <Chip tone="plain">Streams group</Chip>}
       {hasMembers && <span class="small">Its offsets can be reset when it has no members.</span>}
     </span>

@@ -4,19 +4,20 @@
  * Depending on its state, the user can cancel it, skip its delay or redrive it.
  */
 
-import { useSignal } from "@preact/signals";
+import { signal, useSignal } from "@preact/signals";
 import type { listJobs } from "../../../../../admin/groups/jobs.ts";
 import type { OutputOf } from "../../../../../admin/operation.ts";
 import type { SearchResult } from "../../../../rest/records/browse.ts";
 import { path } from "../../api.ts";
-import { count, timestamp } from "../../format.ts";
-import { Loaded, Note, Panel } from "../../parts/basics.tsx";
-import { Choice } from "../../parts/fields.tsx";
+import { count, plural, timestamp } from "../../format.ts";
+import { Chip, Loaded, Note, Panel } from "../../parts/basics.tsx";
+import { Check, Choice, TextField } from "../../parts/fields.tsx";
 import { OperationButton } from "../../parts/operation.tsx";
 import { List, useLimit } from "../../parts/table.tsx";
 import { preview, recordHref } from "../../records/record_table.tsx";
 import { storedRecord, textOf } from "../../records/stored_record.ts";
 import { useResponse } from "../../state/response.ts";
+import { useAddress } from "../../state/route.ts";
 
 type JobList = OutputOf<typeof listJobs>;
 type Job = JobList["jobs"][number];
@@ -36,9 +37,26 @@ const ACTIONS = [
 const nameOf = ({ topic, partition, offset }: Job) => `${topic}-${partition}@${offset}`;
 const timeOf = ({ due, deadLetter }: Job) => deadLetter?.timestamp ?? (due === null ? null : Date.parse(due));
 
-/** Without `jobs`, the dialog begins with all dead jobs. */
+/** The names of the selected dead jobs of each group. They outlive the page, so that Back returns to them. */
+const selections = signal<ReadonlyMap<string, readonly string[]>>(new Map());
+const selectionOf = (groupId: string) => selections.value.get(groupId) ?? [];
+const select = (groupId: string, jobs: readonly string[]) =>
+  selections.value = new Map(selections.value).set(groupId, jobs);
+
+/** Shows that a queue has dead jobs, which its lag leaves out. */
+export function DeadJobs({ groupId }: { groupId: string }) {
+  const { jobs = [], hasMore } =
+    useResponse<JobList>(`${path("consumer-groups", groupId, "jobs")}?state=dead`, {
+      everyMs: 30_000,
+    }).response ?? {};
+  return jobs.length === 0
+    ? null
+    : <Chip tone="warn">{hasMore && "Over "}{plural(jobs.length, "dead job")}</Chip>;
+}
+
+/** The dialog begins with the selected jobs, or else with all dead jobs. */
 export function RedriveButton(
-  { label, groupId, jobs }: { label: string; groupId: string; jobs?: readonly string[] },
+  { label, groupId, disabled = false }: { label: string; groupId: string; disabled?: boolean },
 ) {
   return (
     <OperationButton
@@ -48,9 +66,10 @@ export function RedriveButton(
       operation="redriveGroup"
       // The plan fills in `ends`.
       given={{ group: groupId, ends: undefined }}
-      initial={{ job: jobs?.join("\n") ?? "" }}
+      initial={{ job: selectionOf(groupId).join("\n") }}
       main={["job", "skipUnsendable"]}
-      disabled={jobs?.length === 0}
+      disabled={disabled}
+      onDone={() => select(groupId, [])}
     />
   );
 }
@@ -82,30 +101,42 @@ function JobValue({ job, list }: { job: Job; list: readonly Job[] }) {
 }
 
 export function GroupJobs({ groupId }: { groupId: string }) {
-  const state = useSignal("all");
-  const ticked = useSignal<readonly string[]>([]);
+  const state = useAddress("state", "all");
+  const find = useAddress("find");
   const { limit, button } = useLimit(FIRST_JOBS, MAX_JOBS);
   const query = new URLSearchParams({
     limit: String(limit),
     ...state.value !== "all" && { state: state.value },
   });
   const listing = useResponse<JobList>(`${path("consumer-groups", groupId, "jobs")}?${query}`);
-  const dead = new Set(listing.response?.jobs.flatMap(({ deadLetter }) => deadLetter?.jobName ?? []));
-  const selected = ticked.value.filter((name) => dead.has(name));
+  const rows =
+    listing.response?.jobs.filter((job) =>
+      [nameOf(job), job.state, job.key, job.reason].join("\n").toLowerCase().includes(
+        find.value.trim().toLowerCase(),
+      )
+    ) ?? [];
+  const dead = rows.flatMap(({ deadLetter }) => deadLetter?.jobName ?? []);
+  const selected = new Set(selectionOf(groupId));
+  const selectsAll = {
+    get value() {
+      return dead.every((name) => selected.has(name));
+    },
+    set value(isOn) {
+      select(groupId, isOn ? dead : []);
+    },
+  };
   const actionsOf = (job: Job) => {
     const { topic, partition, offset } = job;
     const name = nameOf(job);
     if (job.deadLetter) {
       const { jobName } = job.deadLetter;
-      const tick = (isOn: boolean) =>
-        ticked.value = isOn ? [...selected, jobName] : selected.filter((one) => one !== jobName);
       return (
         <label class="check changes">
           <input
             type="checkbox"
             aria-label={`Select ${name}`}
-            checked={selected.includes(jobName)}
-            onChange={(event) => tick(event.currentTarget.checked)}
+            checked={selected.has(jobName)}
+            onChange={() => select(groupId, [...selected.symmetricDifference(new Set([jobName]))])}
           />
           Select
         </label>
@@ -130,7 +161,11 @@ export function GroupJobs({ groupId }: { groupId: string }) {
   const controls = (
     <div class="row end">
       <Choice label="State" value={state} class="narrow" options={STATES.map((one) => [one, one] as const)} />
-      {dead.size > 0 && <RedriveButton label="Redrive selected" groupId={groupId} jobs={selected} />}
+      <TextField label="Find" type="search" value={find} />
+      {dead.length > 0 && <Check label="Select all" value={selectsAll} />}
+      {dead.length > 0 && (
+        <RedriveButton label="Redrive selected" groupId={groupId} disabled={selected.size === 0} />
+      )}
     </div>
   );
   return (
@@ -141,9 +176,13 @@ export function GroupJobs({ groupId }: { groupId: string }) {
             {warnings.map((text) => <Note key={text}>{text}</Note>)}
             <List
               label="Jobs"
-              rows={jobs}
+              rows={rows}
+              isMain
+              isFiltered
               keyOf={(job) => `${nameOf(job)} ${job.deadLetter?.partition} ${job.deadLetter?.offset}`}
-              empty={`No ${state.value === "all" ? "unfinished" : state.value} jobs`}
+              empty={jobs.length > 0
+                ? "No job matches"
+                : `No ${state.value === "all" ? "unfinished" : state.value} jobs`}
               columns={[
                 { head: "Job", cell: (job) => <a href={recordHref(job.deadLetter ?? job)}>{nameOf(job)}</a> },
                 {
@@ -165,7 +204,7 @@ export function GroupJobs({ groupId }: { groupId: string }) {
                 {
                   head: "Due or failed",
                   value: timeOf,
-                  cell: (job) => timeOf(job) === null ? "" : timestamp(timeOf(job)).replace(/\..*/, ""),
+                  cell: (job) => timeOf(job) === null ? "" : timestamp(timeOf(job)).replace(/\.\d+/, ""),
                 },
                 { head: "Reason", cell: ({ reason }) => reason ?? "" },
                 { head: "Actions", isHeadHidden: true, cell: actionsOf },

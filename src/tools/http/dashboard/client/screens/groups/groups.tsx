@@ -9,6 +9,7 @@ import { groups as known, latestRate, mayHideGroups } from "../../state/live.ts"
 import { bootstrap, exampleTopic } from "../first_record.tsx";
 import { type GroupView, groupViews, mayMissGroups, whyGroupsAreMissing } from "../../state/view.ts";
 import { groupRateSeries } from "../../../history/series_names.ts";
+import { DeadJobs } from "./group_jobs.tsx";
 
 const tones: Readonly<Record<string, Tone>> = { Stable: "good", Empty: "plain", Dead: "bad" };
 
@@ -26,7 +27,12 @@ export const LAG_COLUMN: Column<Parameters<typeof lagText>[0]> = {
 const columns: readonly Column<GroupView>[] = [
   { head: "Group", cell: ({ groupId }) => groupLink(groupId) },
   LAG_COLUMN,
-  { head: "State", cell: GroupState },
+  {
+    head: "State",
+    value: ({ state }) => state,
+    cell: (group) => <>{GroupState(group)} {group.type === "share" && <DeadJobs groupId={group.groupId} />}
+    </>,
+  },
   { head: "Type", cell: ({ type }) => type },
   { head: "Members", number: ({ members }) => members.length },
   // The offsets of the group may not have been read yet.

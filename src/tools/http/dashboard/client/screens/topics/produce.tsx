@@ -12,7 +12,7 @@ import { Note } from "../../parts/basics.tsx";
 import { Check, Choice, TextArea, TextField } from "../../parts/fields.tsx";
 import { withLineEnds } from "../../records/line_ends.ts";
 import type { Header } from "../../records/stored_record.ts";
-import { hasRegistry } from "../../state/live.ts";
+import { hasRegistry } from "../../state/session.ts";
 import { useResponse } from "../../state/response.ts";
 import type { TopicView } from "../../state/view.ts";
 
@@ -123,8 +123,11 @@ export function ProduceDialog(
   const isEmpty = !isTombstone.value && value.value === "";
   const send = async () => {
     stored.value = null;
-    const query = partitioner.value && partition.value === "" ? `?partitioner=${partitioner.value}` : "";
-    stored.value = await write<Stored>("POST", `${path("topics", topic.name)}/produce${query}`, {
+    const query = new URLSearchParams({
+      topicId: topic.topicId,
+      ...partitioner.value && partition.value === "" && { partitioner: partitioner.value },
+    });
+    stored.value = await write<Stored>("POST", `${path("topics", topic.name)}/produce?${query}`, {
       ...(key.value === "" ? {} : { key: key.value }),
       ...(isTombstone.value
         ? { value: null }

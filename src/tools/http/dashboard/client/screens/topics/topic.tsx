@@ -4,25 +4,25 @@
  * clone, trim or delete it.
  */
 
-import { useSignal } from "@preact/signals";
-import { useRef } from "preact/hooks";
+import { useEffect, useMemo, useRef } from "preact/hooks";
 import type { OutputOf } from "../../../../../admin/operation.ts";
 import type { describeTopic } from "../../../../../admin/topics/describe.ts";
 import { KEY_PLACEMENTS } from "../../../../../../common/core/text/key_placements.ts";
 import { path } from "../../api.ts";
 import { bytes, compact, rate } from "../../format.ts";
-import { Chip, Empty, Figures, PageHead, Panel, Tabs } from "../../parts/basics.tsx";
+import { Empty, Figures, Note, PageHead, Panel, Tabs } from "../../parts/basics.tsx";
 import { TopicClients } from "../../manage/topic_clients.tsx";
 import { Chart, SpanChoice } from "../../parts/chart.tsx";
 import { DialogButton } from "../../parts/dialog.tsx";
 import { DeleteButton, OperationButton } from "../../parts/operation.tsx";
 import { latestRate, layout } from "../../state/live.ts";
-import { goTo, hrefOf, route, visits } from "../../state/route.ts";
+import { goTo, hrefOf, route } from "../../state/route.ts";
 import { groupViews, partitionShapes, type TopicView, topicViewOf, topicViews } from "../../state/view.ts";
 import { OpenTransactions } from "../open_transactions.tsx";
 import { PartitionTable, RemoteFailures } from "./partition_table.tsx";
 import { ProduceDialog } from "./produce.tsx";
 import { Records } from "../../records/records.tsx";
+import { RecordSearch } from "../../records/record_search.ts";
 import { ConfigTable } from "../../manage/configs.tsx";
 import { useResponse } from "../../state/response.ts";
 import { retentionText } from "../../words.ts";
@@ -143,43 +143,54 @@ function Actions({ topic, onChanged }: { topic: TopicView; onChanged: () => void
         onDone={onChanged}
         danger
       />
-      <DeleteButton name={name} operation="deleteTopic" given={given} list="topics" />
+      <DeleteButton name={name} operation="deleteTopic" given={given} main={["purge"]} list="topics" />
     </>
+  );
+}
+
+/** Says why a topic is not listed. Only the server can tell a deletion from a lost permission. */
+function MissingTopic({ name, wasListed }: { name: string; wasListed: boolean }) {
+  const { problem, status } = useResponse(wasListed ? path("topics", name) : null);
+  if (status === 404) return <Empty title="This topic was deleted" />;
+  if (status === 403) return <Empty title="You may no longer see this topic">{problem}</Empty>;
+  if (wasListed || layout.value === null) return <Empty title={problem ?? "Loading"} />;
+  return (
+    <Empty title="There is no such topic">
+      <p class="quiet">
+        It may have been deleted, its creation may be under way, or you may not be authorized to see it.
+      </p>
+    </Empty>
   );
 }
 
 export function Topic() {
   const { path: [, name = "", tab = "records"], query } = route.value;
-  /** The number of times that this page has changed the topic's records. */
-  const changes = useSignal(0);
-  const current = useTopic(name);
-  // The records of a deleted topic stay on the screen, and following continues if the topic is created again.
-  const last = useRef(current);
-  const topic = last.current = current ?? (tab === "records" ? last.current : undefined);
+  const topic = useTopic(name);
+  const ids = useRef<string[]>([]).current;
+  if (topic !== undefined && topic.topicId !== ids.at(-1)) ids.push(topic.topicId);
+  const isNew = ids.length > 1;
+  // The search outlives the tabs of the page, but not the topic's id.
+  const search = useMemo(() => new RecordSearch(name, { topicId: ids.at(-1)!, isNew }), [ids.length]);
+  useEffect(() => () => search.stop(), [search]);
   const crumb = { label: "Topics", href: "#/topics" };
   if (topic === undefined) {
     return (
       <>
         <PageHead title={name} crumb={crumb} />
         <Panel>
-          <Empty title={layout.value === null ? "Loading" : "There is no such topic"}>
-            {layout.value !== null && (
-              <p class="quiet">
-                It may have been deleted, its creation may be under way, or you may not be authorized to see
-                it.
-              </p>
-            )}
-          </Empty>
+          <MissingTopic name={name} wasListed={ids.length > 0} />
         </Panel>
       </>
     );
   }
-  const lead = current ? <TopicFacts topic={topic} /> : <Chip tone="bad">This topic was deleted</Chip>;
   return (
     <>
-      <PageHead title={name} crumb={crumb} lead={lead}>
-        {current && !topic.isInternal && <Actions topic={topic} onChanged={() => changes.value++} />}
+      <PageHead title={name} crumb={crumb} lead={<TopicFacts topic={topic} />}>
+        {!topic.isInternal && <Actions topic={topic} onChanged={search.refresh} />}
       </PageHead>
+      {isNew && (
+        <Note tone="warn">This topic was deleted and created again. The page shows the new topic.</Note>
+      )}
       <Tabs
         label="Views of the topic"
         items={tabs.map(([id, label]) => ({
@@ -203,7 +214,7 @@ export function Topic() {
           <Partitions topic={topic} />
         </div>
       )}
-      {tab === "records" && <Records key={visits.value} topic={topic} changes={changes.value} />}
+      {tab === "records" && <Records key={topic.topicId} topic={topic} search={search} />}
       {tab === "clients" && <TopicClients topic={name} />}
       {tab === "configs" && (
         <ConfigTable
