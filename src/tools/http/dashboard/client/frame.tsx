@@ -6,7 +6,7 @@ import type { ComponentChildren } from "preact";
 import { messageOf } from "../../../../common/core/errors.ts";
 import { visible } from "../../../../common/core/text/visible.ts";
 import { logOut } from "./api.ts";
-import { Chip, Note, PageHead } from "./parts/basics.tsx";
+import { Button, Chip, Note, PageHead } from "./parts/basics.tsx";
 import { Icon, type IconName } from "./icons.tsx";
 import { connection, layout, problem, pulse, refusal } from "./state/live.ts";
 import { hasRegistry, isLoggedOut, session } from "./state/session.ts";
@@ -45,15 +45,14 @@ const themeIcons: Readonly<Record<Theme, IconName>> = { system: "system", light:
 function ThemeButton() {
   const now = theme.value;
   return (
-    <button
-      type="button"
-      class="button compact"
+    <Button
+      isCompact
       aria-label={`Theme: ${now}. Change to ${nextTheme[now]}`}
       title={`Theme: ${now}`}
       onClick={() => chooseTheme(nextTheme[now])}
     >
       <Icon name={themeIcons[now]} />
-    </button>
+    </Button>
   );
 }
 
@@ -145,13 +144,12 @@ function SessionBar() {
       )}
       {remote?.isReadOnly && <Chip>Read-only</Chip>}
       {user !== undefined && (
-        <button
-          type="button"
-          class="button compact"
+        <Button
+          isCompact
           onClick={() => logOut().catch((error) => failure.value = messageOf(error))}
         >
           Log out {visible(user)}
-        </button>
+        </Button>
       )}
       {failure.value !== null && <Note tone="bad">{`You may still be logged in. ${failure.value}`}</Note>}
     </div>

@@ -11,7 +11,7 @@ import { path } from "../api.ts";
 import { timestamp, UNKNOWN } from "../format.ts";
 import { Chip, Empty, Loaded, Note, PageHead, Panel, type Tone } from "../parts/basics.tsx";
 import { DeleteButton, OperationButton } from "../parts/operation.tsx";
-import { List } from "../parts/table.tsx";
+import { List, ListPanel } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 import { runsApplications } from "../state/view.ts";
@@ -30,22 +30,19 @@ const useApplications = () =>
 
 function Instances({ programs }: { programs: readonly Application[] }) {
   const rows = programs.flatMap(({ name, brokers }) => brokers.map((one) => ({ name, ...one })));
-  if (rows.length === 0) return null;
   return (
-    <Panel title="Deployed applications" flush>
-      <List
-        label="Deployed applications"
-        rows={rows}
-        keyOf={({ name, id }) => `${name}/${id}`}
-        columns={[
-          { head: "Application", cell: ({ name }) => <a href={hrefOf(["groups", name])}>{name}</a> },
-          { head: "Broker", number: ({ id }) => id, format: String },
-          { head: "State", cell: stateOf },
-          { head: "Tasks", cell: ({ tasks }) => tasks.join(", ") },
-          { head: "Last error", class: "wrap", cell: ({ reason, lastError }) => reason ?? lastError ?? "" },
-        ]}
-      />
-    </Panel>
+    <ListPanel
+      label="Deployed applications"
+      rows={rows}
+      keyOf={({ name, id }) => `${name}/${id}`}
+      columns={[
+        { head: "Application", cell: ({ name }) => <a href={hrefOf(["groups", name])}>{name}</a> },
+        { head: "Broker", number: ({ id }) => id, format: String },
+        { head: "State", cell: stateOf },
+        { head: "Tasks", cell: ({ tasks }) => tasks.join(", ") },
+        { head: "Last error", class: "wrap", cell: ({ reason, lastError }) => reason ?? lastError ?? "" },
+      ]}
+    />
   );
 }
 

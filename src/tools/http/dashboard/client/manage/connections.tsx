@@ -5,14 +5,13 @@ import type { listConnections } from "../../../../admin/access/connections.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { bytes, count, duration, plural, UNKNOWN } from "../format.ts";
-import { Empty, Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
+import { Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { TextField } from "../parts/fields.tsx";
 import { List, useLimit } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { useAddress } from "../state/route.ts";
 import { ClientReport } from "./client_report.tsx";
 
-const REFRESH_MS = 5_000;
 const FIRST_ROWS = 200;
 const MAX_ROWS = 100_000;
 
@@ -31,43 +30,42 @@ function ConnectionTable({ connections, total }: Listing) {
       aside={total > connections.length && `the ${count(connections.length)} with the most bytes`}
       flush
     >
-      {total === 0 ? <Empty title="No connection to show" /> : (
-        <List
-          label="Connections"
-          rows={connections}
-          isMain
-          isFiltered
-          keyOf={({ broker, listener, host, port }) => [broker, listener, host, port].join()}
-          columns={[
-            {
-              head: "Client",
-              class: "wrap",
-              cell: ({ clientId, software }) => (
-                <>
-                  {visible(clientId ?? UNKNOWN)} <span class="quiet words">{visible(software ?? "")}</span>
-                </>
-              ),
-            },
-            ...connections.some(({ metrics }) => metrics?.length) ? [reports] : [],
-            {
-              head: "User",
-              class: "wrap",
-              cell: ({ user, via, host }) => (
-                <>
-                  {visible(via === null ? user ?? "not authenticated" : `${user} (via ${via.user})`)}{" "}
-                  <span class="quiet words">{host}</span>
-                </>
-              ),
-            },
-            { head: "Broker", number: ({ broker }) => broker, format: String },
-            { head: "Last request", cell: ({ lastApi }) => lastApi ?? UNKNOWN },
-            { head: "Open", number: ({ openMs }) => openMs, format: duration },
-            { head: "Idle", number: ({ idleMs }) => idleMs, format: duration },
-            { head: "Received", number: ({ receivedBytes }) => receivedBytes, format: bytes },
-            { head: "Sent", number: ({ sentBytes }) => sentBytes, format: bytes },
-          ]}
-        />
-      )}
+      <List
+        label="Connections"
+        rows={connections}
+        empty="No connection to show"
+        isMain
+        isFiltered
+        keyOf={({ broker, listener, host, port }) => [broker, listener, host, port].join()}
+        columns={[
+          {
+            head: "Client",
+            class: "wrap",
+            cell: ({ clientId, software }) => (
+              <>
+                {visible(clientId ?? UNKNOWN)} <span class="quiet words">{visible(software ?? "")}</span>
+              </>
+            ),
+          },
+          ...connections.some(({ metrics }) => metrics?.length) ? [reports] : [],
+          {
+            head: "User",
+            class: "wrap",
+            cell: ({ user, via, host }) => (
+              <>
+                {visible(via === null ? user ?? "not authenticated" : `${user} (via ${via.user})`)}{" "}
+                <span class="quiet words">{host}</span>
+              </>
+            ),
+          },
+          { head: "Broker", number: ({ broker }) => broker, format: String },
+          { head: "Last request", cell: ({ lastApi }) => lastApi ?? UNKNOWN },
+          { head: "Open", number: ({ openMs }) => openMs, format: duration },
+          { head: "Idle", number: ({ idleMs }) => idleMs, format: duration },
+          { head: "Received", number: ({ receivedBytes }) => receivedBytes, format: bytes },
+          { head: "Sent", number: ({ sentBytes }) => sentBytes, format: bytes },
+        ]}
+      />
     </Panel>
   );
 }
@@ -76,7 +74,7 @@ export function Connections() {
   const match = useAddress("find");
   const { limit, button } = useLimit(FIRST_ROWS, MAX_ROWS);
   const query = new URLSearchParams({ match: match.value, limit: String(limit), metrics: "true" });
-  const listing = useResponse<Listing>(`/cluster/connections?${query}`, { everyMs: REFRESH_MS });
+  const listing = useResponse<Listing>(`/cluster/connections?${query}`);
   return (
     <>
       <PageHead
@@ -91,9 +89,9 @@ export function Connections() {
             <>
               {[...Map.groupBy(response.unlisted, ({ reason }) => reason)].map(([reason, all]) => (
                 <Note key={reason}>
-                  The connections of broker {all.map(({ broker }) =>
-                    broker
-                  ).join(", ")} are missing: {reason}.
+                  {`The connections of broker ${
+                    all.map(({ broker }) => broker).join(", ")
+                  } are missing: ${reason}.`}
                 </Note>
               ))}
               <ConnectionTable {...response} />

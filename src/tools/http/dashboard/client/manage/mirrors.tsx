@@ -9,27 +9,24 @@ import { List } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 
-const REFRESH_MS = 5_000;
-
 function Mirror({ name, source, state, lag, progress, topics, problems }: MirrorStatus) {
   const remaining = progress.remainingMs ? `, about ${duration(progress.remainingMs)} remaining` : "";
   return (
     <>
       <Panel title={name} aside={`${state}, from ${source}, lag ${count(lag)}${remaining}`} flush>
-        {topics.length === 0 ? <Empty title="No mirrored topics" /> : (
-          <List
-            label={`Topics of ${name}`}
-            rows={topics}
-            keyOf={(topic) => topic.name}
-            columns={[
-              { head: "Topic", cell: (topic) => topicLink(topic.name) },
-              { head: "State", cell: (topic) => topic.state },
-              { head: "Partitions", number: (topic) => topic.partitionCount },
-              { head: "Lag", number: (topic) => topic.lag },
-              { head: "Time behind", number: ({ lagMs }) => lagMs, format: duration },
-            ]}
-          />
-        )}
+        <List
+          label={`Topics of ${name}`}
+          rows={topics}
+          empty="No mirrored topics"
+          keyOf={(topic) => topic.name}
+          columns={[
+            { head: "Topic", cell: (topic) => topicLink(topic.name) },
+            { head: "State", cell: (topic) => topic.state },
+            { head: "Partitions", number: (topic) => topic.partitionCount },
+            { head: "Lag", number: (topic) => topic.lag },
+            { head: "Time behind", number: ({ lagMs }) => lagMs, format: duration },
+          ]}
+        />
       </Panel>
       {problems.map((problem) => <Note key={problem}>{problem}</Note>)}
     </>
@@ -37,7 +34,7 @@ function Mirror({ name, source, state, lag, progress, topics, problems }: Mirror
 }
 
 export function Mirrors() {
-  const listing = useResponse<OutputOf<typeof listMirrors>>("/mirrors", { everyMs: REFRESH_MS });
+  const listing = useResponse<OutputOf<typeof listMirrors>>("/mirrors");
   return (
     <>
       <PageHead

@@ -7,7 +7,7 @@ import { plainNumber, printExact } from "../../../../../common/core/text/exact_j
 import { totalLag } from "../../../../../common/core/lag.ts";
 import { path } from "../api.ts";
 import { rate, timestamp } from "../format.ts";
-import { Empty, groupLink, Loaded, Panel } from "../parts/basics.tsx";
+import { groupLink, Loaded, Panel } from "../parts/basics.tsx";
 import { List } from "../parts/table.tsx";
 import { GroupState, LAG_COLUMN } from "../screens/groups/groups.tsx";
 import { useResponse } from "../state/response.ts";
@@ -25,10 +25,10 @@ function Readers({ topic }: { topic: string }) {
         : [{ groupId, state, type, reading, lacksOffsets, ...totalLag({ lags: own, lacksOffsets }) }];
     },
   );
-  if (rows.length === 0) return <Empty title="No group reads this topic" />;
   return (
     <List
       label="Consumer groups"
+      empty="No group reads this topic"
       rows={rows}
       keyOf={({ groupId }) => groupId}
       columns={[
@@ -49,10 +49,10 @@ function Writers({ producers }: OutputOf<typeof listProducers>) {
     lastMs: Math.max(...all.map(({ lastTimestamp }) => Number(plainNumber(lastTimestamp)))),
     isOpen: all.some(({ transactionStartOffset }) => transactionStartOffset !== null),
   })).sort((a, b) => b.lastMs - a.lastMs);
-  if (rows.length === 0) return <Empty title="No known producer has written to this topic" />;
   return (
     <List
       label="Producers"
+      empty="No known producer has written to this topic"
       rows={rows}
       keyOf={({ id }) => id}
       columns={[
@@ -66,9 +66,7 @@ function Writers({ producers }: OutputOf<typeof listProducers>) {
 }
 
 export function TopicClients({ topic }: { topic: string }) {
-  const producers = useResponse<OutputOf<typeof listProducers>>(path("topics", topic, "producers"), {
-    everyMs: 5_000,
-  });
+  const producers = useResponse<OutputOf<typeof listProducers>>(path("topics", topic, "producers"));
   return (
     <div class="stack">
       <Panel
@@ -82,11 +80,7 @@ export function TopicClients({ topic }: { topic: string }) {
       </Panel>
       <Loaded of={producers}>
         {(response) => (
-          <Panel
-            title="Producers"
-            flush
-            aside="brokers track only idempotent and transactional producers"
-          >
+          <Panel title="Producers" flush aside="brokers track only idempotent and transactional producers">
             <Writers {...response} />
           </Panel>
         )}

@@ -2,7 +2,7 @@
 /** Small components of the screens. */
 
 import { signal } from "@preact/signals";
-import type { ComponentChildren } from "preact";
+import type { ButtonHTMLAttributes, ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { visible, visibleLines } from "../../../../../common/core/text/visible.ts";
 import { lazily } from "../../../../../common/core/work/lazily.ts";
@@ -61,6 +61,10 @@ export function Panel(
       <div class={flush ? "flush" : "body"}>{children}</div>
     </section>
   );
+}
+
+export function Button({ isCompact, ...button }: ButtonHTMLAttributes & { isCompact?: boolean }) {
+  return <button {...button} type="button" class={isCompact ? "button compact" : "button"} />;
 }
 
 export function Chip({ tone = "plain", children }: { tone?: Tone; children: ComponentChildren }) {

@@ -2,6 +2,7 @@
 /** A button that copies a text to the clipboard. */
 
 import { useSignal } from "@preact/signals";
+import { Button } from "./basics.tsx";
 
 const SHOWN_MS = 2_000;
 
@@ -31,9 +32,5 @@ export function CopyButton({ label, text }: { label: string; text: () => string 
     outcome.value = await copyToClipboard(text()) ? "Copied" : "Not copied";
     setTimeout(() => outcome.value = null, SHOWN_MS);
   };
-  return (
-    <button type="button" class="button compact" aria-live="polite" onClick={copy}>
-      {outcome.value ?? label}
-    </button>
-  );
+  return <Button isCompact aria-live="polite" onClick={copy}>{outcome.value ?? label}</Button>;
 }

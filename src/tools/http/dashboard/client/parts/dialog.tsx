@@ -9,7 +9,7 @@ import { visible } from "../../../../../common/core/text/visible.ts";
 import { UnknownOutcome } from "../api.ts";
 import { isLoggedOut, session } from "../state/session.ts";
 import { parseRoute, route, visits } from "../state/route.ts";
-import { Note } from "./basics.tsx";
+import { Button, Note } from "./basics.tsx";
 import { TextField } from "./fields.tsx";
 import { Changes, type PlanState, Verdict } from "./plan.tsx";
 
@@ -40,7 +40,7 @@ export function DialogHost() {
         {shown && (
           <Note tone="good">
             {visible(shown.text)}
-            <button type="button" class="button compact" onClick={() => notice.value = null}>Dismiss</button>
+            <Button isCompact onClick={() => notice.value = null}>Dismiss</Button>
           </Note>
         )}
       </div>
@@ -166,7 +166,7 @@ export function FormDialog(
                 </Note>
               )}
               <div class="actions">
-                <button type="button" class="button" disabled={mustStay} onClick={close}>{closing}</button>
+                <Button disabled={mustStay} onClick={close}>{closing}</Button>
                 <button
                   type="submit"
                   class={`button main-action ${danger ? "danger" : ""}`}
@@ -221,14 +221,7 @@ export function ChangeDialog({ plan, confirms, started, onDone, children, ...dia
       {children}
       {confirms !== undefined && <TextField label={`Type ${confirms} to confirm`} value={typed} />}
       <div>
-        <button
-          type="button"
-          class="button compact"
-          disabled={!plan.preview}
-          onClick={() => void plan.preview?.()}
-        >
-          Preview
-        </button>
+        <Button isCompact disabled={!plan.preview} onClick={() => void plan.preview?.()}>Preview</Button>
       </div>
       {plan.shown && <Changes shown={plan.shown} />}
     </FormDialog>

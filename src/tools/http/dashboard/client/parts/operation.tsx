@@ -8,7 +8,7 @@ import { millisecondsOf, positionOf } from "../../../../admin/positions.ts";
 import { timestamp } from "../format.ts";
 import { useResponse } from "../state/response.ts";
 import { goTo } from "../state/route.ts";
-import { Note, WithCode } from "./basics.tsx";
+import { Button, Note, WithCode } from "./basics.tsx";
 import { ChangeDialog, type ChangeDialogProps, DialogButton } from "./dialog.tsx";
 import { Check, Choice, TextArea, TextField } from "./fields.tsx";
 import {
@@ -119,19 +119,18 @@ function Rows({ name, schema: { description = "", items }, draft, fault, onEdit 
               onEdit={(one) => set(rows.with(index, one))}
             />
           ))}
-          <button
-            type="button"
-            class="button compact"
+          <Button
+            isCompact
             aria-label={`Remove row ${index + 1} of ${name}`}
             onClick={() => set(rows.toSpliced(index, 1))}
           >
             ✕
-          </button>
+          </Button>
         </div>
       ))}
       {fault && <Note tone="bad">{fault}</Note>}
       <div>
-        <button type="button" class="button compact" onClick={() => set([...rows, {}])}>Add to {name}</button>
+        <Button isCompact onClick={() => set([...rows, {}])}>Add to {name}</Button>
       </div>
     </fieldset>
   );

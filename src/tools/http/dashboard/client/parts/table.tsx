@@ -6,7 +6,7 @@ import { type ComponentChildren, isValidElement, toChildArray } from "preact";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { count } from "../format.ts";
 import { useAddress } from "../state/route.ts";
-import { Empty } from "./basics.tsx";
+import { Button, Empty, Panel } from "./basics.tsx";
 import { TextField } from "./fields.tsx";
 
 /** The markup of a table. It scrolls horizontally in a narrow window, also with the keyboard. */
@@ -167,19 +167,29 @@ export function List<T>(
             {count(sorted.length)}
           </span>
           {Object.entries(targets).map(([name, target]) => (
-            <button
+            <Button
               key={name}
-              type="button"
-              class="button"
               disabled={target === current}
               onClick={() => page.value = target}
             >
               {name}
-            </button>
+            </Button>
           ))}
         </div>
       )}
     </>
+  );
+}
+
+/** A list in a panel of its own, which is left out while the list has no rows. */
+export function ListPanel<T>(
+  { title, aside, ...list }: ListProps<T> & { title?: string; aside?: ComponentChildren },
+) {
+  if (list.rows.length === 0) return null;
+  return (
+    <Panel title={title ?? list.label} aside={aside} flush>
+      <List {...list} />
+    </Panel>
   );
 }
 
@@ -197,7 +207,7 @@ export function useLimit(first: number, most: number) {
   const raise = () => noted.value = String(Math.min(most, limit * 10));
   const button = limit < most && (
     <div class="more">
-      <button type="button" class="button" onClick={raise}>Load more</button>
+      <Button onClick={raise}>Load more</Button>
     </div>
   );
   return { limit, button };

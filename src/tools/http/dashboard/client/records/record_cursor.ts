@@ -54,6 +54,8 @@ export class RecordCursor {
   offline: readonly number[] = [];
   /** The offset of each partition at which following continues. */
   readonly ends = new Map<number, number>();
+  /** -1 if the search reads from the newest records to the oldest, and otherwise 1. */
+  readonly direction: number;
   readonly #topic: string;
   readonly #query: Query;
   #continuation: Query = {};
@@ -63,11 +65,12 @@ export class RecordCursor {
   constructor(topic: string, query: Query) {
     this.#topic = path("topics", topic);
     this.#query = query;
+    this.direction = query["order"] === "newest" ? -1 : 1;
   }
 
   /** Orders records by time, in the direction of the search. */
   readonly compare = (a: Moment, b: Moment): number =>
-    (this.#query["order"] === "newest" ? -1 : 1) *
+    this.direction *
     (Number(a.timestamp > b.timestamp) - Number(a.timestamp < b.timestamp) || a.partition - b.partition);
 
   /** The partitions that may have unread records which sort before `record`. */

@@ -1,6 +1,6 @@
 /** The state of a topic's records screen: its form, and the records that its cursor has found. */
 
-import { batch, signal } from "@preact/signals";
+import { batch, type Signal, signal } from "@preact/signals";
 import { messageOf } from "../../../../../common/core/errors.ts";
 import { millisecondsOf, parseTime } from "../../../../admin/positions.ts";
 import { addUnreadable, type UnreadableRecords } from "../../../../admin/records/unreadable.ts";
@@ -29,8 +29,10 @@ export const FOLLOW = "follow";
 const NEWEST = "newest";
 /** The search fields that are copied unchanged into the page's URL and into the REST request. */
 const TERMS = ["key", "value", "filter", "keyAs", "valueAs", "isolation"] as const;
-/** The other fields, with their defaults. */
-const PLACE = { partition: ALL, from: NEWEST, offset: "0", time: "", until: "" } as const;
+const FIELDS = [...TERMS, "partition", "from", "offset", "time", "until"] as const;
+type Field = (typeof FIELDS)[number];
+/** The other fields are empty by default. */
+const DEFAULTS: Query = { partition: ALL, from: NEWEST, offset: "0" };
 
 /** The warning that is shown when {@link Progress.hasMissed} is set. */
 export const MISSED = "Some records were deleted before the search came to them, and are missing here.";
@@ -45,21 +47,10 @@ const joined = (later: Arrivals, earlier: Arrivals): Arrivals => ({
 const isSame = (a: Query, b: Query | null) => JSON.stringify(a) === JSON.stringify(b);
 
 export class RecordSearch {
-  readonly partition = signal<string>(ALL);
-  readonly from = signal<string>(NEWEST);
-  readonly offset = signal("0");
-  /** The start of the time range, as the commands take it, such as `-10m`. */
-  readonly time = signal("");
-  readonly until = signal("");
-  readonly key = signal("");
-  readonly value = signal("");
-  readonly filter = signal("");
-  /** The type used to decode keys. If it is empty, each key is decoded with the schema that its record refers to. */
-  readonly keyAs = signal("");
-  readonly valueAs = signal("");
-  /** If it is empty, only committed records are read. */
-  readonly isolation = signal("");
-
+  readonly form = Object.fromEntries(FIELDS.map((name) => [name, signal("")])) as Record<
+    Field,
+    Signal<string>
+  >;
   readonly found = signal<readonly StoredRecord[]>([]);
   /** The index in `found` of the first match that the table shows. */
   readonly firstDrawn = signal(0);
@@ -103,23 +94,15 @@ export class RecordSearch {
 
   /** Fills the form from the page's URL, and runs that search unless it is the current one. */
   open(query: URLSearchParams): void {
-    for (const [name, usual] of [...TERMS.map((name) => [name, ""]), ...Object.entries(PLACE)]) {
-      this[name as keyof typeof PLACE].value = query.get(name!) ?? usual!;
-    }
+    for (const name of FIELDS) this.form[name].value = query.get(name) ?? DEFAULTS[name] ?? "";
     if (this.isEdited) this.start();
   }
 
   /** The search form as URL parameters. A field with its default value is null. */
   get inAddress(): Readonly<Record<string, string | null>> {
-    const { from: { value: from }, partition } = this;
-    return {
-      partition: partition.value === ALL ? null : partition.value,
-      from: from === NEWEST ? null : from,
-      offset: from === "offset" ? this.offset.value : null,
-      time: from === "time" ? this.time.value || null : null,
-      until: from === "time" ? this.until.value || null : null,
-      ...Object.fromEntries(TERMS.map((name) => [name, this[name].value || null])),
-    };
+    const changed = (name: Field) =>
+      this.form[name].value === DEFAULTS[name] ? null : this.form[name].value || null;
+    return Object.fromEntries(FIELDS.map((name) => [name, changed(name)]));
   }
 
   /** The conditions of the last search by name, with the times as they were understood. */
@@ -140,7 +123,7 @@ export class RecordSearch {
 
   /** Runs the search of the form. Following continues where a search with the same terms has ended. */
   start(): void {
-    const isFollowing = this.from.value === FOLLOW;
+    const isFollowing = this.form.from.value === FOLLOW;
     const cursor = isFollowing && isSame(this.#enteredTerms, this.#terms) ? this.#cursor : null;
     this.stop();
     if (cursor === null || this.followed.value === null) this.#clear(isFollowing);
@@ -239,7 +222,6 @@ export class RecordSearch {
   /** Searches until the first `wanted` matches in the order of time are known, or all of them. */
   async #fill(wanted: number, stop: AbortSignal): Promise<void> {
     const cursor = this.#cursor!;
-    const direction = this.#range["order"] === NEWEST ? -1 : 1;
     for (let limit = PAGE;; limit = Math.min(BULK_PAGE, 2 * limit)) {
       if (cursor.progress !== null) this.#drawFetched(cursor, wanted);
       const last = this.#fetched[wanted - 1];
@@ -247,7 +229,7 @@ export class RecordSearch {
       if (cursor.progress?.isDone || behind?.length === 0) return;
       const records = await cursor.next(limit, stop, behind);
       this.#fetched = [...this.#fetched, ...records.map((one) => recordAs(one, this.#terms!))]
-        .sort((a, b) => cursor.compare(a, b) || direction * (a.offset - b.offset));
+        .sort((a, b) => cursor.compare(a, b) || cursor.direction * (a.offset - b.offset));
     }
   }
 
@@ -255,9 +237,10 @@ export class RecordSearch {
     const { progress, offline } = cursor;
     const first = progress!.isDone ? this.#fetched : this.#fetched.slice(0, wanted);
     const certain = first.slice(0, first.findLastIndex((one) => cursor.unreadBefore(one).length === 0) + 1);
-    const direction = this.#range["order"] === NEWEST ? -1 : 1;
     const isUnordered = [...Map.groupBy(this.#fetched, ({ partition }) => partition).values()]
-      .some((all) => all.some(({ offset }, at) => at > 0 && direction * (offset - all[at - 1]!.offset) < 0));
+      .some((all) =>
+        all.some(({ offset }, at) => at > 0 && cursor.direction * (offset - all[at - 1]!.offset) < 0)
+      );
     batch(() => {
       this.progress.value = progress;
       this.offline.value = offline;
@@ -311,19 +294,21 @@ export class RecordSearch {
   }
 
   get #enteredTerms(): Query {
-    const { value: partition } = this.partition;
-    const terms = TERMS.filter((name) => this[name].value !== "").map((name) => [name, this[name].value]);
+    const { value: partition } = this.form.partition;
+    const terms = TERMS.filter((name) => this.form[name].value !== "").map((
+      name,
+    ) => [name, this.form[name].value]);
     return { ...Object.fromEntries(terms), ignoreCase: "true", ...partition !== ALL && { partition } };
   }
 
   get #enteredRange(): Query {
-    const { value: from } = this.from;
+    const { value: from } = this.form.from;
     if (from === NEWEST) return { order: NEWEST };
     if (from === FOLLOW) return {};
     if (from !== "time") {
-      return { order: "oldest", from: from === "offset" ? this.offset.value || "0" : "earliest" };
+      return { order: "oldest", from: from === "offset" ? this.form.offset.value || "0" : "earliest" };
     }
-    const [since, until] = [this.time.value.trim(), this.until.value.trim()];
+    const [since, until] = [this.form.time.value.trim(), this.form.until.value.trim()];
     return { order: "oldest", ...since && { since }, ...until && { until } };
   }
 }

@@ -7,7 +7,7 @@
 import type { Signal } from "@preact/signals";
 import { useLayoutEffect } from "preact/hooks";
 import { count, plural } from "../format.ts";
-import { Empty, Note, Panel } from "../parts/basics.tsx";
+import { Button, Empty, Note, Panel } from "../parts/basics.tsx";
 import { Choice, TextField } from "../parts/fields.tsx";
 import { DialogButton } from "../parts/dialog.tsx";
 import { bootstrap } from "../screens/first_record.tsx";
@@ -41,7 +41,7 @@ function SearchForm(
     [ALL, "all"] as const,
     ...topic.partitions.map(({ index }) => [String(index), String(index)] as const),
   ];
-  const { from } = search;
+  const { form, form: { from } } = search;
   return (
     <form
       class="row end"
@@ -52,41 +52,33 @@ function SearchForm(
         search.start();
       }}
     >
-      <Choice label="Partition" value={search.partition} options={partitions} class="narrow" />
+      <Choice label="Partition" value={form.partition} options={partitions} class="narrow" />
       <Choice label="Start at" value={from} options={beginnings} class="narrow" />
       {from.value === "offset" && (
-        <TextField label="Offset" type="number" min={0} value={search.offset} class="narrow" />
+        <TextField label="Offset" type="number" min={0} value={form.offset} class="narrow" />
       )}
       {from.value === "time" && (
-        <TextField label="Time (UTC)" value={search.time} placeholder="-10m or 2026-01-31T12:00" />
+        <TextField label="Time (UTC)" value={form.time} placeholder="-10m or 2026-01-31T12:00" />
       )}
-      {from.value === "time" && <TextField label="Until (UTC)" value={search.until} placeholder="now" />}
-      <TextField label="Key contains" type="search" value={search.key} class="grow" />
-      <TextField label="Value contains" type="search" value={search.value} class="grow" />
-      <Choice label="Read keys as" value={search.keyAs} options={types} class="narrow" />
-      <Choice label="Read values as" value={search.valueAs} options={types} class="narrow" />
-      <Choice label="Transactions" value={search.isolation} options={isolations} class="narrow" />
+      {from.value === "time" && <TextField label="Until (UTC)" value={form.until} placeholder="now" />}
+      <TextField label="Key contains" type="search" value={form.key} class="grow" />
+      <TextField label="Value contains" type="search" value={form.value} class="grow" />
+      <Choice label="Read keys as" value={form.keyAs} options={types} class="narrow" />
+      <Choice label="Read values as" value={form.valueAs} options={types} class="narrow" />
+      <Choice label="Transactions" value={form.isolation} options={isolations} class="narrow" />
       <TextField
         label="Filter"
         type="search"
-        value={search.filter}
+        value={form.filter}
         class="widest mono"
         placeholder='value.total > 100 && key.startsWith("eu-")'
       />
       <TextField label="Columns" value={columns} class="grow mono" placeholder="value.total, headers.trace" />
       <button type="submit" class="button main-action">{from.value === FOLLOW ? "Follow" : "Search"}</button>
       {search.isPaused.value
-        ? <button type="button" class="button" onClick={search.resume}>Resume</button>
-        : search.isFollowing && <button type="button" class="button" onClick={search.pause}>Pause</button>}
-      {search.isBusy.value && !search.isFollowing && (
-        <button
-          type="button"
-          class="button"
-          onClick={() => search.stop()}
-        >
-          Stop
-        </button>
-      )}
+        ? <Button onClick={search.resume}>Resume</Button>
+        : search.isFollowing && <Button onClick={search.pause}>Pause</Button>}
+      {search.isBusy.value && !search.isFollowing && <Button onClick={() => search.stop()}>Stop</Button>}
     </form>
   );
 }
@@ -151,22 +143,12 @@ function Pager({ search }: { search: RecordSearch }) {
       <span class="quiet" role="status">
         Matches {count(first + 1)} to {count(first + MAX_DRAWN)} are shown.
       </span>
-      <button
-        type="button"
-        class="button"
-        disabled={first === 0}
-        onClick={() => search.drawFrom(first - MAX_DRAWN)}
-      >
+      <Button disabled={first === 0} onClick={() => search.drawFrom(first - MAX_DRAWN)}>
         Previous matches
-      </button>
-      <button
-        type="button"
-        class="button"
-        disabled={first + MAX_DRAWN >= total}
-        onClick={() => search.drawFrom(first + MAX_DRAWN)}
-      >
+      </Button>
+      <Button disabled={first + MAX_DRAWN >= total} onClick={() => search.drawFrom(first + MAX_DRAWN)}>
         Next matches
-      </button>
+      </Button>
     </div>
   );
 }
@@ -276,9 +258,7 @@ export function Records({ topic, search }: { topic: TopicView; search: RecordSea
           : <Nothing search={search} />}
         {progress?.isDone === false && !search.isBusy.value && (
           <div class="more">
-            <button type="button" class="button" onClick={() => search.continue()}>
-              Continue the search
-            </button>
+            <Button onClick={() => search.continue()}>Continue the search</Button>
           </div>
         )}
       </Panel>

@@ -7,8 +7,8 @@ import type { BlockedPartition } from "../../../../admin/open_transactions.ts";
 import type { TransactionSnapshot } from "../../snapshot.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { count, duration, plural } from "../format.ts";
-import { Chip, Panel } from "../parts/basics.tsx";
-import { List } from "../parts/table.tsx";
+import { Chip } from "../parts/basics.tsx";
+import { ListPanel } from "../parts/table.tsx";
 import { pulse, transactions } from "../state/live.ts";
 import { hrefOf } from "../state/route.ts";
 
@@ -49,26 +49,24 @@ export function OpenTransactions({ topic }: { topic?: string }) {
     const holds = one.holds.filter((held) => topic === undefined || held.topic === topic);
     return topic !== undefined && holds.length === 0 ? [] : [{ ...one, holds }];
   });
-  if (open.length === 0) return null;
   return (
-    <Panel title="Open transactions" flush aside={plural(open.length, "transaction")}>
-      <List
-        label="Open transactions"
-        rows={open}
-        keyOf={({ producerId }) => producerId}
-        columns={[
-          { head: "Transaction", cell: (transaction) => Name({ transaction }) },
-          { head: "Open for", number: ({ startMs }) => Math.max(0, nowMs - startMs), format: duration },
-          {
-            head: "Aborted after",
-            class: "number",
-            value: ({ timeoutMs }) => timeoutMs,
-            cell: ({ timeoutMs, isUnknown }) =>
-              isUnknown ? "unknown" : timeoutMs < 0 ? "never" : duration(timeoutMs),
-          },
-          { head: "Partitions where read_committed waits", cell: Holds },
-        ]}
-      />
-    </Panel>
+    <ListPanel
+      label="Open transactions"
+      aside={plural(open.length, "transaction")}
+      rows={open}
+      keyOf={({ producerId }) => producerId}
+      columns={[
+        { head: "Transaction", cell: (transaction) => Name({ transaction }) },
+        { head: "Open for", number: ({ startMs }) => Math.max(0, nowMs - startMs), format: duration },
+        {
+          head: "Aborted after",
+          class: "number",
+          value: ({ timeoutMs }) => timeoutMs,
+          cell: ({ timeoutMs, isUnknown }) =>
+            isUnknown ? "unknown" : timeoutMs < 0 ? "never" : duration(timeoutMs),
+        },
+        { head: "Partitions where read_committed waits", cell: Holds },
+      ]}
+    />
   );
 }

@@ -17,7 +17,7 @@ import { Applications } from "../../manage/applications.tsx";
 import { Chip, Empty, Figures, Loaded, Note, PageHead, Panel, topicLink } from "../../parts/basics.tsx";
 import { Chart, SpanChoice } from "../../parts/chart.tsx";
 import { DeleteButton, OperationButton } from "../../parts/operation.tsx";
-import { type Column, List } from "../../parts/table.tsx";
+import { type Column, List, ListPanel } from "../../parts/table.tsx";
 import { groups as known, latestRate } from "../../state/live.ts";
 import { useResponse } from "../../state/response.ts";
 import { route } from "../../state/route.ts";
@@ -62,26 +62,24 @@ function TopicSums({ group }: { group: Described }) {
         : ages.reduce((most, one) => Math.max(most, one)),
     };
   });
-  if (rows.length === 0) return null;
   return (
-    <Panel title="Topics" flush>
-      <List
-        label="Lag by topic"
-        rows={rows}
-        keyOf={({ topic }) => topic}
-        columns={[
-          { head: "Topic", cell: ({ topic }) => topicLink(topic) },
-          { head: "Partitions", number: ({ partitions }) => partitions },
-          LAG_COLUMN,
-          BEHIND_COLUMN,
-          {
-            head: "Consumes",
-            number: ({ topic }) => latestRate(`out:${topic}>${group.groupId}`),
-            format: rate,
-          },
-        ]}
-      />
-    </Panel>
+    <ListPanel
+      label="Lag by topic"
+      title="Topics"
+      rows={rows}
+      keyOf={({ topic }) => topic}
+      columns={[
+        { head: "Topic", cell: ({ topic }) => topicLink(topic) },
+        { head: "Partitions", number: ({ partitions }) => partitions },
+        LAG_COLUMN,
+        BEHIND_COLUMN,
+        {
+          head: "Consumes",
+          number: ({ topic }) => latestRate(`out:${topic}>${group.groupId}`),
+          format: rate,
+        },
+      ]}
+    />
   );
 }
 

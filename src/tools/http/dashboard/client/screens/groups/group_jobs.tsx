@@ -10,7 +10,7 @@ import type { OutputOf } from "../../../../../admin/operation.ts";
 import type { SearchResult } from "../../../../rest/records/browse.ts";
 import { path } from "../../api.ts";
 import { count, plural, timestamp } from "../../format.ts";
-import { Chip, Loaded, Note, Panel } from "../../parts/basics.tsx";
+import { Button, Chip, Loaded, Note, Panel } from "../../parts/basics.tsx";
 import { Check, Choice, TextField } from "../../parts/fields.tsx";
 import { OperationButton } from "../../parts/operation.tsx";
 import { List, useLimit } from "../../parts/table.tsx";
@@ -82,14 +82,13 @@ function JobValue({ job, list }: { job: Job; list: readonly Job[] }) {
   const found = useResponse<SearchResult>(isWanted.value ? address : null, { everyMs: 60_000, after: list });
   if (!isWanted.value) {
     return (
-      <button
-        type="button"
-        class="button compact"
+      <Button
+        isCompact
         aria-label={`Show the value of ${nameOf(job)}`}
         onClick={() => isWanted.value = true}
       >
         Show
-      </button>
+      </Button>
     );
   }
   return (

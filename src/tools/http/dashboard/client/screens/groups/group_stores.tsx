@@ -4,8 +4,7 @@
  */
 
 import { bytes, rate } from "../../format.ts";
-import { Panel } from "../../parts/basics.tsx";
-import { List } from "../../parts/table.tsx";
+import { ListPanel } from "../../parts/table.tsx";
 import { latestRate } from "../../state/live.ts";
 import { hrefOf } from "../../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../../state/view.ts";
@@ -41,23 +40,20 @@ function storesOf(
 
 export function GroupStores({ groupId }: { groupId: string }) {
   const stores = storesOf(groupId, topicViews.value, groupViews.value.map((group) => group.groupId));
-  if (stores.length === 0) return null;
   return (
-    <Panel title="Stores" flush>
-      <List
-        label="Stores"
-        rows={stores}
-        keyOf={({ name }) => name}
-        columns={[
-          {
-            head: "Store",
-            cell: ({ name, changelog }) => <a href={hrefOf(["topics", changelog.name])}>{name}</a>,
-          },
-          { head: "Changes", number: ({ changelog }) => latestRate(`in:${changelog.name}`), format: rate },
-          { head: "Changelog", number: ({ changelog }) => changelog.sizeBytes, format: bytes },
-          { head: "Partitions", number: ({ changelog }) => changelog.partitions.length },
-        ]}
-      />
-    </Panel>
+    <ListPanel
+      label="Stores"
+      rows={stores}
+      keyOf={({ name }) => name}
+      columns={[
+        {
+          head: "Store",
+          cell: ({ name, changelog }) => <a href={hrefOf(["topics", changelog.name])}>{name}</a>,
+        },
+        { head: "Changes", number: ({ changelog }) => latestRate(`in:${changelog.name}`), format: rate },
+        { head: "Changelog", number: ({ changelog }) => changelog.sizeBytes, format: bytes },
+        { head: "Partitions", number: ({ changelog }) => changelog.partitions.length },
+      ]}
+    />
   );
 }

@@ -8,7 +8,7 @@ import { KEY_PLACEMENTS } from "../../../../../../common/core/text/key_placement
 import { visible } from "../../../../../../common/core/text/visible.ts";
 import { path, write } from "../../api.ts";
 import { FormDialog } from "../../parts/dialog.tsx";
-import { Note } from "../../parts/basics.tsx";
+import { Button, Note } from "../../parts/basics.tsx";
 import { Check, Choice, TextArea, TextField } from "../../parts/fields.tsx";
 import { withLineEnds } from "../../records/line_ends.ts";
 import type { Header } from "../../records/stored_record.ts";
@@ -68,25 +68,20 @@ export function HeaderFields({ headers }: { headers: Signal<readonly Header[]> }
               onEdit={(text) => change(index, part, text)}
             />
           ))}
-          <button
-            type="button"
-            class="button compact"
+          <Button
+            isCompact
             aria-label={`Remove header ${index + 1}`}
             onClick={() => headers.value = headers.value.filter((_, other) => other !== index)}
           >
             ✕
-          </button>
+          </Button>
           {valueBase64 !== undefined && <span class="hint">Base64</span>}
         </div>
       ))}
       <div>
-        <button
-          type="button"
-          class="button compact"
-          onClick={() => headers.value = [...headers.value, { key: "", value: "" }]}
-        >
+        <Button isCompact onClick={() => headers.value = [...headers.value, { key: "", value: "" }]}>
           Add a header
-        </button>
+        </Button>
       </div>
     </fieldset>
   );

@@ -10,7 +10,7 @@ import { useResponse } from "../../state/response.ts";
 import { type Retention, retentionText } from "../../words.ts";
 import { Chip, Empty, PageHead, Panel, topicLink } from "../../parts/basics.tsx";
 import { Check, TextField } from "../../parts/fields.tsx";
-import { type Column, List } from "../../parts/table.tsx";
+import { type Column, List, ListPanel } from "../../parts/table.tsx";
 import { bytes, compact, plural, rate, timestamp, UNKNOWN } from "../../format.ts";
 import { latestRate, layout } from "../../state/live.ts";
 import { goTo, hrefOf, useAddress, useAddressFlag } from "../../state/route.ts";
@@ -164,23 +164,21 @@ function DeletedTopics({ filter }: { filter: string }) {
     after: changes.value,
   });
   const rows = response?.topics.filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase())) ?? [];
-  return rows.length === 0 ? null : (
-    <Panel title="Deleted topics" flush>
-      <List
-        label="Deleted topics"
-        rows={rows}
-        keyOf={({ topicId }) => topicId}
-        isFiltered
-        columns={[
-          { head: "Topic", cell: ({ name }) => name },
-          { head: "Deleted", number: ({ deletedMs }) => deletedMs, format: timestamp },
-          { head: "Kept until", number: ({ expiresMs }) => expiresMs, format: timestamp },
-          { head: "Partitions kept", cell: (one) => `${one.keptPartitions} of ${one.partitions}` },
-          { head: "Size", number: ({ sizeBytes }) => sizeBytes, format: bytes },
-          { head: "Actions", cell: (one) => <DeletedActions {...one} onChanged={() => changes.value++} /> },
-        ]}
-      />
-    </Panel>
+  return (
+    <ListPanel
+      label="Deleted topics"
+      rows={rows}
+      keyOf={({ topicId }) => topicId}
+      isFiltered
+      columns={[
+        { head: "Topic", cell: ({ name }) => name },
+        { head: "Deleted", number: ({ deletedMs }) => deletedMs, format: timestamp },
+        { head: "Kept until", number: ({ expiresMs }) => expiresMs, format: timestamp },
+        { head: "Partitions kept", cell: (one) => `${one.keptPartitions} of ${one.partitions}` },
+        { head: "Size", number: ({ sizeBytes }) => sizeBytes, format: bytes },
+        { head: "Actions", cell: (one) => <DeletedActions {...one} onChanged={() => changes.value++} /> },
+      ]}
+    />
   );
 }
 
