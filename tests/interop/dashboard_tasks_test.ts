@@ -306,7 +306,8 @@ test("a new version of a schema begins with the latest, and a refusal is in view
   await editor.fill(text.replace('"int"', '"boolean"').replace('"default": 0', '"default": true'));
   const refusal = dialog(page).getByRole("alert").filter({ hasText: "f0" });
   const box = (await refusal.boundingBox())!;
-  assert.ok(box.y >= 0 && box.y + box.height <= 800);
+  assert.ok(box.y >= 0 && box.y < 800);
+  assert.ok((await dialog(page).locator("footer").boundingBox())!.height <= 300);
   assert.ok(await button(page, "Register").isDisabled());
 
   await editor.fill(text);

@@ -65,14 +65,9 @@ requires(BROWSER).test("a dashboard search finds one record among a million", as
     '{"n":7,"state":"needle"}',
   ], []]);
 
-  // Each step now finds 300 matches, which saves many clicks.
-  await page.route(
-    "**/records?*",
-    (route) => route.continue({ url: route.request().url().replace(/limit=\d+/, "limit=300") }),
-  );
   await page.getByLabel("Value contains").fill("paid");
   await page.getByLabel("Start at").selectOption("earliest");
-  for (const name of ["Search", "Continue the search"]) {
+  for (const name of ["Search", ...Array(11).fill("Continue the search")]) {
     await page.getByRole("button", { name, exact: true }).click();
   }
   await page.getByText("Matches 101 to 600 are shown").waitFor();
