@@ -233,6 +233,7 @@ function heardFromLeader(replica: Replica, state: FollowerState): void {
 /** Advances the high watermark to the leader's high watermark, but not beyond the local log end offset. */
 export function followHighWatermark(replica: Replica, leaderHighWatermark: Offset): void {
   replica.advanceHighWatermark(offset(Math.min(leaderHighWatermark, replica.log.logEndOffset)));
+  if (replica.highWatermark >= leaderHighWatermark) replica.reachLeaderHighWatermark();
 }
 
 /**

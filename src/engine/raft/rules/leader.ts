@@ -158,6 +158,7 @@ function advanceCommit(replica: Replica, leader: LeaderState): void {
   const committed = ends[majorityOf(ends.length) - 1] ?? offset(-1);
   if (committed <= leader.epochStartOffset) return;
   replica.advanceHighWatermark(offset(Math.min(committed, replica.log.logEndOffset)));
+  replica.reachLeaderHighWatermark();
   if (leader.isReady || !pollInitialDirectoryIds(replica, leader)) return;
   leader.isReady = true;
   replica.emit({ type: "leaderReady", leaderEpoch: replica.epoch });

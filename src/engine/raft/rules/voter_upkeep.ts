@@ -36,7 +36,7 @@ export function changedEntry(replica: Replica): Voter | undefined {
   if (config.localEndpoints.length === 0 || entry === undefined || !sameReplica(entry, localKey)) return;
   // Remembers that this replica has been a voter, so that it does not rejoin automatically after an administrator
   // removes it (KAFKA-19850).
-  const isCommitted = voters.latest.offset < replica.highWatermark;
+  const isCommitted = replica.hasCaughtUp && voters.latest.offset < replica.highWatermark;
   if (isCommitted && isExactReplica(entry, localKey)) replica.hasJoined = true;
   // Copies the directory id from the existing entry. In a static voter set, entries have no directory id, and this
   // update must not add one.

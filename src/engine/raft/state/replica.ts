@@ -39,7 +39,7 @@ export class Replica {
   /** The deadline of the shutdown in progress; null if no shutdown has begun. */
   shutdownDeadlineMs: number | null = null;
   isClosed = false;
-  /** Whether this replica has been a voter at any time since its start. */
+  /** Whether this replica has been a voter at any time since it first caught up with the quorum. */
   hasJoined = false;
   /** Whether this node has found its id among the voters with the directory id of an earlier disk. */
   hasReplacedDisk = false;
@@ -85,8 +85,8 @@ export class Replica {
   nextSuspicionMs = 0;
   nowMs = 0;
   effects: Effect[] = [];
-  /** The log end offset at the time when this replica was started. */
-  readonly #endOffsetAtStart: Offset;
+  /** The high watermark at which this replica first caught up after its start; null until then. */
+  #caughtUpOffset: Offset | null = null;
   #persisted: string;
   #persistedVote: string;
   #announced = "";
@@ -94,7 +94,6 @@ export class Replica {
   constructor(config: RaftConfig, saved: QuorumState, log: LogSummary) {
     this.config = config;
     this.log = new LogState(log);
-    this.#endOffsetAtStart = this.log.logEndOffset;
     this.voters = new VoterHistory(
       [{ offset: offset(-1), voters: config.bootstrapVoters }, ...log.voterSets],
       [{ offset: offset(-1), version: config.bootstrapKRaftVersion }, ...log.kraftVersions],
@@ -240,10 +239,31 @@ export class Replica {
     this.highWatermark = to;
     // Checks every voter set up to the new high watermark, not only the latest. This replica may have been added and
     // removed again since the last check.
-    if (this.voters.hadBetween(this.#endOffsetAtStart, to, this.localKey)) this.hasJoined = true;
+    const from = this.#caughtUpOffset;
+    if (from !== null && this.voters.hadBetween(from, to, this.localKey)) this.hasJoined = true;
     this.voters.trimBelow(to);
     this.emit({ type: "highWatermark", offset: to });
     return true;
+  }
+
+  /** Whether this replica has had the quorum's current high watermark since its start. */
+  get hasCaughtUp(): boolean {
+    return this.#caughtUpOffset !== null;
+  }
+
+  /**
+   * Called when the high watermark has reached the leader's. Older voter sets are history: a replica that fetches the
+   * log anew finds its former membership there, which must not keep it from joining.
+   */
+  reachLeaderHighWatermark(): void {
+    const { highWatermark, log, voters } = this;
+    // The high watermark of a new leader may be outdated until it has committed a record of its epoch.
+    if (this.hasCaughtUp || highWatermark <= 0 || log.epochAt(highWatermark - 1 as Offset) !== this.epoch) {
+      return;
+    }
+    this.#caughtUpOffset = highWatermark;
+    voters.trimBelow(highWatermark);
+    if (voters.hadBetween(0 as Offset, highWatermark, this.localKey)) this.hasJoined = true;
   }
 
   /** Truncates the log to `endOffset`, and reverts the voter set changes in the removed records. */

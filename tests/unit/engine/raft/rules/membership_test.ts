@@ -302,18 +302,39 @@ Deno.test("raft voters: a removed voter does not rejoin until it is restarted (K
 });
 
 Deno.test("raft voters: a replica added and removed within one fetch response does not send AddVoter again (KAFKA-19850)", () => {
-  const removed = new TestReplica({ id: 4, config: { autoJoin: true } });
+  const log = logOf([1], { voterSets: [{ offset: offset(0), voters: [voter(1), voter(2)] }] });
+  const removed = new TestReplica({ id: 4, log, config: { autoJoin: true } });
   removed.follow(2, 1);
+  removed.answerFetch({ highWatermark: offset(1) });
+  assert.equal(removed.raft.hasJoined, false);
   const voterSets = [[voter(1), voter(2), voter(4)], [voter(1), voter(2)]]
-    .map((voters, at) => ({ offset: offset(at), voters }));
-  const epochStarts = [{ epoch: leaderEpoch(1), startOffset: offset(0) }];
-  const records = { baseOffset: offset(0), endOffset: offset(2), epochStarts, voterSets, kraftVersions: [] };
-  removed.answerFetch({ records, highWatermark: offset(2) });
-  for (let round = 0; round < 5; round++) {
-    removed.answerFetch({ highWatermark: offset(2) });
-    removed.advance(500);
+    .map((voters, at) => ({ offset: offset(at + 1), voters }));
+  const epochStarts = [{ epoch: leaderEpoch(1), startOffset: offset(1) }];
+  const records = { baseOffset: offset(1), endOffset: offset(3), epochStarts, voterSets, kraftVersions: [] };
+  removed.answerFetch({ records, highWatermark: offset(3) });
+  assert.equal(removed.raft.hasJoined, true);
+});
+
+Deno.test("raft voters: a replica that finds itself among the former voters of a log that it fetches anew joins again", () => {
+  // A new leader reports an old high watermark until it has committed a record.
+  for (const firstHighWatermark of [1, 2]) {
+    const emptied = new TestReplica({ id: 4, config: { autoJoin: true } });
+    emptied.follow(2, 2);
+    for (const [at, voters] of [[voter(1), voter(2), voter(4)], [voter(2)]].entries()) {
+      const records = {
+        baseOffset: offset(at),
+        endOffset: offset(at + 1),
+        epochStarts: [{ epoch: leaderEpoch(at + 1), startOffset: offset(at) }],
+        voterSets: [{ offset: offset(at), voters }],
+        kraftVersions: at === 0 ? [{ offset: offset(0), version: 1 }] : [],
+      };
+      emptied.answerFetch({ records, highWatermark: offset(at === 0 ? firstHighWatermark : 2) });
+      emptied.advance(500);
+    }
+    emptied.answerFetch({ highWatermark: offset(2) });
+    emptied.advance(500);
+    assert.notEqual(emptied.sent("addVoter"), undefined);
   }
-  assert.equal(removed.sent("addVoter"), undefined);
 });
 
 Deno.test("raft voters: RemoveVoter gets INVALID_REQUEST while two nodes fetch with that voter id, and succeeds once the old one stops", () => {
