@@ -51,7 +51,7 @@ export const reassignCommand = defineCommand({
   options: flags,
   sharedOptions: resultFlags,
   description:
-    message`Moves partitions to other brokers. Shows only the plan unless you pass --execute. The old replicas stay until the new ones are in sync, so partitions remain available. With --throttle the command waits for the reassignments to finish and then restores the earlier throttle.`,
+    message`Moves partitions to other brokers. Shows only the plan unless you pass --execute. The old replicas stay until the new ones are in sync, so partitions remain available. Reducing a partition to one replica needs --force. With --throttle the command waits for the reassignments to finish and then restores the earlier throttle.`,
   examples: [
     ["sluice cluster reassign -p orders:0=1,2,3", "Show the plan"],
     [

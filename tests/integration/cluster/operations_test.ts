@@ -1,6 +1,7 @@
 /** What an operator is told when forming, stopping, shrinking and recovering a cluster of real processes. */
 
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { startCluster, type TestCluster } from "../../harness/cluster.ts";
 import { runCommand } from "../../harness/command.ts";
@@ -88,7 +89,7 @@ Deno.test(
     await using nodes = await startCluster({ form: "controllers" });
     const { sluice, output } = commandsOf(nodes);
     await output("topic create orders -p 2");
-    await output("cluster reassign -p orders:0=1 --execute --wait");
+    await output("cluster reassign -p orders:0=1 --execute --wait --force");
     await nodes.stop(3);
     assert.match((await sluice("cluster can-stop 2")).stdout, /^orders-1\t1\t2$/m);
   },
@@ -122,6 +123,25 @@ Deno.test(
     await nodes.untilAllVote();
     await output("cluster elect --unclean --all");
     await output("produce single", "c\n");
+  },
+);
+
+Deno.test(
+  "nodes whose metadata was discarded after a recovery become voters again",
+  UNSANITIZED,
+  async () => {
+    await using nodes = await startCluster({ nodes: 3 });
+    await nodes.untilAllVote();
+    for (const id of nodes.ids) await nodes.kill(id);
+    assert.equal((await runCommand(["cluster", "recover", nodes.node(1).dataDir, "--lost", "2,3"])).code, 0);
+    await nodes.start(1);
+    for (const id of [2, 3]) {
+      for (const name of ["__cluster_metadata-0", ".sluice_committed"]) {
+        rmSync(`${nodes.node(id).dataDir}/${name}`, { recursive: true, force: true });
+      }
+      await nodes.start(id);
+    }
+    await nodes.untilAllVote();
   },
 );
 

@@ -37,7 +37,12 @@ Deno.test("topic alter and a cluster file raise and lower the replication factor
   assert.equal(await inSync("orders"), "1/1,1/1");
   await succeed("topic alter orders -r 3 -p 3 --throttle 10MiB");
   await becomes(() => inSync("orders"), "3/3,3/3,3/3");
-  await succeed("topic alter orders -r 1 --wait");
+  for (const line of ["topic alter orders -r 1", "cluster reassign -p orders:0=1 --execute"]) {
+    const { code, stderr } = await run(line);
+    assert.equal(code, 1);
+    assert.match(stderr, /would leave one of 3 replicas of orders-0.*--force/);
+  }
+  await succeed("topic alter orders -r 1 --wait --force");
   await becomes(() => inSync("orders"), "1/1,1/1,1/1");
 
   const file = `${temporaryDirectory()}/cluster.yaml`;
@@ -46,7 +51,7 @@ Deno.test("topic alter and a cluster file raise and lower the replication factor
   await becomes(() => inSync("orders"), "2/2,2/2,2/2");
   assert.equal((await succeed("consume orders --exit")).stdout, "a\nb\n");
   Deno.writeTextFileSync(file, "topics:\n  orders: { replicationFactor: 1 }\n");
-  assert.match((await run(["apply", file])).stderr, /would leave one of 2 replicas/);
+  assert.match((await run(["apply", file])).stderr, /would leave one of 2 replicas.*--force/);
   await succeed(["apply", file, "--force"]);
   await becomes(() => inSync("orders"), "1/1,1/1,1/1");
 

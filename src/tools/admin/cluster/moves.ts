@@ -16,7 +16,7 @@ import { setThrottle } from "../../../client/admin/moves/throttle.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
-import { humanBytes } from "../../../common/core/text/amounts.ts";
+import { counted, humanBytes } from "../../../common/core/text/amounts.ts";
 import type { PartitionMove } from "../../../common/placement/balance_plan.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Change } from "../change.ts";
@@ -137,6 +137,8 @@ interface MoveOptions {
   readonly force?: boolean;
   /** Whether the moves drop replicas only because no broker can take them. */
   readonly lacksBrokers?: boolean;
+  /** Whether a replicated partition may be reduced to one replica. By default, it may with either option above. */
+  readonly mayLeaveOneReplica?: boolean | undefined;
 }
 
 /** The bytes that a move copies; null when the size of the partition is unknown. */
@@ -149,8 +151,9 @@ export function bytesToCopy({ from, to, sizeBytes }: WantedMove): number | null 
 export async function moveSteps(
   cluster: Cluster,
   moves: readonly WantedMove[],
-  { throttle: bytesPerSecond, force, lacksBrokers = false }: MoveOptions = {},
+  { throttle: bytesPerSecond, force, lacksBrokers = false, mayLeaveOneReplica }: MoveOptions = {},
 ): Promise<Step[]> {
+  if (!(mayLeaveOneReplica ?? (force || lacksBrokers))) refuseSingleReplicas(moves);
   const losses = await moveLosses(cluster, moves, { force });
   const changes = moves.map((move): Change => {
     const { from, to, sizeBytes } = move;
@@ -196,6 +199,24 @@ export async function moveSteps(
   const down = await otherBrokers(cluster, [...cluster.brokers.keys()]);
   const send = () => setThrottle(cluster, throttled, bytesPerSecond);
   return [throttleStep("replication", bytesPerSecond, { send, down }), ...steps];
+}
+
+/** A list of one broker is easily meant as "lead there", and a file from a single node has the factor 1 throughout. */
+function refuseSingleReplicas(moves: readonly WantedMove[]): void {
+  const reduced = moves.filter(({ from, to }) => to?.length === 1 && from.length > 1);
+  if (reduced.length === 0) return;
+  throw new OperationError(
+    "conflict",
+    `this would leave one of ${reduced[0]!.from.length} replicas of ${
+      namesOf(reduced)
+    }, whose records one disk ` +
+      "failure would then destroy; to accept that, pass --force to the command, or force=true to the operation",
+  );
+}
+
+/** Names the first of some partitions, and counts the others. */
+export function namesOf([first, ...others]: readonly TopicPartition[]): string {
+  return keyOf(first!) + (others.length === 0 ? "" : ` and ${counted(others.length, "other partition")}`);
 }
 
 /** The warnings of these steps as a field of an output, for callers who do not look at the plan. */

@@ -22,7 +22,8 @@ export const reassignPartitions = changeOperation({
   name: "reassignPartitions",
   tag: "Cluster",
   summary: "Starts reassigning partitions to other brokers",
-  description: "Nothing moves if a partition or a broker is unknown.",
+  description:
+    "Nothing moves if a partition or a broker is unknown. Reducing a partition to one replica needs `force`.",
   needs: [ClusterPermission.ALTER, TopicPermission.DESCRIBE],
   input: {
     partitions: list(struct({ ...place, replicas: list(brokerId, { minItems: 1 }) }), {

@@ -93,15 +93,10 @@ async function planReplicas(
     return false;
   });
   if (changed.length === 0) return [];
-  // A file that was exported from a single Kafka node has this factor for every topic.
-  const single = options.force ? undefined : changed.find(({ replicationFactor }) => replicationFactor === 1);
-  if (single !== undefined) {
-    throw single.fields.replicationFactor!.impossible(
-      `this would leave one of ${factorsOf.get(single.name)![0]} replicas; remove the line, or pass --force`,
-    );
-  }
   const factors = new Map(changed.map(({ name, replicationFactor }) => [name, replicationFactor!]));
-  const { steps } = await changed[0]!.field.requested(planReplicationFactors(options.cluster, factors));
+  const { steps } = await changed[0]!.field.requested(
+    planReplicationFactors(options.cluster, factors, { mayLeaveOneReplica: options.force }),
+  );
   await mustBeAccepted(options.cluster, steps);
   return steps.map((one) => ({ ...one, isIndependent: false }));
 }

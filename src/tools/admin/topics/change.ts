@@ -259,7 +259,10 @@ export const alterTopic = changeOperation({
     const resource = { type: ResourceType.TOPIC, name: topic };
     const { steps: moving, moves } = replicationFactor === undefined
       ? { steps: [], moves: [] }
-      : await planReplicationFactors(cluster, new Map([[topic, replicationFactor]]), { throttle });
+      : await planReplicationFactors(cluster, new Map([[topic, replicationFactor]]), {
+        throttle,
+        mayLeaveOneReplica: force,
+      });
     const steps = [
       ...configs.length === 0
         ? []
@@ -282,7 +285,7 @@ export const alterTopic = changeOperation({
 export async function planReplicationFactors(
   cluster: Cluster,
   factors: ReadonlyMap<string, number>,
-  { throttle }: { readonly throttle?: number | undefined } = {},
+  options: { readonly throttle?: number | undefined; readonly mayLeaveOneReplica?: boolean | undefined } = {},
 ): Promise<{ readonly steps: Step[]; readonly moves: PlannedMove[] }> {
   const facts = await balanceFacts(cluster);
   // A running reassignment of these topics is replaced.
@@ -307,7 +310,7 @@ export async function planReplicationFactors(
     }
     if (planned.size === 0) confirmations.push(confirmationStep(cluster, own[0]!));
   }
-  const steps = await moveSteps(cluster, moves, { throttle });
+  const steps = await moveSteps(cluster, moves, options);
   return { steps: [...steps, ...confirmations], moves };
 }
 
