@@ -3,7 +3,7 @@
 import { type CountedPartition, countPartitions, type Hosted } from "../../common/core/partition_health.ts";
 import { runSteps } from "../../common/core/work/runner.ts";
 import { within } from "../../common/platform/time/within.ts";
-import type { Cluster, TopicMetadata } from "../cluster.ts";
+import type { Cluster, PartitionMetadata, TopicMetadata } from "../cluster.ts";
 import { BrokerError, NotServedError, UnreachableError } from "../errors.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import {
@@ -118,7 +118,8 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
   // The controller also lists the reassignments of topics that ACLs hide from the user.
   const names = new Set(topics.map(({ name }) => name));
   const progress = moves && progressOf(moves.filter(({ topic }) => names.has(topic)), topics, sizes);
-  const { totals, byBroker } = await runSteps(countPartitions(partitionsIn(topics, minIsr, moves ?? [])), {
+  const settled = await withFinishedMoves(cluster, topics, moves);
+  const { totals, byBroker } = await runSteps(countPartitions(partitionsIn(settled, minIsr, moves ?? [])), {
     loop: cluster.options,
     what: "cluster overview",
   });
@@ -138,6 +139,34 @@ export async function describeOverview(cluster: Cluster): Promise<ClusterOvervie
     totals: { topics: topics.length, ...totals, reassigning: moves?.length ?? 0 },
     reassignments: progress,
   };
+}
+
+/**
+ * Updates the partitions whose reassignment has finished after `topics` were read, and before `moves` were listed.
+ * Their new replicas would otherwise count as missing.
+ */
+export async function withFinishedMoves(
+  cluster: Cluster,
+  topics: readonly TopicMetadata[],
+  moves: readonly Reassignment[] | null,
+): Promise<readonly TopicMetadata[]> {
+  if (moves === null) return topics;
+  const moving = new Set(moves.map(keyOf));
+  const mayHaveMoved = (topic: string, one: PartitionMetadata) =>
+    isUnderReplicated(one) && !moving.has(keyOf({ topic, partition: one.index }));
+  const suspects = new Set(
+    topics.filter(({ name, partitions }) => partitions.some((one) => mayHaveMoved(name, one))),
+  );
+  if (suspects.size === 0) return topics;
+  await cluster.refresh([...suspects].map(({ name }) => name));
+  return topics.map((topic) => {
+    if (!suspects.has(topic)) return topic;
+    const partitions = topic.partitions.map((one) => {
+      const now = cluster.known(topic.name)?.partitions[one.index];
+      return mayHaveMoved(topic.name, one) && now !== undefined && !isUnderReplicated(now) ? now : one;
+    });
+    return { ...topic, partitions };
+  });
 }
 
 /** Awaits the controller's response. Returns null if the request is rejected or times out. */

@@ -30,13 +30,16 @@ export async function singleReplicaDefaultAdvice(cluster: Cluster): Promise<stri
     : "raise default.replication.factor on the controllers";
 }
 
-/**
- * Whether the brokers belong to several nodes. With `broker.cores`, one node runs several brokers that share its disk,
- * so brokers on one machine then count as one node.
- */
 async function hasSeveralNodes(cluster: Cluster): Promise<boolean> {
-  if (cluster.brokers.size < 2) return false;
-  if (await anyBrokerConfigValue(cluster, "broker.cores") === "1") return true;
+  return cluster.brokers.size > 1 && await runningNodeCount(cluster) > 1;
+}
+
+/**
+ * Counts the nodes of the running brokers. With `broker.cores`, one node runs several brokers that share its disk, so
+ * brokers on one machine then count as one node.
+ */
+export async function runningNodeCount(cluster: Cluster): Promise<number> {
+  if (await anyBrokerConfigValue(cluster, "broker.cores") === "1") return cluster.brokers.size;
   const { brokers } = await describeCluster(cluster);
-  return new Set(brokers.map(({ machine }) => machine)).size > 1;
+  return new Set(brokers.map(({ machine }) => machine)).size;
 }

@@ -6,6 +6,7 @@ import {
   describeOverview,
   type ReassignmentProgress,
   unlessRefused,
+  withFinishedMoves,
 } from "../../../client/admin/overview.ts";
 import { withNewestView } from "../../../client/admin/newest_view.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -189,7 +190,7 @@ export const describeLayout = operation({
     const moving = new Map(moves?.map((one) => [keyOf(one), one]));
     return {
       brokers,
-      topics: topics.map(({ name, partitions }) => ({
+      topics: (await withFinishedMoves(cluster, topics, moves)).map(({ name, partitions }) => ({
         name,
         minInsyncReplicas: Number(minIsr.get(name) ?? 1),
         partitions: partitions.map((one) => {

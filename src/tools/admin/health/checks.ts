@@ -8,6 +8,7 @@ import { anyBrokerConfigValue, topicConfigValues } from "../../../client/admin/c
 import type { ClusterOverview } from "../../../client/admin/overview.ts";
 import {
   MORE_REPLICAS,
+  runningNodeCount,
   singleReplicaDefaultAdvice,
   singleReplicaTopics,
 } from "../../../client/admin/single_replicas.ts";
@@ -16,7 +17,7 @@ import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
 import { BackupConfig, isOverdue, RestoreConfig } from "../../../common/core/backups.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { messageOf } from "../../../common/core/errors.ts";
-import { firstOf, humanBytes } from "../../../common/core/text/amounts.ts";
+import { counted, firstOf, humanBytes } from "../../../common/core/text/amounts.ts";
 import { isSluiceSoftware } from "../../../common/core/version.ts";
 import {
   MANY_CONNECTIONS_ADVICE,
@@ -38,6 +39,8 @@ import { storageFindings } from "./storage_checks.ts";
 const SILENT_VOTER_MS = 5_000;
 /** How many records a voter may lag behind the leader before it is reported. */
 const MAX_LAG = 1_000;
+/** The smallest quorum that survives a failure. */
+const FAULT_TOLERANT_VOTERS = 3;
 
 export async function findingsOf(
   cluster: Cluster,
@@ -53,7 +56,7 @@ export async function findingsOf(
   const dirs = ofTopics(await describeLogDirs(cluster, null, { storage: true, strays: true }), topics);
   return [
     ...await brokerFindings(cluster, overview, unreachable),
-    ...controllers(overview),
+    ...await controllers(cluster, overview),
     partitions(overview),
     ...leaderless(topics),
     ...await singleReplicas(cluster, overview, topics),
@@ -83,7 +86,7 @@ function ofTopics(dirs: readonly LogDirDescription[], topics: readonly TopicMeta
   }));
 }
 
-function controllers({ quorum, hasController }: ClusterOverview): Finding[] {
+async function controllers(cluster: Cluster, { quorum, hasController }: ClusterOverview): Promise<Finding[]> {
   const check = "controllers";
   if (quorum === null) {
     if (hasController) {
@@ -110,7 +113,7 @@ function controllers({ quorum, hasController }: ClusterOverview): Finding[] {
   return [
     troubles.length > 0
       ? { status: "wrong", check, detail: `${leads}, and ${troubles.join(", and ")}` }
-      : { status: "ok", check, detail: leads },
+      : await tooFewVoters(cluster, voters.length) ?? { status: "ok", check, detail: leads },
     ...removed.map(({ id }): Finding => ({
       status: "note",
       check: `node ${id}`,
@@ -119,6 +122,17 @@ function controllers({ quorum, hasController }: ClusterOverview): Finding[] {
         `${id} --cancel"`,
     })),
   ];
+}
+
+/** This is only a note, because a cluster may have one controller on purpose. */
+async function tooFewVoters(cluster: Cluster, voters: number): Promise<Finding | null> {
+  if (voters >= FAULT_TOLERANT_VOTERS || cluster.brokers.size < FAULT_TOLERANT_VOTERS) return null;
+  const nodes = await runningNodeCount(cluster);
+  if (nodes < FAULT_TOLERANT_VOTERS) return null;
+  const detail =
+    `${nodes} nodes have only ${counted(voters, "voter")}, so one failure can stop all elections and ` +
+    'changes; run three nodes with the role controller, and add each with "sluice cluster quorum add NODE"';
+  return { status: "note", check: "controllers", detail };
 }
 
 function partitions({ totals, hasController }: ClusterOverview): Finding {
