@@ -39,9 +39,11 @@ export const canStop = operation({
       const quorum = await describeQuorum.run(cluster, {});
       const { brokers } = await describeCluster(cluster, { fenced: true });
       checkBrokers(nodes, new Set([...brokers, ...quorum.replicas].map(({ id }) => id)));
+      // A fenced broker serves no partition, so its stop changes none. It may still be a working voter.
+      const serving = nodes.filter((node) => brokers.some(({ id, isFenced }) => id === node && !isFenced));
       const obstacles = [
         ...await quorumObstacles(cluster, quorum, nodes),
-        ...await partitionObstacles(cluster, nodes, unreachable),
+        ...await partitionObstacles(cluster, serving, unreachable),
       ];
       return { canStop: obstacles.length === 0, obstacles };
     }),
