@@ -58,6 +58,7 @@ async function topics(ask: Operator): Promise<void> {
     (await ask.refused(409, "POST", "/brokers/1/drain", { dryRun: true })).detail,
     /no other broker can take/,
   );
+  assert.deepEqual(await ask.done("POST", "/brokers/1/drain/cancel", { moveBack: true }), { moves: [] });
   const records = Array.from({ length: 10 }, (_, n) => ({ key: `k${n}`, value: { n }, partition: 0 }));
   await ask.done("POST", "/topics/ops/produce", { records });
   assert.deepEqual(

@@ -211,6 +211,7 @@ export const SAMPLES: Readonly<Record<string, Prepare>> = {
     lines: 2,
     stopsPartway: true,
   }),
+  "POST /brokers/{broker}/drain/cancel": () => ({ params: { broker: "2" } }),
   "PATCH /brokers/{broker}/configs": configs("log.roll.ms", 86_400_000),
   "PATCH /cluster/configs": configs("log.roll.ms", 86_400_000),
   "DELETE /cluster/telemetry/{name}": async (name, { admin }) => {

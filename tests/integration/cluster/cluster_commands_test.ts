@@ -242,7 +242,7 @@ cluster(
 
     const misplaced = [{ ...partitions[0], replicas: [2], log_dirs: ["/no/such/directory"] }];
     Deno.writeTextFileSync(file, JSON.stringify({ version: 1, partitions: misplaced }));
-    const refused = await commands(nodes).run(`cluster reassign -f ${file} --execute --wait`);
+    const refused = await commands(nodes).run(`cluster reassign -f ${file} --execute --wait --force`);
     assert.equal(refused.code, 1);
     assert.match(refused.stderr, /cannot move orders-0: unknown directory/);
     assert.equal(await replicasOf(nodes, "orders"), "2,3", "a refused directory stops the whole move");
@@ -306,7 +306,7 @@ cluster("with a fenced broker, commands warn about incomplete results or refuse 
   await eventually(async () => void await done(nodes, "group reset readers --topic mixed --to 0"));
   const moves = "-p mixed:0=3,1 -p mixed:1=1 -p mixed:1=1 -p moving:0=1 -p __consumer_offsets:0=3";
   await says(
-    `cluster reassign ${moves} --execute --wait`,
+    `cluster reassign ${moves} --execute --wait --force`,
     0,
     /mixed-1: the reassignment reduces its replicas from 2 to 1/,
   );
@@ -515,6 +515,20 @@ cluster(
     await untilValuesAre(nodes, "orders", values);
   },
 );
+
+cluster("cluster drain stops when its drain is cancelled elsewhere", async () => {
+  await using nodes = await startCluster({ configs: STILL });
+  await done(nodes, "topic create orders -p 1 -r 1");
+  await done(nodes, "cluster reassign -p orders:0=3 --execute --wait");
+  for (let count = 0; count < 10; count++) await fill(nodes, "orders", 400);
+  const draining = commands(nodes).run("cluster drain 3 --throttle 1KiB");
+  await eventually(async () => assert.equal((await listReassignments(nodes.client())).length, 1));
+  await done(nodes, "cluster drain 3 --cancel");
+  const { code, stderr } = await draining;
+  assert.equal(code, 1);
+  assert.match(stderr, /the drain of broker 3 was cancelled/);
+  assert.deepEqual([await replicasOf(nodes, "orders"), await throttlesOf(nodes, "orders")], ["3", []]);
+});
 
 cluster("a new reassignment can keep a replica that the reassignment in progress would remove", async () => {
   await using nodes = await startCluster({ configs: STILL });
@@ -785,19 +799,22 @@ cluster(
   },
 );
 
-cluster("a reassignment from three replicas to one prints warnings, and keeps all records", async () => {
-  await using nodes = await startCluster({ configs: STILL });
-  await done(nodes, "topic create orders -p 1 -r 3");
-  const values = await fill(nodes, "orders");
-  const { code, stderr } = await commands(nodes).run("cluster reassign -p orders:0=2");
-  assert.equal(code, 0, stderr);
-  assert.equal(
-    stderr,
-    "warning: partition orders-0: the reassignment reduces its replicas from 3 to 1\nwarning: loses data: partition orders-0\n",
-  );
-  await done(nodes, "cluster reassign -p orders:0=2 --execute --wait");
-  await untilValuesAre(nodes, "orders", values);
-});
+cluster(
+  "a forced reassignment from three replicas to one prints warnings, and keeps all records",
+  async () => {
+    await using nodes = await startCluster({ configs: STILL });
+    await done(nodes, "topic create orders -p 1 -r 3");
+    const values = await fill(nodes, "orders");
+    const { code, stderr } = await commands(nodes).run("cluster reassign -p orders:0=2 --force");
+    assert.equal(code, 0, stderr);
+    assert.equal(
+      stderr,
+      "warning: partition orders-0: the reassignment reduces its replicas from 3 to 1\nwarning: loses data: partition orders-0\n",
+    );
+    await done(nodes, "cluster reassign -p orders:0=2 --execute --wait --force");
+    await untilValuesAre(nodes, "orders", values);
+  },
+);
 
 Deno.test("the first group of a cluster starts although a broker is drained", async () => {
   await using cluster = await startCluster();

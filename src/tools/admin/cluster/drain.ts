@@ -1,24 +1,36 @@
 /**
- * The operations that move all replicas off a broker, and that allow replicas on it again. A drain cordons the broker
- * and starts the reassignments, but does not wait for them. `cancelDrain` only uncordons it: running reassignments
- * continue.
+ * The operations that move all replicas off a broker, and that cancel and undo this. A drain cordons the broker and
+ * starts the reassignments. Neither operation waits for its reassignments.
  */
 
 import { balanceFacts } from "../../../client/admin/moves/balance_input.ts";
-import { cordonBroker } from "../../../client/admin/brokers.ts";
-import { mustSucceed } from "../../../client/errors.ts";
+import { CORDON, cordonBroker } from "../../../client/admin/brokers.ts";
+import { brokerConfigValue } from "../../../client/admin/configs.ts";
+import {
+  alterReassignments,
+  listReassignments,
+  type Reassignment,
+  type ReplicasWanted,
+} from "../../../client/admin/moves/reassignments.ts";
+import { BrokerError, mustSucceed } from "../../../client/errors.ts";
+import { keyOf } from "../../../client/group/topic_partitions.ts";
+import type { TopicPartition } from "../../../client/leaders.ts";
+import { runSteps } from "../../../common/core/work/runner.ts";
+import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   type BalanceInput,
   type BalancePartition,
+  balanceSteps,
   planDrain,
 } from "../../../common/placement/balance_plan.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
+import type { Change } from "../change.ts";
 import { effect } from "../effects.ts";
 import { brokerId } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
 import { OperationError } from "../errors.ts";
 import { boolean, list, struct, withDefault } from "../schema.ts";
-import { needing, planOf, type Step, step } from "../plan.ts";
+import { type Attempt, batch, errorsByName, needing, type Step, step } from "../plan.ts";
 import { checkBrokers, otherBrokers, runningBrokers } from "./brokers.ts";
 import { force } from "./move_losses.ts";
 import {
@@ -37,6 +49,8 @@ const nameOf = ({ topic, index }: Pick<BalancePartition, "topic" | "index">) => 
 /**
  * Plans the moves that take all replicas off the broker `node`, except for the partitions in `givenUp`.
  *
+ * The replicas that these partitions have on unregistered brokers move too, because no reassignment may name them.
+ *
  * Throws if no other broker can take one of the replicas. With `fewerReplicas`, such a replica is dropped instead,
  * provided that its partition has another replica.
  */
@@ -46,20 +60,26 @@ export function drainMoves(
   { fewerReplicas, givenUp }: { readonly fewerReplicas: boolean; readonly givenUp?: ReadonlySet<string> },
 ): PlannedMove[] {
   checkBrokers([node], facts.brokers.map(({ id }) => id));
-  const partitions = facts.partitions.filter((one) => !givenUp?.has(nameOf(one))).map((one) => ({
-    ...one,
-    isFixed: false,
-  }));
-  const planned = planDrain({ ...facts, partitions }, node);
-  const moved = new Set(planned.map(nameOf));
-  const stuck = partitions.filter((one) => one.replicas.includes(node) && !moved.has(nameOf(one)));
-  const shrunk = stuck.map(({ topic, index, replicas }) => ({
-    topic,
-    index,
-    from: replicas,
-    sizeBytes: 0,
-    to: replicas.filter((id) => id !== node),
-  }));
+  const brokers = facts.brokers.map((one) => one.id === node ? { ...one, isAlive: false } : one);
+  const staying = new Set(brokers.map(({ id }) => id).filter((id) => id !== node));
+  const before = facts.partitions.map((one) => (
+    { ...one, isFixed: !one.replicas.includes(node) || givenUp?.has(nameOf(one)) === true }
+  ));
+  let partitions = before;
+  for (const id of new Set([node, ...before.flatMap(({ isFixed, replicas }) => isFixed ? [] : replicas)])) {
+    if (staying.has(id)) continue;
+    const targets = new Map(planDrain({ brokers, partitions }, id).map((move) => [nameOf(move), move.to]));
+    partitions = partitions.map((one) => ({ ...one, replicas: targets.get(nameOf(one)) ?? one.replicas }));
+  }
+  const moves = partitions.flatMap(({ isFixed, replicas, ...partition }, at) => {
+    if (isFixed) return [];
+    const [from, to] = [before[at]!.replicas, replicas.filter((id) => staying.has(id))];
+    return { ...partition, from, to, ...to.every((id) => from.includes(id)) && { sizeBytes: 0 } };
+  });
+  const { planned = [], shrunk = [] } = Object.groupBy(
+    moves,
+    ({ from, to }) => to.length < from.length ? "shrunk" : "planned",
+  );
   const blocked = shrunk.filter(({ to }) => !fewerReplicas || to.length === 0);
   if (blocked.length === 0) return [...planned, ...shrunk].map(moveOf);
   const others = blocked.length - 1;
@@ -103,8 +123,7 @@ export const drainBroker = changeOperation({
   tag: "Cluster",
   summary: "Begins to move all replicas away from a broker",
   description:
-    "A running broker gets no new replicas until its config `cordoned.log.dirs` is reset. The cluster status shows " +
-    "the progress.",
+    "A running broker gets no new replicas until the drain is cancelled. The cluster status shows the progress.",
   needs: [ClusterPermission.ALTER, ClusterPermission.ALTER_CONFIGS, TopicPermission.DESCRIBE],
   input: {
     broker: brokerId,
@@ -124,18 +143,131 @@ export const drainBroker = changeOperation({
   },
 });
 
+/** Whether a running broker reports that it is not cordoned. */
+export async function isUncordoned(cluster: Cluster, broker: number): Promise<boolean> {
+  return cluster.brokers.has(broker) && await brokerConfigValue(cluster, broker, CORDON) === "";
+}
+
 export const cancelDrain = changeOperation({
   name: "cancelDrain",
+  route: "POST /brokers/{broker}/drain/cancel",
   tag: "Cluster",
-  summary: "Allows new replicas on a broker again, without moving any",
-  needs: [ClusterPermission.ALTER_CONFIGS],
-  input: { broker: brokerId },
-  async plan(cluster, { broker }) {
+  summary: "Cancels the drain of a broker",
+  description:
+    "The broker takes new replicas again, and the running reassignments that take replicas off it are cancelled. " +
+    "Cancelling or starting a reassignment also needs ALTER on the cluster.",
+  needs: [ClusterPermission.ALTER_CONFIGS, ClusterPermission.DESCRIBE],
+  input: {
+    broker: brokerId,
+    moveBack: withDefault(
+      boolean({ description: "Also give the broker its share of the replicas and leaders back." }),
+      false,
+    ),
+    throttle,
+    force,
+  },
+  isBodyOptional: true,
+  output: struct({
+    moves: list(plannedMove, { description: "The reassignments back to the broker." }),
+    warnings,
+  }),
+  async plan(cluster, { broker, moveBack, throttle, force }) {
+    if (throttle !== undefined && !moveBack) {
+      throw new OperationError("invalid", "a throttle applies only if replicas are moved back");
+    }
+    const cancelled = (await listReassignments(cluster)).filter(({ removing }) => removing.includes(broker))
+      .map((move) => ({ topic: move.topic, partition: move.partition, replicas: formerReplicas(move) }));
     const running = await runningBrokers(cluster, undefined);
     if (!running.includes(broker)) {
       checkBrokers([broker], [...running, ...await otherBrokers(cluster, running)]);
       throw new OperationError("missing", `broker ${broker} is not running`, "Start it and try again.");
     }
-    return planOf(cordonStep(cluster, broker, false));
+    const moves = moveBack ? await returningMoves(cluster, broker, cancelled) : [];
+    const moving = await moveSteps(cluster, moves, { throttle, force });
+    const steps = [
+      cordonStep(cluster, broker, false),
+      ...[...cancellationSteps(cluster, cancelled), ...moving].map((one) => awaitingUncordon(cluster, one)),
+    ];
+    return { steps, facts: moves, output: () => ({ moves, ...moveWarnings(steps) }) };
   },
 });
+
+type Assignment = TopicPartition & { readonly replicas: readonly number[] };
+
+/** The replicas before a reassignment. A drain puts each new replica in the place of the one that it replaces. */
+function formerReplicas({ replicas, adding, removing }: Reassignment): number[] {
+  const replaced = [...removing];
+  const former = replicas.filter((id) => !removing.includes(id))
+    .flatMap((id) => adding.includes(id) ? replaced.shift() ?? [] : id);
+  return [...former, ...replaced];
+}
+
+/**
+ * Cancels reassignments, and then assigns the former replicas. A cancellation alone would leave the drained broker last
+ * in each list, and so take its leaders away. A partition whose reassignment has just finished moves back.
+ */
+function cancellationSteps(cluster: Cluster, former: readonly Assignment[]): Step[] {
+  const names = former.map(keyOf);
+  const send = async (wanted: readonly ReplicasWanted[]) =>
+    errorsByName(
+      names,
+      await alterReassignments(cluster, wanted, { lacksBrokers: true }),
+      (name) => `cancel the reassignment of ${name}`,
+    );
+  const changes = former.map((one): Change => ({
+    action: "change",
+    kind: "partition",
+    name: keyOf(one),
+    details: ["cancel its reassignment", `replicas: ${one.replicas.join()}`],
+    effects: effect("reassignments-cancelled"),
+  }));
+  const run = async () => {
+    const refusals = await send(former.map((one) => ({ ...one, replicas: null })));
+    return (await send(former)).map((error, at) =>
+      refusals[at]?.code === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS ? error : refusals[at] ?? error
+    );
+  };
+  return batch(changes, run, { needs: () => [[ClusterPermission.ALTER]], isIndependent: true });
+}
+
+/** The moves of a rebalance that give `broker` a replica or a leader, once the `cancelled` moves are undone. */
+async function returningMoves(
+  cluster: Cluster,
+  broker: number,
+  cancelled: readonly Assignment[],
+): Promise<PlannedMove[]> {
+  const facts = await balanceFacts(cluster);
+  const former = new Map(cancelled.map((one) => [keyOf(one), one.replicas]));
+  const steps = balanceSteps({
+    brokers: facts.brokers.map((one) => one.id === broker ? { ...one, isAlive: true } : one),
+    partitions: facts.partitions.map((one) =>
+      former.has(nameOf(one)) ? { ...one, replicas: former.get(nameOf(one))!, isFixed: false } : one
+    ),
+  });
+  const moves = await runSteps(steps, { loop: cluster.options, what: "planning a rebalance" });
+  return moves.filter(({ from, to }) =>
+    from.includes(broker) ? to[0] === broker && from[0] !== broker : to.includes(broker)
+  ).map(moveOf);
+}
+
+const UNCORDON_POLL_MS = 100;
+
+/**
+ * Repeats a step while the controller refuses it because a broker is cordoned. The controller learns of the end of a
+ * cordon only from the broker's next heartbeat (KIP-1066).
+ */
+function awaitingUncordon(cluster: Cluster, step: Step): Step {
+  const { clock, timers, requestTimeoutMs } = cluster.options;
+  const isCordoned = ({ error }: Attempt) =>
+    error instanceof BrokerError && error.code === ErrorCode.INVALID_REPLICA_ASSIGNMENT &&
+    error.message.includes("cordoned");
+  const run = async () => {
+    const deadlineMs = clock.monotonicMs() + requestTimeoutMs;
+    for (;;) {
+      const attempts = await step.run();
+      if (!attempts.some(isCordoned) || clock.monotonicMs() >= deadlineMs) return attempts;
+      await timers.sleep(UNCORDON_POLL_MS);
+    }
+  };
+  return { ...step, run };
+}
