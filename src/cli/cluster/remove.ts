@@ -1,7 +1,8 @@
 /** `sluice cluster remove`. */
 
-import { readmitNode } from "../../tools/admin/cluster/remove.ts";
+import { adviceAfterRemoval, readmitNode } from "../../tools/admin/cluster/remove.ts";
 import { defineCommand } from "../command.ts";
+import { complain, ExitCode } from "../context.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import { connectionFlags, dryRunFlag } from "../shared/connection/flags.ts";
 import { message, toggle } from "../shared/values/options.ts";
@@ -13,7 +14,7 @@ const flags = {
   ...drainFlags,
   yes: toggle(
     "--yes",
-    message`Remove the node even if it has the only replica of some partitions. Their records are lost.`,
+    message`Remove the node even if it has the only replica of some partitions. Their records are lost, and they continue empty on other brokers.`,
   ),
   cancel: toggle("--cancel", message`Admit a removed node again; do nothing else.`),
 };
@@ -36,10 +37,12 @@ export const removeCommand = defineCommand({
     const { node, fewerReplicas, throttle, force, yes: acceptLoss, dryRun } = options;
     if (options.cancel) return await runChange(readmitNode, { node }, { options, context });
     const input = { node, fewerReplicas, throttle, force, acceptLoss };
-    return await withCluster(
-      options,
-      context,
-      (cluster) => decommissionNode(input, { cluster, context, dryRun }),
-    );
+    return await withCluster(options, context, async (cluster) => {
+      const code = await decommissionNode(input, { cluster, context, dryRun });
+      const advice = acceptLoss && !dryRun && code === ExitCode.DONE
+        ? await adviceAfterRemoval(cluster, node)
+        : null;
+      return advice === null ? code : await complain(context, `node ${node} is removed, but ${advice}`);
+    });
   },
 });

@@ -43,6 +43,10 @@ const CLAUSES = {
   "jobs-made-due": (all) => `${exactly(all, "job")} ${be(all)} made due`,
   "bytes-freed": (all) => `${size(all)} ${be(all)} freed`,
   "bytes-kept": (all) => `${size(all)} will stay on the disks until the time for an undelete is over`,
+  "partitions-emptied": (all) => `${exactly(all, "partition")} ${be(all)} recreated empty`,
+  "partitions-truncated": (all) =>
+    `${exactly(all, "partition")} ${be(all)} cut back to an out-of-sync replica`,
+  "partitions-offline": (all) => `${exactly(all, "partition")} will stay without a leader`,
   "reassignments-started": (all) => `${exactly(all, "reassignment")} ${be(all)} started`,
   "reassignments-cancelled": (all) => `${exactly(all, "reassignment")} ${be(all)} cancelled`,
   "broker-cordoned": ({ names }) => `broker ${names} will take no new replicas`,

@@ -4,26 +4,35 @@
  */
 
 import * as client from "../../../client/admin/brokers.ts";
-import { describeCluster } from "../../../client/admin/cluster.ts";
+import { type BrokerDescription, describeCluster } from "../../../client/admin/cluster.ts";
 import { balanceFacts } from "../../../client/admin/moves/balance_input.ts";
 import { listReassignments } from "../../../client/admin/moves/reassignments.ts";
 import { describeQuorum } from "../../../client/admin/quorum.ts";
-import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
+import { listTopics } from "../../../client/admin/topics.ts";
+import type { Cluster } from "../../../client/cluster.ts";
 import { mustSucceed } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { Change } from "../change.ts";
+import { effect } from "../effects.ts";
 import { OperationError } from "../errors.ts";
 import { brokerId } from "../fields.ts";
 import { changeOperation } from "../operation.ts";
 import { needing, planOf, type Step, step } from "../plan.ts";
 import { boolean, list, optional, string, struct, withDefault } from "../schema.ts";
 import { cordonStep, drainMoves, fewerReplicas } from "./drain.ts";
+import {
+  lossText,
+  lossWarning,
+  type LostPartition,
+  lostPartitions,
+  offlineAdvice,
+  withElections,
+} from "./lost_replicas.ts";
 import { force } from "./move_losses.ts";
-import { moveSteps, moveWarnings, throttle } from "./moves.ts";
+import { moveSteps, moveWarnings, type PlannedMove, throttle } from "./moves.ts";
 import { idsOf, voterRemovalStep } from "./quorum.ts";
-import { counted } from "../../../common/core/text/amounts.ts";
 
 export const removeNode = changeOperation({
   name: "removeNode",
@@ -38,17 +47,22 @@ export const removeNode = changeOperation({
     throttle,
     force,
     acceptLoss: withDefault(
-      boolean({ description: "Remove a stopped node even if it has the only replica of some partitions." }),
+      boolean({
+        description:
+          "Remove a stopped node even if it has the only replica of some partitions. They continue empty.",
+      }),
       false,
     ),
   },
   output: struct({
     isRemoved: boolean(),
     warnings: optional(
-      list(string(), { description: "Present if reassignments delete records, or two voters remain." }),
+      list(string(), {
+        description: "Present if records are lost, partitions stay offline, or two voters remain.",
+      }),
     ),
   }),
-  async plan(cluster, { node, fewerReplicas, throttle, force, acceptLoss }) {
+  async plan(cluster, { node, ...options }) {
     await cluster.refresh([]);
     const [{ brokers }, quorum] = await Promise.all([
       describeCluster(cluster, { fenced: true }),
@@ -67,69 +81,115 @@ export const removeNode = changeOperation({
       throw new OperationError("conflict", `cannot remove broker ${node}: it is the only broker`);
     }
     const voterSteps = isVoter ? [await voterRemovalStep(cluster, quorum, node)] : [];
-    const facts = broker && await balanceFacts(cluster);
-    const lost = broker?.isFenced ? onlyOn(node, facts!.topics) : new Set<string>();
-    if (lost.size > 0 && !acceptLoss) throw lossError(node, [...lost]);
-    const moves = facts ? drainMoves(facts, node, { fewerReplicas, givenUp: lost }) : [];
-    // Until a move that takes a replica off the node has ended, the node may have the only replica of that partition.
-    const running = (facts ? await listReassignments(cluster) : [])
-      .filter((move) => move.removing.includes(node) && !lost.has(keyOf(move)));
+    const { moves, running, lost, steps, warning } = broker === undefined
+      ? NO_REPLICAS
+      : await planReplicas(cluster, { broker, brokers }, options);
     const isRemoved = moves.length + running.length === 0;
     // A stopped broker cannot be cordoned. A removed one is uncordoned, because a new node may reuse its id.
     const cordon = broker?.isFenced === false ? [cordonStep(cluster, node, !isRemoved)] : [];
-    const moving = await moveSteps(cluster, moves, { throttle, force, lacksBrokers: true });
-    return {
-      steps: isRemoved
-        ? [...voterSteps, ...cordon, removalStep(cluster, node, [...lost])]
-        : [...cordon, ...moving, ...lost.size > 0 ? [laterLossStep(node, [...lost])] : []],
-      facts: [...moves, ...running],
-      output: () => ({ isRemoved, ...moveWarnings(isRemoved ? voterSteps : moving) }),
-    };
+    const all = isRemoved
+      ? [...voterSteps, ...cordon, removalStep(cluster, node, lost)]
+      : [...cordon, ...steps, ...laterRemovalSteps(node, { lost, warning })];
+    return { steps: all, facts: [...moves, ...running], output: () => ({ isRemoved, ...moveWarnings(all) }) };
   },
 });
 
-/** Returns the partitions of `node` that have no in-sync replica on another broker. */
-function onlyOn(node: number, topics: readonly TopicMetadata[]): Set<string> {
-  return new Set(
-    topics.flatMap(({ name, partitions }) =>
-      partitions.filter(({ replicas, isr }) => replicas.includes(node) && isr.every((id) => id === node))
-        .map((one) => `${name}-${one.index}`)
-    ),
-  );
+const NO_REPLICAS = { moves: [], running: [], lost: [], steps: [], warning: null };
+
+/** Plans the steps that take all replicas off `broker`. `running` has the reassignments that already do so. */
+async function planReplicas(
+  cluster: Cluster,
+  { broker: { id: node, isFenced }, brokers }: {
+    readonly broker: BrokerDescription;
+    readonly brokers: readonly BrokerDescription[];
+  },
+  { fewerReplicas, throttle, force, acceptLoss }: {
+    readonly fewerReplicas: boolean;
+    readonly throttle?: number | undefined;
+    readonly force: boolean;
+    readonly acceptLoss: boolean;
+  },
+) {
+  const facts = await balanceFacts(cluster);
+  const all = await listReassignments(cluster);
+  const lost = isFenced ? lostPartitions(node, { topics: facts.topics, brokers, running: all }) : [];
+  if (lost.length > 0 && !acceptLoss) {
+    throw new OperationError(
+      "conflict",
+      `broker ${node} is down and has ${lossText(lost)}: the records would be lost`,
+      "Start the broker and try again, or accept the loss with --yes.",
+    );
+  }
+  const givenUp = new Set(offlineAmong(lost).map(keyOf));
+  const moves = drainMoves(facts, node, { fewerReplicas, givenUp });
+  // Until a move that takes a replica off the node has ended, the node may have the only replica of that partition.
+  const running = all.filter((move) => move.removing.includes(node) && !givenUp.has(keyOf(move)));
+  const targets = new Map([
+    ...running.map((one) => [keyOf(one), one.replicas.filter((id) => !one.removing.includes(id))] as const),
+    ...moves.map((one) => [keyOf(one), one.to] as const),
+  ]);
+  const moving = await moveSteps(cluster, moves, { throttle, force, lacksBrokers: true });
+  const steps = withElections(cluster, moving, { lost, targets });
+  return { moves, running, lost, steps, warning: waitWarning(moves, brokers) };
 }
 
-function namesOf([first, ...others]: readonly string[]): string {
-  return others.length === 0 ? first! : `${first} and ${counted(others.length, "other partition")}`;
+/** A reassignment that drops a replica finishes only when all remaining ones are in sync. */
+function waitWarning(moves: readonly PlannedMove[], brokers: readonly BrokerDescription[]): string | null {
+  const shrunk = moves.filter(({ from, to }) => to.length < from.length);
+  const down = brokers.find(({ id, isFenced }) => isFenced && shrunk.some(({ to }) => to.includes(id)));
+  return down === undefined
+    ? null
+    : `its removal waits for broker ${down.id}, which is down; if that is lost too, remove it meanwhile`;
 }
 
-function lossError(node: number, lost: readonly string[]): OperationError {
-  return new OperationError(
-    "conflict",
-    `broker ${node} is down and has the only replica of ${namesOf(lost)}: the records would be lost`,
-    "Start the broker and try again, or accept the loss with --yes.",
-  );
+const offlineAmong = (lost: readonly LostPartition[]) => lost.filter(({ fate }) => fate === "offline");
+
+/** Returns the next step if partitions of a removed node are still offline; otherwise null. */
+export async function adviceAfterRemoval(cluster: Cluster, node: number): Promise<string | null> {
+  const [topics, { brokers }] = await Promise.all([
+    listTopics(cluster),
+    describeCluster(cluster, { fenced: true }),
+  ]);
+  const offline = offlineAmong(lostPartitions(node, { topics, brokers, running: [] }));
+  return offline.length === 0 ? null : offlineAdvice(offline);
 }
 
-const lossOf = (lost: readonly string[]) =>
-  ({ risk: "data", warning: `it has the only replica of ${namesOf(lost)}` }) as const;
+function lossOf(lost: readonly LostPartition[]): Pick<Change, "risk" | "warning" | "effects"> {
+  const { length } = offlineAmong(lost);
+  return {
+    risk: "data",
+    warning: lossWarning(lost),
+    ...length > 0 && { effects: effect("partitions-offline", length) },
+  };
+}
 
-/** Changes nothing. It shows the loss in a plan whose moves must end before the node is removed. */
-function laterLossStep(node: number, lost: readonly string[]): Step {
+/** Changes nothing. It shows the loss and the warning of a plan whose moves must end before the node is removed. */
+function laterRemovalSteps(
+  node: number,
+  { lost, warning }: { readonly lost: readonly LostPartition[]; readonly warning: string | null },
+): Step[] {
+  const loss = lost.length > 0 ? lossOf(lost) : {};
+  const warnings = [loss.warning ?? [], warning ?? []].flat();
+  if (warnings.length === 0) return [];
   const details = ["remove it when the reassignments have finished"];
-  return step(
-    { action: "change", kind: "node", name: String(node), details, ...lossOf(lost) },
-    async () => {},
-  );
+  const change: Change = {
+    action: "change",
+    kind: "node",
+    name: String(node),
+    details,
+    ...loss,
+    warning: warnings.join("; "),
+  };
+  return [step(change, async () => {})];
 }
 
-function removalStep(cluster: Cluster, node: number, lost: readonly string[]): Step {
+function removalStep(cluster: Cluster, node: number, lost: readonly LostPartition[]): Step {
   const change: Change = {
     action: "delete",
     kind: "node",
     name: String(node),
     details: [],
-    ...lost.length > 0 &&
-      { details: [`with the only replica of ${counted(lost.length, "partition")}`], ...lossOf(lost) },
+    ...lost.length > 0 && lossOf(lost),
   };
   const remove = async () => {
     const removed = await client.removeNode(cluster, node);
