@@ -301,7 +301,10 @@ function detailOf(
 ): string {
   const [own, inherited] = [now, effective.flat()].map((all) => all?.find((one) => one.name === name));
   const before = own?.source === ownSource(resource) ? own.value ?? "secret" : undefined;
-  if (value === null) return `${name}: ${now === null ? "unknown" : before ?? "default"} -> default`;
+  if (value === null) {
+    const after = fallbackText(name, effective, resource);
+    return `${name}: ${now === null ? "unknown" : before ?? after} -> ${after}`;
+  }
   // An unknown config of a broker may be a password.
   const type = definitionIn(tableOf(resource), baseName(name))?.type ??
     (resource.type === ResourceType.BROKER && inherited === undefined ? "password" : "string");
@@ -312,6 +315,25 @@ function detailOf(
     return `${name}: ${value}, no longer inherited`;
   }
   return `${name}: ${shown === "" && before === undefined ? "" : `${shown} -> `}${value}`;
+}
+
+/** The values that apply after a reset: those of all brokers or of a config file, or else "default". */
+function fallbackText(name: string, effective: KnownConfigs["effective"], resource: ConfigResource): string {
+  const own = ownSource(resource);
+  const texts = effective.flatMap((all) => all.find((one) => one.name === name) ?? []).map(
+    ({ synonyms = [] }) => {
+      const next = synonyms.find((one) =>
+        one.source !== "default" && (one.source !== own || one.name !== name) &&
+        (one.source !== "broker" || own !== "cluster")
+      );
+      if (next === undefined) return "default";
+      const setting = `${next.name === name ? "" : `${next.name}=`}${next.value ?? "secret"}`;
+      return `${setting} (${
+        next.source === "cluster" ? "all brokers" : next.source === "file" ? "config file" : next.source
+      })`;
+    },
+  );
+  return [...new Set(texts)].join(" or ") || "default";
 }
 
 /** The values that a resource inherits on the brokers. A broker's own value stays when that of all brokers is set. */

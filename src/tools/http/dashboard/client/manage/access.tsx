@@ -2,6 +2,7 @@
 /** The Access screen: manages users, ACLs and quotas, and checks permissions. */
 
 import { useSignal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
 import type { AclRule, listAcls } from "../../../../admin/access/acls.ts";
 import type { explainAccess } from "../../../../admin/access/explain.ts";
 import { quotaRows } from "../../../../admin/access/quota_rows.ts";
@@ -14,7 +15,7 @@ import { Chip, Loaded, PageHead, Panel, Tabs } from "../parts/basics.tsx";
 import { TextField } from "../parts/fields.tsx";
 import { OperationButton } from "../parts/operation.tsx";
 import { List } from "../parts/table.tsx";
-import { useResponse } from "../state/response.ts";
+import { type ResponseState, useResponse } from "../state/response.ts";
 import { hrefOf, noteInAddress, route } from "../state/route.ts";
 import { nameText } from "../words.ts";
 
@@ -40,6 +41,26 @@ const removeButton = (
   />
 );
 
+/** A list of the things that `add` creates. */
+function Managed<T>({ of, add, children }: {
+  of: ResponseState<T>;
+  add: Parameters<typeof OperationButton>[0];
+  children(response: T): ComponentChildren;
+}) {
+  return (
+    <Loaded of={of}>
+      {(response) => (
+        <>
+          <div>
+            <OperationButton {...add} look="main-action" />
+          </div>
+          <Panel flush>{children(response)}</Panel>
+        </>
+      )}
+    </Loaded>
+  );
+}
+
 function Users() {
   const users = useResponse<OutputOf<typeof listUsers>>("/users");
   const actions = ({ name: user }: { name: string }) => (
@@ -56,37 +77,31 @@ function Users() {
     </div>
   );
   return (
-    <Loaded of={users}>
+    <Managed of={users} add={{ label: "Create a user", action: "Save", operation: "createUser" }}>
       {(response) => (
-        <>
-          <div>
-            <OperationButton label="Create a user" action="Save" look="main-action" operation="createUser" />
-          </div>
-          <Panel flush>
-            <List
-              label="Users"
-              rows={response.users}
-              keyOf={({ name }) => name}
-              empty="No users"
-              isMain
-              columns={[
-                { head: "User", cell: ({ name }) => userLink(name) },
-                {
-                  head: "Mechanisms",
-                  cell: ({ mechanisms }) => mechanisms.map(({ name }) => name).join(", "),
-                },
-                { head: "Actions", isHeadHidden: true, cell: actions },
-              ]}
-            />
-          </Panel>
-        </>
+        <List
+          label="Users"
+          rows={response.users}
+          keyOf={({ name }) => name}
+          empty="No users"
+          isMain
+          columns={[
+            { head: "User", cell: ({ name }) => userLink(name) },
+            {
+              head: "Mechanisms",
+              cell: ({ mechanisms }) => mechanisms.map(({ name }) => name).join(", "),
+            },
+            { head: "Actions", isHeadHidden: true, cell: actions },
+          ]}
+        />
       )}
-    </Loaded>
+    </Managed>
   );
 }
 
 function Acls() {
   const acls = useResponse<OutputOf<typeof listAcls>>("/acls");
+  const add = { label: "Add an ACL", action: "Add", operation: "addAcls" };
   const remove = ({ principal: user, permission, operation, resource, host }: AclRule) =>
     removeButton("Remove", `${permission} ${user} ${operation} ${resource}`, "removeAcls", {
       user,
@@ -97,44 +112,30 @@ function Acls() {
       exact: true,
     });
   return (
-    <Loaded of={acls}>
+    <Managed of={acls} add={{ ...add, initial: { operations: "read" }, main: ["deny", "host"] }}>
       {(response) => (
-        <>
-          <div>
-            <OperationButton
-              label="Add an ACL"
-              action="Add"
-              look="main-action"
-              operation="addAcls"
-              initial={{ operations: "read" }}
-              main={["deny", "host"]}
-            />
-          </div>
-          <Panel flush>
-            <List
-              label="ACLs"
-              rows={response.acls}
-              keyOf={(acl) => JSON.stringify(acl)}
-              empty="No ACLs"
-              isMain
-              columns={[
-                { head: "User", cell: ({ user }) => userLink(user) },
-                { head: "Permission", cell: ({ permission }) => verdict(permission === "allow") },
-                { head: "Operation", cell: ({ operation }) => operation },
-                {
-                  head: "Resource",
-                  cell: ({ resource }) => (
-                    <a href={hrefOf(["access", "check"], { resource })}>{nameText(resource)}</a>
-                  ),
-                },
-                { head: "Host", cell: ({ host }) => host },
-                { head: "Actions", isHeadHidden: true, cell: remove },
-              ]}
-            />
-          </Panel>
-        </>
+        <List
+          label="ACLs"
+          rows={response.acls}
+          keyOf={(acl) => JSON.stringify(acl)}
+          empty="No ACLs"
+          isMain
+          columns={[
+            { head: "User", cell: ({ user }) => userLink(user) },
+            { head: "Permission", cell: ({ permission }) => verdict(permission === "allow") },
+            { head: "Operation", cell: ({ operation }) => operation },
+            {
+              head: "Resource",
+              cell: ({ resource }) => (
+                <a href={hrefOf(["access", "check"], { resource })}>{nameText(resource)}</a>
+              ),
+            },
+            { head: "Host", cell: ({ host }) => host },
+            { head: "Actions", isHeadHidden: true, cell: remove },
+          ]}
+        />
       )}
-    </Loaded>
+    </Managed>
   );
 }
 
@@ -154,6 +155,8 @@ function amountColumn(head: string, value: (row: QuotaRow) => number | null | un
 
 function Quotas() {
   const quotas = useResponse<OutputOf<typeof listQuotas>>("/quotas");
+  const add = { label: "Set a quota", action: "Set", operation: "setQuota" };
+  const entities = ["user", "clientId", "ip"];
   const remove = ({ user, clientId, ip, name }: QuotaRow) => {
     const given = {
       user: user ?? undefined,
@@ -164,46 +167,32 @@ function Quotas() {
     return removeButton("Remove", Object.values(given).filter(Boolean).join(" "), "removeQuota", given);
   };
   return (
-    <Loaded of={quotas}>
+    <Managed of={quotas} add={{ ...add, main: entities, anyOf: entities }}>
       {(response) => (
-        <>
-          <div>
-            <OperationButton
-              label="Set a quota"
-              action="Set"
-              look="main-action"
-              operation="setQuota"
-              main={["user", "clientId", "ip"]}
-              anyOf={["user", "clientId", "ip"]}
-            />
-          </div>
-          <Panel flush>
-            <List
-              label="Quotas"
-              rows={quotaRows(response)}
-              keyOf={({ user, clientId, ip, name }) => JSON.stringify([user, clientId, ip, name])}
-              empty="No quotas"
-              isMain
-              columns={[
-                {
-                  head: "Applies to",
-                  class: "wrap",
-                  cell: ({ user, clientId, ip }) =>
-                    Object.entries({ user, "client id": clientId, address: ip })
-                      .flatMap(([kind, name]) => name === null ? [] : `${kind} ${nameText(name)}`).join(", "),
-                },
-                { head: "Quota", cell: ({ name }) => name },
-                amountColumn("Limit", ({ limit }) => limit),
-                amountColumn("Highest use", ({ use }) => use),
-                { head: "Used by", class: "wrap", cell: ({ usedBy }) => visible(usedBy ?? "") },
-                { head: "Throttled", class: "wrap", cell: ({ throttled }) => throttled },
-                { head: "Actions", isHeadHidden: true, cell: remove },
-              ]}
-            />
-          </Panel>
-        </>
+        <List
+          label="Quotas"
+          rows={quotaRows(response)}
+          keyOf={({ user, clientId, ip, name }) => JSON.stringify([user, clientId, ip, name])}
+          empty="No quotas"
+          isMain
+          columns={[
+            {
+              head: "Applies to",
+              class: "wrap",
+              cell: ({ user, clientId, ip }) =>
+                Object.entries({ user, "client id": clientId, address: ip })
+                  .flatMap(([kind, name]) => name === null ? [] : `${kind} ${nameText(name)}`).join(", "),
+            },
+            { head: "Quota", cell: ({ name }) => name },
+            amountColumn("Limit", ({ limit }) => limit),
+            amountColumn("Highest use", ({ use }) => use),
+            { head: "Used by", class: "wrap", cell: ({ usedBy }) => visible(usedBy ?? "") },
+            { head: "Throttled", class: "wrap", cell: ({ throttled }) => throttled },
+            { head: "Actions", isHeadHidden: true, cell: remove },
+          ]}
+        />
       )}
-    </Loaded>
+    </Managed>
   );
 }
 
@@ -233,10 +222,11 @@ function Decisions() {
         <Loaded of={decisions}>
           {(response) => (
             <Panel flush>
+              <p class="body">{response.unlisted}</p>
               <List
                 label="Decisions"
                 keyOf={(one) => JSON.stringify(one)}
-                empty="No decisions"
+                empty="No ACL applies"
                 rows={response.decisions}
                 columns={[
                   { head: "User", class: "wrap", cell: (one) => one.user },
@@ -244,18 +234,13 @@ function Decisions() {
                   { head: "Result", cell: (one) => verdict(one.isAllowed) },
                   { head: "Resource", class: "wrap", cell: (one) => one.resource },
                   { head: "Host", cell: (one) => one.host },
-                  { head: "Deciding ACL", class: "wrap mono", cell: (one) => one.rule },
+                  { head: "Decided by", class: "wrap mono", cell: (one) => one.rule },
                 ]}
               />
             </Panel>
           )}
         </Loaded>
       )}
-      <p class="quiet">
-        Operations that are not listed are denied. The brokers' <code>super.users</code>{" "}
-        may do everything, and <code>allow.everyone.if.no.acl.found</code>{" "}
-        allows access to resources that have no ACL.
-      </p>
     </>
   );
 }
