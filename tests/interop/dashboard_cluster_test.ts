@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { bytes, count } from "../../src/tools/http/dashboard/client/format.ts";
+import { bytes, count, UNKNOWN } from "../../src/tools/http/dashboard/client/format.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { startCluster } from "../harness/cluster.ts";
 import { commands } from "../harness/command.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
 import { requires } from "../harness/requires.ts";
 import { Rest } from "../harness/rest.ts";
-import { go, press, rowsOf, shows } from "./console/steps.ts";
+import { go, press, rowsOf, shows, submit } from "./console/steps.ts";
 
 // deno-lint-ignore no-explicit-any -- the JSON of the commands
 type Json = any;
@@ -199,3 +199,90 @@ requires(BROWSER).test("the dashboard of three nodes agrees with the commands", 
     await compare();
   });
 });
+
+requires(BROWSER).test(
+  "the dashboard undoes a drain, and invents nothing about nodes that are down",
+  async (t) => {
+    await using cluster = await startCluster({
+      nodes: 3,
+      configs: { "rebalance.mode": "off", "auto.leader.rebalance.enable": false },
+      node: () => ({ http: "127.0.0.1:0" }),
+    });
+    await cluster.untilAllVote();
+    const { succeed, output } = commands(cluster);
+    const status = async (): Promise<Json> => JSON.parse(await output("cluster status -o json"));
+    const { leaderId } = (await status()).quorum;
+    const [serving, third] = cluster.ids.filter((id) => id !== leaderId) as [number, number];
+    const card = (id: number) => `article[aria-label="Broker ${id}"]`;
+    await succeed("topic create orders -p 6 -r 2");
+    await using browser = await TestBrowser.open(findBrowser()!);
+    const { page } = await browser.show({ width: 1280, height: 800, colours: "light" });
+    await page.goto(`${cluster.node(serving).httpUrl}/#/brokers`);
+    const undo = async (effects: RegExp) => {
+      await press(page, "Cancel the drain of broker 3");
+      await shows(page, "dialog footer", effects);
+      await submit(page, "Cancel drain");
+      await shows(page, card(3), "Ready");
+      await eventually(async () => {
+        const { brokers: [, , { state, replicas }], totals } = await status();
+        assert.deepEqual([state, replicas, totals.reassigning], ["alive", 4, 0]);
+      });
+    };
+
+    await t.step("a finished drain is undone", async () => {
+      await succeed("cluster drain 3");
+      await shows(page, card(3), "Drained");
+      await undo(/reassignments will be started and broker 3 will take new replicas again/);
+    });
+
+    await t.step("a drain whose reassignments were cancelled says so, and can be ended", async () => {
+      await succeed("produce orders --compression none", `${"x".repeat(100_000)}\n`.repeat(400));
+      await new Rest(cluster.node(serving).httpUrl).done("POST", "/brokers/3/drain", { throttle: 1_024 });
+      await shows(page, card(3), "Draining");
+      await succeed("cluster reassign --cancel");
+      await shows(page, card(3), "Takes no new replicas");
+      await undo(/broker 3 will take new replicas again/i);
+    });
+
+    await t.step("the lag of a dead quorum leader is unknown", async () => {
+      await cluster.kill(leaderId);
+      await go(page, "#/quorum");
+      await eventually(async () => {
+        const rows = await rowsOf(page, "Voters and observers", [
+          "Node",
+          "Log end offset",
+          "Behind",
+          "Last caught up",
+        ]);
+        assert.deepEqual(rows.find(([node]) => node === `Node ${leaderId}`)?.slice(1), [
+          UNKNOWN,
+          UNKNOWN,
+          "not in this epoch",
+        ]);
+      });
+    });
+
+    await t.step(
+      "the findings of an outage go when it ends, also while the next check takes long",
+      async () => {
+        await go(page, "#/");
+        await shows(page, ".panel", `sluice cluster remove ${leaderId}`);
+        await page.route("**/cluster/findings", () => {});
+        await cluster.start(leaderId);
+        await shows(page, ".page-head", "All 3 brokers are online");
+        assert.doesNotMatch(await page.locator("main").innerText(), /sluice cluster remove/);
+      },
+    );
+
+    await t.step("without a controller, no other broker is called ready", async () => {
+      await Promise.all([cluster.kill(leaderId), cluster.kill(third)]);
+      await go(page, "#/brokers");
+      await eventually(async () => {
+        for (const id of [leaderId, third]) {
+          assert.match(await page.locator(`${card(id)} .chip`).first().innerText(), /^(Unknown|Fenced)$/);
+          assert.equal(await page.locator(`${card(id)} dd`).last().innerText(), UNKNOWN);
+        }
+      });
+    });
+  },
+);

@@ -79,7 +79,7 @@ async function printQuorum(quorum: Quorum, context: CliContext): Promise<void> {
 
 /** Formats the time since the timestamp `ms`, for example "5 min ago". */
 function ago(ms: number, nowMs: number): string {
-  if (ms < 0) return "never";
+  if (ms < 0) return "not in this epoch";
   const passedMs = Math.max(0, nowMs - ms);
   if (passedMs < 10_000) return `${(passedMs / 1000).toFixed(1)} s ago`;
   if (passedMs < 120_000) return `${Math.round(passedMs / 1000)} s ago`;

@@ -12,7 +12,7 @@ import {
   topicConfigs,
 } from "../../../../common/metadata/image.ts";
 import type { HttpContext } from "../../context.ts";
-import type { BrokerLayout, Layout, TopicLayout } from "../snapshot.ts";
+import type { BrokerLayout, Layout, PartitionLayout, TopicLayout } from "../snapshot.ts";
 import { describeLayout } from "../../../admin/cluster/status.ts";
 
 const isInternal = (name: string) => name.startsWith("__") || name === SCHEMAS_TOPIC;
@@ -25,16 +25,9 @@ export function layoutOfImage(image: MetadataImage, { node, config }: HttpContex
     name,
     isInternal: isInternal(name),
     minInsyncReplicas: Number(topicConfigs(image, name).get("min.insync.replicas") ?? byDefault),
-    partitions: partitions.map((
-      { leader, leaderEpoch, replicas, isr, addingReplicas, removingReplicas },
-    ) => ({
-      leader,
-      leaderEpoch,
-      replicas,
-      isr,
-      ...addingReplicas.length > 0 && { adding: addingReplicas },
-      ...removingReplicas.length > 0 && { removing: removingReplicas },
-    })),
+    partitions: partitions.map((one) =>
+      partitionOf(one, { adding: one.addingReplicas, removing: one.removingReplicas })
+    ),
   }));
   const brokers = [...image.brokers.values()].map(brokerOf);
   return { clusterId: image.clusterId, nodeId: node.id, software: node.version, brokers, topics };
@@ -47,14 +40,7 @@ export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "v
     name,
     isInternal: isInternal(name),
     minInsyncReplicas,
-    partitions: partitions.map(({ leaderId: leader, leaderEpoch, replicas, isr, adding, removing }) => ({
-      leader,
-      leaderEpoch,
-      replicas,
-      isr,
-      ...adding && { adding },
-      ...removing && { removing },
-    })),
+    partitions: partitions.map((one) => partitionOf({ ...one, leader: one.leaderId }, one)),
   }));
   return {
     clusterId: cluster.clusterId ?? "",
@@ -70,6 +56,14 @@ export async function layoutOfCluster(cluster: Cluster): Promise<Omit<Layout, "v
     })),
     topics,
   };
+}
+
+function partitionOf(
+  { leader, leaderEpoch, replicas, isr }: Omit<PartitionLayout, "adding" | "removing">,
+  { adding = [], removing = [] }: Partial<Record<"adding" | "removing", readonly number[] | undefined>>,
+): PartitionLayout {
+  const move = { ...adding.length > 0 && { adding }, ...removing.length > 0 && { removing } };
+  return { leader, leaderEpoch, replicas, isr, ...move };
 }
 
 function brokerOf({ id, rack, endpoints, fenced, inControlledShutdown }: BrokerImage): BrokerLayout {

@@ -13,6 +13,20 @@ export const REASSIGNS = {
   started: "The reassignments have started. The Brokers page shows their progress.",
 };
 
+export function CancelDrain({ id }: { id: number }) {
+  return (
+    <OperationButton
+      label="Cancel drain"
+      title={`Cancel the drain of broker ${id}`}
+      operation="cancelDrain"
+      given={{ broker: id }}
+      initial={{ moveBack: true }}
+      main={["moveBack"]}
+      isInRow
+    />
+  );
+}
+
 export function Broker({ id }: { id: string }) {
   const given = { broker: id };
   return (

@@ -6,13 +6,13 @@ import type { listLeftoverThrottles } from "../../../../admin/cluster/throttles.
 import type { OutputOf } from "../../../../admin/operation.ts";
 import { byteRate, bytes, count, plural } from "../format.ts";
 import { Bar, Chip, Empty, Note, PageHead, Panel } from "../parts/basics.tsx";
-import { REASSIGNS } from "../manage/broker.tsx";
+import { CancelDrain, REASSIGNS } from "../manage/broker.tsx";
 import { OperationButton } from "../parts/operation.tsx";
 import { List } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 import { layout, pulse, storage } from "../state/live.ts";
-import { type BrokerView, brokerViews, isClusterHidden, isUnknown } from "../state/view.ts";
+import { type BrokerView, brokerViews, isClusterHidden, isStale, isUnknown } from "../state/view.ts";
 import { PartitionMap } from "./partition_map.tsx";
 
 const NO_RACK = "No rack";
@@ -22,15 +22,21 @@ function useClusterStatus() {
   return useResponse<ClusterStatus>(isAvailable ? "/cluster/status" : null);
 }
 
-export function BrokerState({ broker: { id, isFenced, isStopping } }: { broker: BrokerView }) {
-  const state = useClusterStatus().response?.brokers.find((one) => one.id === id)?.state;
-  if (isUnknown.value) return <Chip>Unknown</Chip>;
+/** Without a controller, no broker is fenced when it fails, and no ISR changes. */
+export function BrokerState({ broker: { id, isFenced, isStopping, isServingPage } }: { broker: BrokerView }) {
+  const { response } = useClusterStatus();
+  const state = response?.brokers.find((one) => one.id === id)?.state;
+  if (isUnknown.value || isStale.value && !isFenced && !isServingPage) return <Chip>Unknown</Chip>;
   if (isFenced) return <Chip tone="bad">Fenced</Chip>;
   if (isStopping) return <Chip tone="warn">Leaving</Chip>;
-  if (state === "draining" || state === "drained") {
-    return <Chip>{state === "drained" ? "Drained" : "Draining"}</Chip>;
-  }
-  return <Chip tone="good">Ready</Chip>;
+  if (state !== "draining" && state !== "drained") return <Chip tone="good">Ready</Chip>;
+  const isMoving = response!.reassignments?.some(({ removing }) => removing.includes(id)) ?? true;
+  return (
+    <>
+      <Chip>{state === "drained" ? "Drained" : isMoving ? "Draining" : "Takes no new replicas"}</Chip>
+      <CancelDrain id={id} />
+    </>
+  );
 }
 
 /**
@@ -90,7 +96,7 @@ function BrokerCard({ broker }: { broker: BrokerView }) {
         <Partitions label="Replicas" own={broker.replicas} internal={broker.internalReplicas} />
         <div class={outOfSync > 0 ? "warn" : ""}>
           <dt>Behind</dt>
-          <dd>{count(outOfSync)}</dd>
+          <dd>{count(isStale.value ? null : outOfSync)}</dd>
         </div>
       </dl>
       <Disks broker={broker} />

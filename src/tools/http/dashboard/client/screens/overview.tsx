@@ -10,6 +10,7 @@ import {
   brokerViews,
   groupViews,
   isClusterHidden,
+  isStale,
   isUnknown,
   mayMissGroups,
   partitionShapes,
@@ -67,7 +68,7 @@ function Totals() {
       items={[
         {
           label: "Brokers online",
-          value: isUnknown.value ? UNKNOWN : serving,
+          value: isUnknown.value || isStale.value ? UNKNOWN : serving,
           unit: `of ${brokers}`,
           tone: serving < brokers ? "warn" : undefined,
         },
@@ -123,6 +124,17 @@ interface Shown extends ChartProps {
   aside(node: number | string): string;
 }
 
+const latencyChart = (api: "Produce" | "Fetch", aside: Shown["aside"]): Shown => ({
+  title: `${api} latency`,
+  aside,
+  format: duration,
+  filled: false,
+  lines: [
+    { series: `${api.toLowerCase()}P50`, label: "p50", colour: "--water" },
+    { series: `${api.toLowerCase()}P99`, label: "p99", colour: "--gold" },
+  ],
+});
+
 const charts: readonly Shown[] = [
   {
     title: "Records per second",
@@ -143,26 +155,8 @@ const charts: readonly Shown[] = [
       { series: "bytesOut", label: "Out", colour: "--water-2" },
     ],
   },
-  {
-    title: "Produce latency",
-    aside: (node) => `broker ${node}`,
-    format: duration,
-    filled: false,
-    lines: [
-      { series: "produceP50", label: "p50", colour: "--water" },
-      { series: "produceP99", label: "p99", colour: "--gold" },
-    ],
-  },
-  {
-    title: "Fetch latency",
-    aside: (node) => `broker ${node}, including the wait for records`,
-    format: duration,
-    filled: false,
-    lines: [
-      { series: "fetchP50", label: "p50", colour: "--water" },
-      { series: "fetchP99", label: "p99", colour: "--gold" },
-    ],
-  },
+  latencyChart("Produce", (node) => `broker ${node}`),
+  latencyChart("Fetch", (node) => `broker ${node}, including the wait for records`),
 ];
 
 export function Overview() {

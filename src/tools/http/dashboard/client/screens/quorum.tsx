@@ -31,7 +31,7 @@ function QuorumTable() {
   }
   const ago = ({ id }: QuorumReplica, ms: number) => {
     if (id === quorum.leaderId) return "";
-    return ms < 0 ? "never" : `${duration(Math.max(0, now.atMs - ms))} ago`;
+    return ms < 0 ? "not in this epoch" : `${duration(Math.max(0, now.atMs - ms))} ago`;
   };
   return (
     <List
@@ -88,7 +88,7 @@ function Followers() {
       dataBytes,
       follows: followed.length,
       behind: behind.length,
-      missing: missingBytes(id, behind, sizes),
+      missing: isStale.value ? -1 : missingBytes(id, behind, sizes),
     };
   });
   return (
@@ -99,7 +99,7 @@ function Followers() {
       columns={[
         { head: "Broker", cell: ({ id }) => `Broker ${id}` },
         { head: "Follows", number: ({ follows }) => follows },
-        { head: "Not in sync", number: ({ behind }) => behind },
+        { head: "Not in sync", number: ({ behind }) => isStale.value ? null : behind },
         {
           head: "Left to copy",
           class: "number",

@@ -5,7 +5,7 @@ import type { Finding } from "../../../../admin/health/finding.ts";
 import { messageOf } from "../../../../../common/core/errors.ts";
 import { request } from "../api.ts";
 import { connection, pulse } from "./live.ts";
-import { troubles } from "./view.ts";
+import { brokerViews, troubles } from "./view.ts";
 
 /** The pause between two checks is this multiple of their duration, so that a large cluster is checked less often. */
 const PAUSE_FACTOR = 10;
@@ -70,10 +70,13 @@ function checkRepeatedly(stopped: AbortSignal): void {
 }
 
 export function startChecks(): void {
-  const hasOutage = computed(() => troubles.value.length > 0);
+  const outage = computed(() =>
+    `${troubles.value[0]?.tone} ${brokerViews.value.filter(({ isFenced }) => isFenced).map(({ id }) => id)}`
+  );
+  // The findings describe one outage, so they are dropped, and a check starts, as soon as the live updates show another.
+  outage.subscribe(() => findings.value = null);
   effect(() => {
-    // Reading this signal starts a new check as soon as the live updates show that an outage has begun or ended.
-    hasOutage.value;
+    outage.value;
     if (areFindingsHidden.value) findings.value = [];
     if (areFindingsHidden.value || connection.value !== "live") return undefined;
     const stop = new AbortController();
