@@ -1663,7 +1663,7 @@ __sluice_words() {
         --cert) : ;;
         -o | --output) words="table json" ;;
         *) case $cur in
-          -*) words="--fewer-replicas --throttle --force --plan --dry-run --cancel --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
+          -*) words="--fewer-replicas --throttle --force --plan --dry-run --cancel --undo --context -b --bootstrap --timeout --config --command-config --set --ca --user --password-file --cert -o --output --heads -h --help" ;;
           *) : ;;
         esac ;;
       esac ;;
