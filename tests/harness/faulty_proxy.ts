@@ -37,10 +37,11 @@ export class FaultyProxy implements AsyncDisposable {
       return new Response(await response.bytes(), init);
     }
     if (pathname.endsWith("/stream")) this.streams++;
-    return new Response(
-      ReadableStream.from(this.#events(response)).pipeThrough(new TextEncoderStream()),
-      init,
-    );
+    const events = this.#events(response);
+    const body = new ReadableStream<string>({
+      pull: (sink) => events.next().then(({ done, value }) => done ? sink.close() : sink.enqueue(value)),
+    });
+    return new Response(body.pipeThrough(new TextEncoderStream()), init);
   }
 
   async *#events({ body }: Response): AsyncGenerator<string> {

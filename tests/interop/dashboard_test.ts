@@ -177,11 +177,11 @@ async function recordsAreFollowed({ page }: WatchedPage, url: string): Promise<v
 async function configsChange({ page }: WatchedPage): Promise<void> {
   await page.getByRole("link", { name: "Configs" }).click();
   const row = page.getByRole("row").filter({ hasText: /^retention\.ms/ });
-  await shows(page, "tr", /^retention\.ms\s*3600000\s*1 h\s*this topic/);
+  await shows(page, "tr", /^retention\.ms\s*3600000\s*1h\s*this topic/);
   await row.getByRole("button").click();
   await dialog(page).getByLabel("Value").fill("7200000");
   await dialog(page).getByRole("button", { name: "Set" }).click();
-  await shows(page, "tr", /^retention\.ms\s*7200000\s*2 h\s*this topic/);
+  await shows(page, "tr", /^retention\.ms\s*7200000\s*2h\s*this topic/);
   await row.getByRole("button").click();
   await dialog(page).getByLabel("Reset to default").check();
   await dialog(page).getByRole("button", { name: "Set" }).click();

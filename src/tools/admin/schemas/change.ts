@@ -136,6 +136,18 @@ export async function planRegistration(registry: RegistryApi, wanted: NextVersio
   return { ...plan, steps: [...steps, ...plan.steps] };
 }
 
+/** Like {@link planRegistration}, but its output is the registered version, which only a look-up tells. */
+export async function planEdit(
+  registry: RegistryApi,
+  wanted: Omit<NextVersion, "normalize">,
+): Promise<Plan<SchemaEntry>> {
+  const plan = await planRegistration(registry, { ...wanted, normalize: false });
+  return {
+    ...plan,
+    output: async () => await registry.ask("POST", subjectPath(wanted.subject), wanted.body) as SchemaEntry,
+  };
+}
+
 async function planVersion(
   registry: RegistryApi,
   { subject, body: given, normalize, basedOn }: NextVersion,

@@ -9,8 +9,8 @@
 import { previewOf } from "../../admin/operation.ts";
 import { carryOut, idOf, mustBeDone, type Plan } from "../../admin/plan.ts";
 import { StalePlan } from "../../admin/errors.ts";
-import { planLevel, planRegistration } from "../../admin/schemas/change.ts";
-import { type RegistryApi, subjectPath } from "../../admin/schemas/registry_api.ts";
+import { planEdit, planLevel } from "../../admin/schemas/change.ts";
+import type { RegistryApi } from "../../admin/schemas/registry_api.ts";
 import { isFields } from "../../../common/core/text/exact_json.ts";
 import { RegistryError } from "../../registry/errors.ts";
 import type { SchemaBody } from "../../registry/schema_finder.ts";
@@ -64,14 +64,7 @@ async function planOfRequest(
     method === "POST" && registered !== undefined && hasOnly("schema", "schemaType", "references", "basedOn")
   ) {
     const { basedOn, ...schema } = { schemaType: "AVRO", ...body } as SchemaBody & { basedOn?: unknown };
-    const plan = await planRegistration(registry, {
-      subject: registered,
-      body: schema,
-      normalize: false,
-      basedOn,
-    });
-    // Only a look-up tells the version.
-    return { ...plan, output: () => registry.ask("POST", subjectPath(registered), schema) };
+    return await planEdit(registry, { subject: registered, body: schema, basedOn });
   }
   const level = body["compatibility"];
   if (method === "PUT" && configured !== undefined && hasOnly("compatibility") && typeof level === "string") {

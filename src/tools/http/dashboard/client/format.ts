@@ -1,6 +1,7 @@
 /** Formats numbers, sizes and times for display. */
 
 import { humanBytes } from "../../../../common/core/text/amounts.ts";
+import { inWords } from "../../../../common/core/text/durations.ts";
 import { lagPrefix } from "../../../../common/core/lag.ts";
 import { sum } from "../../../../common/core/collections/lists.ts";
 
@@ -39,30 +40,13 @@ export function rate(value: number | null | undefined): string {
   return text === UNKNOWN ? text : `${text}/s`;
 }
 
-/**
- * The time units of one minute and longer, with their lengths in milliseconds. `rest` is the next smaller unit, which
- * shows the remainder, as in `1 h 40 min`.
- */
-const longUnits = [
-  { name: "d", ms: 86_400_000, rest: { name: "h", ms: 3_600_000 } },
-  { name: "h", ms: 3_600_000, rest: { name: "min", ms: 60_000 } },
-  { name: "min", ms: 60_000, rest: { name: "s", ms: 1_000 } },
-];
-
-/** Formats a duration given in milliseconds, such as `0.4 ms`, `120 ms`, `4.2 s`, `3 min`, `1 h 40 min` or `5 d`. */
+/** Formats a duration given in milliseconds, such as `0.4 ms`, `120 ms`, `4.2 s`, or as the commands do `1h 40m`. */
 export function duration(ms: number | null | undefined): string {
   if (ms === null || ms === undefined || ms < 0 || !Number.isFinite(ms)) return UNKNOWN;
   if (ms < 1) return `${Number(ms.toPrecision(2))} ms`;
   if (ms < 10) return `${ms.toFixed(1)} ms`;
   if (ms < 1_000) return `${Math.round(ms)} ms`;
-  if (ms < 60_000) return `${Number((ms / 1_000).toFixed(1))} s`;
-  for (const { name, ms: unitMs, rest } of longUnits) {
-    const rounded = Math.round(ms / rest.ms) * rest.ms;
-    if (rounded < unitMs) continue;
-    const more = Math.floor(rounded % unitMs / rest.ms);
-    return `${Math.floor(rounded / unitMs)} ${name}${more === 0 ? "" : ` ${more} ${rest.name}`}`;
-  }
-  return "1 min";
+  return ms < 60_000 ? `${Number((ms / 1_000).toFixed(1))} s` : inWords(ms);
 }
 
 /**

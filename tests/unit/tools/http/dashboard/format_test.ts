@@ -36,15 +36,10 @@ Deno.test("byte sizes are formatted in powers of 1024, and compact numbers in po
   assert.deepEqual([count(1234567), rate(12), byteRate(2048)], ["1,234,567", "12/s", "2.0 KiB/s"]);
 });
 
-Deno.test("durations are formatted in ms, s, min, h or d, such as 4.2 s or 1 h 40 min", () => {
+Deno.test("durations are formatted with fractions below a minute, and as in the commands from there on", () => {
   assert.deepEqual(
     [0.456, 3.21, 120.4, 4_200, 180_000, 7_200_000, 4 * 86_400_000].map(duration),
-    ["0.46 ms", "3.2 ms", "120 ms", "4.2 s", "3 min", "2 h", "4 d"],
-  );
-  // Half a unit is not rounded away, and nothing reads "60 min" or "24 h".
-  assert.deepEqual(
-    [90_000, 6_000_000, 3_599_900, 86_399_000, 7 * 86_400_000 + 3_600_000].map(duration),
-    ["1 min 30 s", "1 h 40 min", "1 h", "1 d", "7 d 1 h"],
+    ["0.46 ms", "3.2 ms", "120 ms", "4.2 s", "3m", "2h", "4d"],
   );
 });
 

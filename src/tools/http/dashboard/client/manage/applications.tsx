@@ -75,11 +75,12 @@ export function ApplicationList() {
   return (
     <>
       <PageHead title="Stream applications" lead="The applications that are deployed to the brokers." />
-      {!runsApplications.value ? <Panel>{none}</Panel> : (
-        <Loaded of={listing}>
-          {({ programs }) => (
-            <Panel flush>
-              {programs.length === 0 ? none : (
+      {!runsApplications.value || listing.response?.programs.length === 0
+        ? <Panel>{none}</Panel>
+        : (
+          <Loaded of={listing}>
+            {({ programs }) => (
+              <Panel flush>
                 <List
                   label="Stream applications"
                   rows={programs}
@@ -92,11 +93,10 @@ export function ApplicationList() {
                     { head: "Reason", class: "wrap", cell: ({ reason }) => reason ?? "" },
                   ]}
                 />
-              )}
-            </Panel>
-          )}
-        </Loaded>
-      )}
+              </Panel>
+            )}
+          </Loaded>
+        )}
     </>
   );
 }

@@ -5,9 +5,9 @@ import type { listConnections } from "../../../../admin/access/connections.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { bytes, count, duration, plural, UNKNOWN } from "../format.ts";
-import { Loaded, Note, PageHead, Panel } from "../parts/basics.tsx";
+import { Loaded, Note, PageHead } from "../parts/basics.tsx";
 import { TextField } from "../parts/fields.tsx";
-import { List, useLimit } from "../parts/table.tsx";
+import { ListPanel, useLimit } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { useAddress } from "../state/route.ts";
 import { ClientReport } from "./client_report.tsx";
@@ -25,48 +25,44 @@ const reports = {
 
 function ConnectionTable({ connections, total }: Listing) {
   return (
-    <Panel
+    <ListPanel
       title={plural(total, "connection")}
       aside={total > connections.length && `the ${count(connections.length)} with the most bytes`}
-      flush
-    >
-      <List
-        label="Connections"
-        rows={connections}
-        empty="No connection to show"
-        isMain
-        isFiltered
-        keyOf={({ broker, listener, host, port }) => [broker, listener, host, port].join()}
-        columns={[
-          {
-            head: "Client",
-            class: "wrap",
-            cell: ({ clientId, software }) => (
-              <>
-                {visible(clientId ?? UNKNOWN)} <span class="quiet words">{visible(software ?? "")}</span>
-              </>
-            ),
-          },
-          ...connections.some(({ metrics }) => metrics?.length) ? [reports] : [],
-          {
-            head: "User",
-            class: "wrap",
-            cell: ({ user, via, host }) => (
-              <>
-                {visible(via === null ? user ?? "not authenticated" : `${user} (via ${via.user})`)}{" "}
-                <span class="quiet words">{host}</span>
-              </>
-            ),
-          },
-          { head: "Broker", number: ({ broker }) => broker, format: String },
-          { head: "Last request", cell: ({ lastApi }) => lastApi ?? UNKNOWN },
-          { head: "Open", number: ({ openMs }) => openMs, format: duration },
-          { head: "Idle", number: ({ idleMs }) => idleMs, format: duration },
-          { head: "Received", number: ({ receivedBytes }) => receivedBytes, format: bytes },
-          { head: "Sent", number: ({ sentBytes }) => sentBytes, format: bytes },
-        ]}
-      />
-    </Panel>
+      label="Connections"
+      rows={connections}
+      empty="No connection to show"
+      isMain
+      isFiltered
+      keyOf={({ broker, listener, host, port }) => [broker, listener, host, port].join()}
+      columns={[
+        {
+          head: "Client",
+          class: "wrap",
+          cell: ({ clientId, software }) => (
+            <>
+              {visible(clientId ?? UNKNOWN)} <span class="quiet words">{visible(software ?? "")}</span>
+            </>
+          ),
+        },
+        ...connections.some(({ metrics }) => metrics?.length) ? [reports] : [],
+        {
+          head: "User",
+          class: "wrap",
+          cell: ({ user, via, host }) => (
+            <>
+              {visible(via === null ? user ?? "not authenticated" : `${user} (via ${via.user})`)}{" "}
+              <span class="quiet words">{host}</span>
+            </>
+          ),
+        },
+        { head: "Broker", number: ({ broker }) => broker, format: String },
+        { head: "Last request", cell: ({ lastApi }) => lastApi ?? UNKNOWN },
+        { head: "Open", number: ({ openMs }) => openMs, format: duration },
+        { head: "Idle", number: ({ idleMs }) => idleMs, format: duration },
+        { head: "Received", number: ({ receivedBytes }) => receivedBytes, format: bytes },
+        { head: "Sent", number: ({ sentBytes }) => sentBytes, format: bytes },
+      ]}
+    />
   );
 }
 

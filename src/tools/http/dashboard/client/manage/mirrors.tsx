@@ -4,8 +4,8 @@
 import type { listMirrors, MirrorStatus } from "../../../../admin/mirrors/status.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
 import { count, duration } from "../format.ts";
-import { Empty, Loaded, Note, PageHead, Panel, topicLink } from "../parts/basics.tsx";
-import { List } from "../parts/table.tsx";
+import { Empty, Loaded, Note, PageHead, topicLink } from "../parts/basics.tsx";
+import { ListPanel } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 
@@ -13,21 +13,21 @@ function Mirror({ name, source, state, lag, progress, topics, problems }: Mirror
   const remaining = progress.remainingMs ? `, about ${duration(progress.remainingMs)} remaining` : "";
   return (
     <>
-      <Panel title={name} aside={`${state}, from ${source}, lag ${count(lag)}${remaining}`} flush>
-        <List
-          label={`Topics of ${name}`}
-          rows={topics}
-          empty="No mirrored topics"
-          keyOf={(topic) => topic.name}
-          columns={[
-            { head: "Topic", cell: (topic) => topicLink(topic.name) },
-            { head: "State", cell: (topic) => topic.state },
-            { head: "Partitions", number: (topic) => topic.partitionCount },
-            { head: "Lag", number: (topic) => topic.lag },
-            { head: "Time behind", number: ({ lagMs }) => lagMs, format: duration },
-          ]}
-        />
-      </Panel>
+      <ListPanel
+        title={name}
+        aside={`${state}, from ${source}, lag ${count(lag)}${remaining}`}
+        label={`Topics of ${name}`}
+        rows={topics}
+        empty="No mirrored topics"
+        keyOf={(topic) => topic.name}
+        columns={[
+          { head: "Topic", cell: (topic) => topicLink(topic.name) },
+          { head: "State", cell: (topic) => topic.state },
+          { head: "Partitions", number: (topic) => topic.partitionCount },
+          { head: "Lag", number: (topic) => topic.lag },
+          { head: "Time behind", number: ({ lagMs }) => lagMs, format: duration },
+        ]}
+      />
       {problems.map((problem) => <Note key={problem}>{problem}</Note>)}
     </>
   );

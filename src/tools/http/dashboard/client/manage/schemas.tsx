@@ -164,15 +164,11 @@ function CompatibilityDialog({ subject, level }: { subject: string; level: strin
     body: { compatibility: chosen.value },
   });
   return (
-    <ChangeDialog
-      title="Compatibility of new versions"
-      action="Set"
-      plan={plan}
-    >
+    <ChangeDialog title="Compatibility of new versions" action="Set" plan={plan}>
       <Choice
         label="Level"
         value={chosen}
-        options={COMPATIBILITY_LEVELS.map((one) => [one, one])}
+        options={COMPATIBILITY_LEVELS}
         hint="BACKWARD: the new schema reads old data. FORWARD: the old schema reads new data."
       />
     </ChangeDialog>
@@ -198,7 +194,7 @@ export function Subject({ subject }: { subject: string }) {
   const shown = useVersion(chosen.value || numbers.at(-1));
   const other = useVersion(compared.value);
   const level = config.response?.compatibilityLevel;
-  const options = numbers.toReversed().map((one) => [one, one] as const);
+  const options = numbers.toReversed();
   return (
     <>
       <PageHead

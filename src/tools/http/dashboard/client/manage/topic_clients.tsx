@@ -7,8 +7,8 @@ import { plainNumber, printExact } from "../../../../../common/core/text/exact_j
 import { totalLag } from "../../../../../common/core/lag.ts";
 import { path } from "../api.ts";
 import { rate, timestamp } from "../format.ts";
-import { groupLink, Loaded, Panel } from "../parts/basics.tsx";
-import { List } from "../parts/table.tsx";
+import { groupLink, Loaded } from "../parts/basics.tsx";
+import { ListPanel } from "../parts/table.tsx";
 import { GroupState, LAG_COLUMN } from "../screens/groups/groups.tsx";
 import { useResponse } from "../state/response.ts";
 import { latestRate } from "../state/live.ts";
@@ -26,8 +26,11 @@ function Readers({ topic }: { topic: string }) {
     },
   );
   return (
-    <List
+    <ListPanel
       label="Consumer groups"
+      aside={!isClusterHidden.value && (
+        <a href={hrefOf(["access", "check"], { resource: `topic:${topic}` })}>who may use this topic</a>
+      )}
       empty="No group reads this topic"
       rows={rows}
       keyOf={({ groupId }) => groupId}
@@ -50,8 +53,9 @@ function Writers({ producers }: OutputOf<typeof listProducers>) {
     isOpen: all.some(({ transactionStartOffset }) => transactionStartOffset !== null),
   })).sort((a, b) => b.lastMs - a.lastMs);
   return (
-    <List
+    <ListPanel
       label="Producers"
+      aside="brokers track only idempotent and transactional producers"
       empty="No known producer has written to this topic"
       rows={rows}
       keyOf={({ id }) => id}
@@ -69,22 +73,8 @@ export function TopicClients({ topic }: { topic: string }) {
   const producers = useResponse<OutputOf<typeof listProducers>>(path("topics", topic, "producers"));
   return (
     <div class="stack">
-      <Panel
-        title="Consumer groups"
-        flush
-        aside={!isClusterHidden.value && (
-          <a href={hrefOf(["access", "check"], { resource: `topic:${topic}` })}>who may use this topic</a>
-        )}
-      >
-        <Readers topic={topic} />
-      </Panel>
-      <Loaded of={producers}>
-        {(response) => (
-          <Panel title="Producers" flush aside="brokers track only idempotent and transactional producers">
-            <Writers {...response} />
-          </Panel>
-        )}
-      </Loaded>
+      <Readers topic={topic} />
+      <Loaded of={producers}>{(response) => <Writers {...response} />}</Loaded>
     </div>
   );
 }

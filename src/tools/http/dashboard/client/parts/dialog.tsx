@@ -33,7 +33,7 @@ export function DialogHost() {
   // The server then shows its login page, or the dashboard in the browser's new session.
   const mustLeave = isLoggedOut.value && openDialog.value === null;
   useLayoutEffect(() => void (mustLeave && location.reload()), [mustLeave]);
-  const shown = notice.value?.page === route.value.path.join("/") ? notice.value : null;
+  const shown = notice.value?.page === route.value.path.join("/") && !isLoggedOut.value ? notice.value : null;
   return (
     <>
       <div class="notice" role="status">

@@ -88,7 +88,8 @@ export function TextArea({ value, placeholder, ...field }: FieldProps & { placeh
 
 export function Choice(
   { value, options, ...field }: FieldProps & {
-    options: readonly (readonly [value: string, label: string])[];
+    /** An option without a label shows its value. */
+    options: readonly (string | number | readonly [value: string, label: string])[];
   },
 ) {
   const id = useId();
@@ -100,7 +101,9 @@ export function Choice(
         value={value.value}
         onChange={(event) => value.value = event.currentTarget.value}
       >
-        {options.map(([one, text]) => <option key={one} value={one}>{visible(text)}</option>)}
+        {options.map((one) => [one].flat()).map(([one, text = one]) => (
+          <option key={one} value={one}>{visible(`${text}`)}</option>
+        ))}
       </select>
     </Field>
   );

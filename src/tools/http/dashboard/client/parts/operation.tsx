@@ -84,7 +84,7 @@ function Input(props: InputProps) {
   const field = { label: labelOf(name), hint: hintOf(schema, draft[name]), fault };
   if (hasType(schema, "boolean")) return <Check {...field} value={bound<boolean>(false)} />;
   const text = { ...field, value: bound<string>("") };
-  if (schema.enum) return <Choice {...text} options={["", ...schema.enum].map((one) => [one, one])} />;
+  if (schema.enum) return <Choice {...text} options={["", ...schema.enum]} />;
   const placeholder = String(schema.default ?? "");
   if (schema.additionalProperties || hasType(schema.items, "string")) {
     return <TextArea {...text} placeholder={placeholder} class="short" />;

@@ -181,11 +181,11 @@ export function List<T>(
   );
 }
 
-/** A list in a panel of its own, which is left out while the list has no rows. */
+/** A list in a panel of its own, which is left out without rows unless there is a message for that. */
 export function ListPanel<T>(
   { title, aside, ...list }: ListProps<T> & { title?: string; aside?: ComponentChildren },
 ) {
-  if (list.rows.length === 0) return null;
+  if (list.rows.length === 0 && list.empty === undefined) return null;
   return (
     <Panel title={title ?? list.label} aside={aside} flush>
       <List {...list} />

@@ -27,20 +27,12 @@ const beginnings = [
   [FOLLOW, "new records"],
 ] as const;
 
-const types = [
-  ["", "automatic"] as const,
-  ...["long", "int", "short", "double", "uuid", "hex", "string"].map((type) => [type, type] as const),
-];
-
+const types = [["", "automatic"], "long", "int", "short", "double", "uuid", "hex", "string"] as const;
 const isolations = [["", "committed"], ["read_uncommitted", "all"]] as const;
 
 function SearchForm(
   { search, topic, columns }: { search: RecordSearch; topic: TopicView; columns: Signal<string> },
 ) {
-  const partitions = [
-    [ALL, "all"] as const,
-    ...topic.partitions.map(({ index }) => [String(index), String(index)] as const),
-  ];
   const { form, form: { from } } = search;
   return (
     <form
@@ -52,7 +44,12 @@ function SearchForm(
         search.start();
       }}
     >
-      <Choice label="Partition" value={form.partition} options={partitions} class="narrow" />
+      <Choice
+        label="Partition"
+        value={form.partition}
+        options={[ALL, ...topic.partitions.keys()]}
+        class="narrow"
+      />
       <Choice label="Start at" value={from} options={beginnings} class="narrow" />
       {from.value === "offset" && (
         <TextField label="Offset" type="number" min={0} value={form.offset} class="narrow" />
@@ -219,6 +216,7 @@ export function Records({ topic, search }: { topic: TopicView; search: RecordSea
   useLayoutEffect(() => search.open(route.peek().query), [search, visits.value]);
   const columns = useAddress("columns");
   const { found: { value: found }, progress: { value: progress }, firstDrawn: { value: first } } = search;
+  const drawn = found.slice(first, first + MAX_DRAWN);
   const { since, until } = search.conditions;
   return (
     <div class="stack">
@@ -248,13 +246,7 @@ export function Records({ topic, search }: { topic: TopicView; search: RecordSea
       >
         <Pager search={search} />
         {found.length > 0
-          ? (
-            <RecordTable
-              records={found.slice(first, first + MAX_DRAWN)}
-              columns={columns.value}
-              search={search}
-            />
-          )
+          ? <RecordTable records={drawn} columns={columns.value} search={search} />
           : <Nothing search={search} />}
         {progress?.isDone === false && !search.isBusy.value && (
           <div class="more">

@@ -74,11 +74,7 @@ export function useTarget(source: string, { first = "", isKeyEdited = false } = 
           hint={cluster.value === "" ? undefined : "Schema ids are copied unchanged."}
         />
       )}
-      <Choice
-        label="To topic"
-        value={topic}
-        options={[["", "choose one"], ...(names ?? [topic.value]).map((name) => [name, name] as const)]}
-      />
+      <Choice label="To topic" value={topic} options={[["", "choose one"], ...names ?? [topic.value]]} />
       <Choice
         label="To partition"
         value={partitionChoice}

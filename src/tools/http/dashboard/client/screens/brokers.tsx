@@ -8,7 +8,7 @@ import { byteRate, bytes, count, plural } from "../format.ts";
 import { Bar, Chip, Empty, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { CancelDrain, REASSIGNS } from "../manage/broker.tsx";
 import { OperationButton } from "../parts/operation.tsx";
-import { List } from "../parts/table.tsx";
+import { ListPanel } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { hrefOf } from "../state/route.ts";
 import { layout, pulse, storage } from "../state/live.ts";
@@ -129,25 +129,24 @@ function Reassignments({ moves }: { moves: readonly Reassignment[] }) {
     />
   );
   return (
-    <Panel title="Reassignments" aside={cancelAllButton} flush>
-      <List
-        label="Reassignments"
-        rows={moves}
-        keyOf={nameOf}
-        columns={[
-          { head: "Partition", class: "wrap", cell: nameOf },
-          { head: "Adding", cell: ({ adding }) => adding.join(", ") },
-          { head: "Removing", cell: ({ removing }) => removing.join(", ") },
-          {
-            head: "Progress",
-            class: "number",
-            value: ({ progress }) => progress,
-            cell: ({ progress }) => progress === null ? "unknown" : `${Math.floor(progress * 100)}%`,
-          },
-          { head: "Actions", isHeadHidden: true, cell: cancelButton },
-        ]}
-      />
-    </Panel>
+    <ListPanel
+      aside={cancelAllButton}
+      label="Reassignments"
+      rows={moves}
+      keyOf={nameOf}
+      columns={[
+        { head: "Partition", class: "wrap", cell: nameOf },
+        { head: "Adding", cell: ({ adding }) => adding.join(", ") },
+        { head: "Removing", cell: ({ removing }) => removing.join(", ") },
+        {
+          head: "Progress",
+          class: "number",
+          value: ({ progress }) => progress,
+          cell: ({ progress }) => progress === null ? "unknown" : `${Math.floor(progress * 100)}%`,
+        },
+        { head: "Actions", isHeadHidden: true, cell: cancelButton },
+      ]}
+    />
   );
 }
 
@@ -157,9 +156,7 @@ const THROTTLES_MS = 30_000;
 function LeftoverThrottle() {
   const { response, problem } = useResponse<OutputOf<typeof listLeftoverThrottles>>(
     "/admin/leftover-throttles",
-    {
-      everyMs: THROTTLES_MS,
-    },
+    { everyMs: THROTTLES_MS },
   );
   if (response === null) {
     return problem === null ? null : <Note>Throttles could not be checked: {problem}</Note>;
@@ -183,7 +180,6 @@ function LeftoverThrottle() {
 
 export function Brokers() {
   const status = useClusterStatus();
-  const moves = status.response?.reassignments ?? [];
   const brokers = brokerViews.value;
   const machines = new Set(brokers.map(({ host }) => host)).size;
   // Brokers without a rack are grouped by host name. This is done only if there are several hosts, and at least one of
@@ -196,11 +192,7 @@ export function Brokers() {
         title="Brokers"
         lead="The brokers with their leaders and replicas. The controllers form the metadata quorum; one controller is active."
       >
-        {!isClusterHidden.value && (
-          <a class="button" href={hrefOf(["brokers", "connections"])}>
-            Connections
-          </a>
-        )}
+        {!isClusterHidden.value && <a class="button" href="#/brokers/connections">Connections</a>}
         {brokers.length > 1 && !isClusterHidden.value && (
           <OperationButton
             {...REASSIGNS}
@@ -235,7 +227,7 @@ export function Brokers() {
           <Note tone="warn">The reassignments could not be loaded: {status.problem}</Note>
         )}
         {status.response?.reassignments?.length === 0 && <LeftoverThrottle />}
-        {moves.length > 0 && <Reassignments moves={moves} />}
+        <Reassignments moves={status.response?.reassignments ?? []} />
         {brokers.length > 0 && <PartitionMap />}
       </div>
     </>

@@ -6,7 +6,7 @@ import { sum } from "../../../../../common/core/collections/lists.ts";
 import { bytes, count, duration } from "../format.ts";
 import { Chip, Empty, Figures, Note, PageHead, Panel } from "../parts/basics.tsx";
 import { Chart, SpanChoice } from "../parts/chart.tsx";
-import { List } from "../parts/table.tsx";
+import { List, ListPanel } from "../parts/table.tsx";
 import { layout, pulse, storage } from "../state/live.ts";
 import { hrefOf } from "../state/route.ts";
 import { brokerViews, isStale, partitionShapes, type PartitionView } from "../state/view.ts";
@@ -92,7 +92,8 @@ function Followers() {
     };
   });
   return (
-    <List
+    <ListPanel
+      title="Followers"
       label="Followers by broker"
       rows={rows}
       keyOf={({ id }) => id}
@@ -113,20 +114,13 @@ function Followers() {
 }
 
 function Troubled() {
-  const troubled = partitionShapes.value.filter(({ health }) => health !== "well");
-  if (troubled.length === 0) {
-    return (
-      <Empty
-        title={isStale.value || layout.value === null
-          ? "The state of the replicas is unknown"
-          : "No partition lacks an in-sync replica"}
-      />
-    );
-  }
+  const isKnown = !isStale.value && layout.value !== null;
   return (
-    <List
+    <ListPanel
       label="Partitions that are not in sync"
-      rows={troubled}
+      title="Partitions not in sync"
+      empty={isKnown ? "No partition lacks an in-sync replica" : "The state of the replicas is unknown"}
+      rows={partitionShapes.value.filter(({ health }) => health !== "well")}
       keyOf={({ topic, index }) => `${topic}/${index}`}
       columns={[
         {
@@ -190,12 +184,8 @@ export function Quorum() {
             />
           </Panel>
         )}
-        <Panel title="Followers" flush>
-          <Followers />
-        </Panel>
-        <Panel title="Partitions not in sync" flush>
-          <Troubled />
-        </Panel>
+        <Followers />
+        <Troubled />
       </div>
     </>
   );

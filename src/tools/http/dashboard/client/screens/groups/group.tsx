@@ -95,7 +95,7 @@ function Offsets({ group: { partitions, members, protocolType } }: { group: Desc
       : UNKNOWN;
   };
   return (
-    <List
+    <ListPanel
       label="Offsets"
       rows={partitions.map((one) => {
         const lacksOffsets = protocolType !== "share" && one.committedOffset === null && Boolean(one.lag);
@@ -228,9 +228,7 @@ function GroupBody({ group, listed }: { group: Described; listed: GroupView }) {
       )}
       {listed.type === "share" && <GroupJobs groupId={groupId} />}
       <TopicSums group={group} />
-      <Panel title="Offsets" flush>
-        <Offsets group={group} />
-      </Panel>
+      <Offsets group={group} />
       <Panel title="Members" flush>
         <Members group={group} />
       </Panel>

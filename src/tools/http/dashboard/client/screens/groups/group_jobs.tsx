@@ -159,7 +159,7 @@ export function GroupJobs({ groupId }: { groupId: string }) {
   };
   const controls = (
     <div class="row end">
-      <Choice label="State" value={state} class="narrow" options={STATES.map((one) => [one, one] as const)} />
+      <Choice label="State" value={state} class="narrow" options={STATES} />
       <TextField label="Find" type="search" value={find} />
       {dead.length > 0 && <Check label="Select all" value={selectsAll} />}
       {dead.length > 0 && (

@@ -4,7 +4,7 @@
 import { bytes, rate } from "../../format.ts";
 import { Note } from "../../parts/basics.tsx";
 import { Gate, roleOf, roles } from "../../parts/gate.tsx";
-import { type Column, List } from "../../parts/table.tsx";
+import { type Column, ListPanel } from "../../parts/table.tsx";
 import { latestRate } from "../../state/live.ts";
 import { hrefOf } from "../../state/route.ts";
 import type { PartitionView, TopicView } from "../../state/view.ts";
@@ -61,7 +61,8 @@ export function PartitionTable({ topic: { name, partitions } }: { topic: TopicVi
   const isTiered = partitions.some(({ remote }) => remote !== null);
   const sizes = isTiered ? tieredColumns : [{ head: "Size", number: sizeOf, format: bytes }];
   return (
-    <List
+    <ListPanel
+      title="Partitions"
       label={`Partitions of ${name}`}
       rows={partitions}
       keyOf={({ index }) => index}

@@ -162,10 +162,7 @@ export function ProduceDialog(
       <Choice
         label="Partition"
         value={partition}
-        options={[
-          ["", "by the key"],
-          ...topic.partitions.map(({ index }) => [String(index), String(index)] as const),
-        ]}
+        options={[["", "by the key"], ...topic.partitions.keys()]}
       />
       {partition.value === "" && topic.partitions.length > 1 && (
         <Choice

@@ -53,9 +53,7 @@ function Partitions({ topic }: { topic: TopicView }) {
         />
       </Panel>
       <RemoteFailures topic={topic} />
-      <Panel title="Partitions" flush>
-        <PartitionTable topic={topic} />
-      </Panel>
+      <PartitionTable topic={topic} />
     </div>
   );
 }
