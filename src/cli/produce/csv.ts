@@ -94,6 +94,8 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, li
       hasSentRows ||= checked > 1;
       yield lines.splice(0);
     }
+    // A header that has waited for a row in vain is still checked against the options.
+    if (names !== undefined) recordOf ??= converterFor(names, options);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const refusesAll = checked < CHECKED_ROWS && !hasSentRows;

@@ -83,6 +83,7 @@ Deno.test("produce stores nothing of a malformed file, and reports the row or li
     [CSV, Uint8Array.from('id,n\n1,"2"\n\xfc,4\n5,6', (one) => one.charCodeAt(0)), /row 3: .*UTF-8/],
     [json, '[{"id":1}]', /field "id" is an unknown field.*wrap it/],
     [CSV, "Prices\nid,n\n1,2", /row 1: unknown column "n"; the header line has Prices/],
+    [CSV, '"name","n"\n', /unknown column "id"; the header line has name, n/],
     [CSV, "id,n,id\n1,2,3", /the column "id" twice/],
     [CSV, "id,n;x\n1,2", /choose one with --delimiter/],
     [CSV, Uint8Array.of(105, 100, 44, 110, 10, 0xfc, 44, 49), /save it as UTF-8/],
