@@ -1,12 +1,14 @@
 /** The values that a filter works with: the parts of one record, and the operators and methods on them. */
 
-import { decodeUncached } from "../../../common/core/bytes/utf8.ts";
+import { decodeUncached, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import { parseExact, plainNumber, printExact, WrittenNumber } from "../../../common/core/text/exact_json.ts";
 import { parseMoment } from "../../../common/core/text/moment.ts";
 import { RecordCursor } from "../../../common/records/record.ts";
 import type { Decoded, ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { Decimal, fitsNumber, isDecimal } from "../../../common/schemas/decimal.ts";
+import { type RecordPart, TYPE_HEADERS } from "../../../common/schemas/wire_format.ts";
+import { statedTypeIn } from "../../../common/serdes/default_formats.ts";
 import { type FieldScanner, NEEDS_PARSING } from "./field_scanner.ts";
 
 // Comparison and arithmetic for record filters. They work as in JavaScript, except that "long" numbers, which a double
@@ -104,6 +106,14 @@ const TIME_COST = 100;
 /** Only a number with at least 16 digits may be rounded when JavaScript parses it. */
 const LONG_NUMBER = /\d[\d.]{15}/;
 const LONG_NUMBERS = /\d[\d.]{15,}(?:[eE][+-]?\d+)?/g;
+const TYPE_HEADER_BYTES = { key: encodeUtf8(TYPE_HEADERS.key), value: encodeUtf8(TYPE_HEADERS.value) };
+
+/** Whether the type header of a key or value says that it is JSON; null if there is no such header. */
+function isStatedJson(record: ReadableRecord, part: RecordPart): boolean | null {
+  if (record instanceof RecordCursor && !record.hasHeader(TYPE_HEADER_BYTES[part])) return null;
+  const type = statedTypeIn(part, record.headers);
+  return type && type !== "text" && type !== "bytes";
+}
 
 /** The evaluation context of a filter for one record. The record's key and value are parsed on first use. */
 export class Scope {
@@ -141,11 +151,11 @@ export class Scope {
   }
 
   get key(): unknown {
-    return this.#key ??= this.#read(this.record.key, this.record.decodedKey);
+    return this.#key ??= this.#read("key", this.record.decodedKey);
   }
 
   get value(): unknown {
-    return this.#value ??= this.#read(this.record.value, this.record.decodedValue);
+    return this.#value ??= this.#read("value", this.record.decodedValue);
   }
 
   /** Reads a field of a value that has no schema, or returns NEEDS_PARSING. */
@@ -156,6 +166,7 @@ export class Scope {
     }
     const { payload, valueAt, valueEnd } = record;
     if (++this.#scans > MAX_SCANS || valueEnd - valueAt > MAX_SCANNED_BYTES) return NEEDS_PARSING;
+    if (isStatedJson(record, "value") === false) return NEEDS_PARSING;
     return scanner.read(payload, valueAt, valueEnd);
   }
 
@@ -214,10 +225,11 @@ export class Scope {
   }
 
   /**
-   * Parses a key or value. Without a schema, only objects and arrays are parsed as JSON, so a key such as "007" stays
-   * text.
+   * Parses a key or value. Without a schema or a type header, only objects and arrays are parsed as JSON, so a key such
+   * as "007" stays text.
    */
-  #read(bytes: Uint8Array | null, decoded: Decoded | undefined): unknown {
+  #read(part: RecordPart, decoded: Decoded | undefined): unknown {
+    const bytes = this.record[part];
     if (bytes === null) return null;
     const text = this.#decode(decoded?.withNumbers ?? decoded?.json ?? bytes);
     if (decoded?.json === null) {
@@ -225,7 +237,9 @@ export class Scope {
       if (this.undecoded === "unused") this.undecoded = "read";
       return text;
     }
-    if (!decoded?.json && text[0] !== "{" && !/^\s*[[{]/.test(text)) return text;
+    const isJson = decoded !== undefined ||
+      (isStatedJson(this.record, part) ?? (text[0] === "{" || /^\s*[[{]/.test(text)));
+    if (!isJson) return text;
     try {
       if (!LONG_NUMBER.test(text)) return plain(JSON.parse(text));
       if (this.#isExact || text[0] !== "{") return plain(parseExact(text));

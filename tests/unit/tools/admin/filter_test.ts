@@ -5,6 +5,10 @@ import { parseFilter } from "../../../../src/tools/admin/records/filter.ts";
 import { Scope } from "../../../../src/tools/admin/records/filter_values.ts";
 import { recordFilter } from "../../../../src/tools/admin/records/search_terms.ts";
 import { encodeUtf8 } from "../../../../src/common/core/bytes/bytes.ts";
+import { DEFAULT_SERDES, typeHeaderOf } from "../../../../src/common/serdes/default_formats.ts";
+import { BatchView } from "../../../../src/common/records/batch.ts";
+import { RecordCursor } from "../../../../src/common/records/record.ts";
+import { batch } from "../../../harness/batches.ts";
 import type { ReadableRecord } from "../../../../src/tools/registry/reading/readable_records.ts";
 
 function recordOf(key: string | null, value: string | null): ReadableRecord {
@@ -44,6 +48,27 @@ Deno.test("each sample filter expression matches its record, and does not match 
   for (const filter of filters) {
     assert.deepEqual([await matches(filter), await matches(`!(${filter})`)], [true, false], filter);
   }
+});
+
+Deno.test("a filter sees a key or value with the type that its header states", async () => {
+  const cases: readonly (readonly [key: unknown, value: unknown, filter: string])[] = [
+    [5, "7", 'key === 5 && key + 1 == 6 && key == "5" && value === "7"'],
+    [false, '{"a":1}', "!key && value.a === undefined && value.length == 7"],
+    [2n ** 60n + 1n, encodeUtf8("[1]"), 'key === 1152921504606846977 && value === "[1]"'],
+    [{ id: 1 }, 2 ** 60, "key.id === 1 && value === 1152921504606847000"],
+  ];
+  for (const [key, value, filter] of cases) {
+    const bytes = batch([{
+      key: DEFAULT_SERDES.key.serialize(key, "").slice(),
+      value: DEFAULT_SERDES.value.serialize(value, "").slice(),
+      headers: [typeHeaderOf("key", key)!, typeHeaderOf("value", value)!].map((one) => [one.key, one.value]),
+    }]);
+    const cursor = new RecordCursor(new BatchView(bytes));
+    cursor.next();
+    for (const record of [cursor, cursor.record()]) assert.equal(await matches(filter, record), true, filter);
+  }
+  const edited = { ...recordOf("five", null), headers: [typeHeaderOf("key", 5)!] };
+  assert.equal(await matches('key === "five"', edited), true);
 });
 
 Deno.test("in a filter, a value that is not a JSON object is a string, and a tombstone is null", async () => {
