@@ -28,26 +28,31 @@ function parsedOrPlain(bytes: Uint8Array, parse: (json: string) => unknown): unk
 }
 
 /** How each type of a header is read. Bytes that do not fit it, as after an edit, are read as if there were none. */
-const READERS = new Map<string, (bytes: Uint8Array) => unknown>(
-  Object.entries(
-    {
-      text: textOrBytes,
-      bytes: (bytes) => bytes.slice(),
-      json: (bytes) => parsedOrPlain(bytes, exactValueOf),
-      doubles: (bytes) => parsedOrPlain(bytes, JSON.parse),
-      decimals: (bytes) => parsedOrPlain(bytes, ownValueOf),
-    } satisfies Record<StatedType, (bytes: Uint8Array) => unknown>,
-  ),
-);
+const READERS: Readonly<Record<StatedType, (bytes: Uint8Array) => unknown>> = {
+  text: textOrBytes,
+  bytes: (bytes) => bytes.slice(),
+  json: (bytes) => parsedOrPlain(bytes, exactValueOf),
+  doubles: (bytes) => parsedOrPlain(bytes, JSON.parse),
+  decimals: (bytes) => parsedOrPlain(bytes, ownValueOf),
+};
+
+export const readAsType = (type: StatedType, bytes: Uint8Array): unknown => READERS[type](bytes);
+
+/** Returns the type that the headers of a record state for its key or value; null if they state none that is known. */
+export function statedTypeIn(part: RecordPart, headers: readonly Header[]): StatedType | null {
+  if (headers.length === 0) return null;
+  const stated = headers.findLast(({ key }) => key === TYPE_HEADERS[part])?.value;
+  const name = stated && textOfBytes(stated);
+  return STATED_TYPES.find((type) => type === name) ?? null;
+}
 
 /** Returns a serde that reads a key or value as its type header states, and otherwise with `unstated`. */
 export function withStatedTypes(part: RecordPart, unstated: AnySerde["deserialize"]): AnySerde {
   return {
     serialize: plainSerde.serialize,
     deserialize(bytes, topic, headers) {
-      const stated = headers?.findLast(({ key }) => key === TYPE_HEADERS[part])?.value;
-      const read = stated && READERS.get(textOfBytes(stated));
-      return read ? read(bytes) : unstated(bytes, topic);
+      const type = headers && statedTypeIn(part, headers);
+      return type ? readAsType(type, bytes) : unstated(bytes, topic);
     },
   };
 }
@@ -59,9 +64,11 @@ export const DEFAULT_SERDES: Readonly<Record<RecordPart, AnySerde>> = {
 
 /**
  * "doubles" is JSON whose large integers were JavaScript numbers, and so must not become bigints. "decimals" is JSON
- * with a Decimal that looks like a printed double, and so must not be rounded.
+ * with a Decimal that looks like a printed double, and so must not be rounded. The stores of stream applications save an
+ * index into this list, so new types go at its end.
  */
-type StatedType = "text" | "bytes" | "json" | "doubles" | "decimals";
+export const STATED_TYPES = ["text", "bytes", "json", "doubles", "decimals"] as const;
+export type StatedType = (typeof STATED_TYPES)[number];
 
 /** A number that JSON prints like an integer that is too large for a number. */
 const LARGE_DOUBLE = 1;
@@ -86,7 +93,8 @@ function ambiguousNumbersIn(value: unknown): number {
   return found;
 }
 
-function typeToState(part: RecordPart, given: unknown): StatedType | null {
+/** Returns the type that a header must state for `given`; null if the default format needs none. */
+export function typeToState(part: RecordPart, given: unknown): StatedType | null {
   if (typeof given === "string") {
     return part === "value" && MAY_BE_JSON.test(given) ? "text" : null;
   }
@@ -100,5 +108,9 @@ function typeToState(part: RecordPart, given: unknown): StatedType | null {
 /** Returns the header without which the default format would read `given` back as another type; null if none is needed. */
 export function typeHeaderOf(part: RecordPart, given: unknown): Header | null {
   const type = typeToState(part, given);
-  return type === null ? null : { key: TYPE_HEADERS[part], value: bytesOfText(type) };
+  return type === null ? null : headerOfType(part, type);
+}
+
+export function headerOfType(part: RecordPart, type: StatedType): Header {
+  return { key: TYPE_HEADERS[part], value: bytesOfText(type) };
 }

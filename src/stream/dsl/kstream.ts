@@ -231,7 +231,6 @@ export class KStream<K, V> {
       // then needs repartitioning.
       isRekeyed: one.isRekeyed || two.isRekeyed || !hasSameKeys,
       hasSourceKey: hasSame && one.hasSourceKey && two.hasSourceKey,
-      hasKeyType: hasSame && [one, two].every((side) => side.hasSourceKey || side.hasKeyType),
       hasSourceValue: hasSame && one.hasSourceValue && two.hasSourceValue,
     });
   }
@@ -391,9 +390,9 @@ export class KStream<K, V> {
       ...serdes,
       isTest: () => application.schemas.isTest,
       partitioner: partitioner as Partitioner | undefined,
+      inheritsKeySerde: serdes.keySerde === keySerde,
       inheritsValueSerde: options.value === undefined,
       hasSourceKey: copiesKeys,
-      hasKeyType: this[parts].hasKeyType === true && serdes.keySerde === keySerde,
       hasSourceValue: hasSourceValue && serdes.valueSerde === valueSerde,
     });
     application.add([node], {
@@ -467,7 +466,6 @@ export class KStream<K, V> {
       valueSerde: value ? serdeAfter(former.valueSerde) : former.valueSerde,
       isRekeyed: former.isRekeyed || key!,
       hasSourceKey: former.hasSourceKey && !key && !content,
-      hasKeyType: former.hasKeyType === true && !key && !content,
       hasSourceValue: former.hasSourceValue && !value && !content,
     });
   }

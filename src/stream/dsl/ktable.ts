@@ -119,7 +119,6 @@ export class KTable<K, V> {
       readKeys: keySelector === null ? readKeys : undefined,
       isRekeyed: keySelector !== null,
       hasSourceKey: false,
-      hasKeyType: false,
       hasSourceValue: false,
     });
   }

@@ -46,8 +46,6 @@ export interface StreamParts extends Parts {
    * original bytes.
    */
   readonly hasSourceKey: boolean;
-  /** Whether only a repartition topic lies between the source and this key, so that its type header still holds. */
-  readonly hasKeyType?: boolean;
   readonly hasSourceValue: boolean;
   /**
    * For a cogroup, the graph nodes of its input streams. A windowed aggregate keeps a separate stream time for each

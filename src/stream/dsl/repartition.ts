@@ -38,12 +38,10 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
   const withKey = options.keepsNullKeys === true
     ? former.node
     : application.add([former.node], { roles: ["pass"], make: keyed });
-  const hasKeyType = (former.hasSourceKey || former.hasKeyType === true) &&
-    options.keySerde === former.keySerde;
   application.add([withKey], {
     roles: ["pass"],
     sink: topic,
-    make: writing(topic, { ...serdes, partitioner, hasKeyType }),
+    make: writing(topic, { ...serdes, partitioner }),
   });
   const node = application.add([], { roles: ["pass"], source: topic, ...reading(serdes) });
   return {
@@ -54,7 +52,6 @@ export function repartition(former: StreamParts, options: RepartitionOptions): S
     topics: [topic],
     isRekeyed: false,
     hasSourceKey: false,
-    hasKeyType,
     hasSourceValue: false,
   };
 }
@@ -70,7 +67,7 @@ export const movedKeysOf = ({ readKeys, topics }: Pick<Parts, "readKeys" | "topi
 export function withKeysLike(former: StreamParts, readKeys: ReadKeys | undefined): StreamParts {
   if (readKeys === undefined || former.readKeys !== undefined) return former;
   const node = former.application.add([former.node], { roles: ["pass"], make: rereading(readKeys) });
-  return { ...former, node, readKeys, hasSourceKey: false, hasKeyType: false };
+  return { ...former, node, readKeys, hasSourceKey: false };
 }
 
 /**

@@ -3,10 +3,11 @@
 import { UsageError } from "../../common/core/errors.ts";
 import { isSameList } from "../../common/core/collections/lists.ts";
 import { changeStep } from "../dsl/parts.ts";
-import type { MakeStep } from "../graph/node.ts";
+import type { Change, MakeStep } from "../graph/node.ts";
 import { NO_AGGREGATE, NULL_KEY } from "../task/record_problems.ts";
 import type { AnySerde } from "../../common/serdes/serde.ts";
 import { storedText, unshared, valueOfStored } from "../../common/serdes/values.ts";
+import { headersOfNewKey } from "./key_types.ts";
 import { checkedPair } from "./pairs.ts";
 import { madeBefore, type TableState } from "./tables.ts";
 
@@ -136,10 +137,12 @@ export const regrouping = (
     if (change.isLate) return;
     const previous = madeBefore(() => selected(change.previous, key));
     const now = selected(change.next, key, { isNew: true });
+    const emit = (group: unknown, ofGroup: Change<unknown>) =>
+      next(group, ofGroup, timestamp, headersOfNewKey(headers, key, group));
     if (previous !== null && now !== null && isSameKey(previous[0], now[0], keySerde)) {
-      return next(now[0], { next: now[1], previous: previous[1] }, timestamp, headers);
+      return emit(now[0], { next: now[1], previous: previous[1] });
     }
-    if (previous !== null) next(previous[0], { next: null, previous: previous[1] }, timestamp, headers);
-    if (now !== null) next(now[0], { next: now[1], previous: null }, timestamp, headers);
+    if (previous !== null) emit(previous[0], { next: null, previous: previous[1] });
+    if (now !== null) emit(now[0], { next: now[1], previous: null });
   });
 };

@@ -10,6 +10,7 @@ import type { MakeStep } from "../graph/node.ts";
 import { copyOfHeaders } from "../records.ts";
 import type { Header } from "../../common/serdes/serde.ts";
 import type { Origin } from "../task/task_parts.ts";
+import { headersOfNewKey } from "./key_types.ts";
 import { checkedPair } from "./pairs.ts";
 
 export interface AsyncOptions {
@@ -24,6 +25,7 @@ export interface AsyncOptions {
 
 interface Waiting {
   readonly origin: Origin;
+  readonly key: unknown;
   readonly timestamp: number;
   readonly headers: readonly Header[];
   readonly start: () => Promise<readonly [unknown, unknown]>;
@@ -83,12 +85,13 @@ const mappingInOrder = (
   };
   const emitFinished = () => {
     for (let first = queue.first(); first !== undefined && first.outcome !== null; first = queue.first()) {
-      const { origin, timestamp, headers, outcome } = first;
+      const { origin, key, timestamp, headers, outcome } = first;
       queue.takeFirst();
       startedCount--;
       task.resume(origin, () => {
         if ("error" in outcome) throw outcome.error;
-        next(outcome.pair[0] ?? null, outcome.pair[1] ?? null, timestamp, headers);
+        const { pair } = outcome;
+        next(pair[0] ?? null, pair[1] ?? null, timestamp, headersOfNewKey(headers, key, pair[0]));
       });
       task.work.change(-1, queue.size === concurrency - 1 ? -1 : 0);
     }
@@ -99,6 +102,7 @@ const mappingInOrder = (
     const origin = task.origin();
     const waiting: Waiting = {
       origin,
+      key,
       timestamp,
       headers: copyOfHeaders(headers),
       start: async () => checkedPair(await mapper(value, key), "mapAsync"),

@@ -8,6 +8,7 @@ import type { View } from "../dsl/parts.ts";
 import type { MakeStep } from "../graph/node.ts";
 import type { ReadKeys } from "../../common/serdes/read_keys.ts";
 import type { TaskParts } from "../task/task_parts.ts";
+import { headersOfNewKey } from "./key_types.ts";
 
 /** Wraps `make`, so that the task loads the schema for `keys` before its first record. */
 export const loading = (keys: ReadKeys | undefined, make: MakeStep): MakeStep => (task, ...rest) => {
@@ -17,10 +18,10 @@ export const loading = (keys: ReadKeys | undefined, make: MakeStep): MakeStep =>
 
 /** Creates a step that normalizes the key of each record. */
 export const rereading = (keys: ReadKeys): MakeStep =>
-  loading(
-    keys,
-    (_, next) => (key, value, timestamp, headers) => next(keys.forJoin(key), value, timestamp, headers),
-  );
+  loading(keys, (_, next) => (key, value, timestamp, headers) => {
+    const read = keys.forJoin(key);
+    next(read, value, timestamp, headersOfNewKey(headers, key, read));
+  });
 
 /**
  * Returns a function that calls `use` with the normalized key and, if that gives no result, with the original key.

@@ -20,6 +20,8 @@ import type { TaskParts } from "../task/task_parts.ts";
 import { typeOf } from "../../common/schemas/typed.ts";
 import type { Derivation, TableStore } from "./tables.ts";
 import { unshared } from "../../common/serdes/values.ts";
+import type { StatedType } from "../../common/serdes/default_formats.ts";
+import { isKeptKey, keyTypeIn, withKeyType } from "./key_types.ts";
 import { copyOfHeaders } from "../records.ts";
 
 type Context = ProcessorContext<unknown, unknown, Record<string, never>>;
@@ -72,6 +74,8 @@ function stateStore(
 class TaskContext {
   readonly stores: Readonly<Record<string, AnyStateStore>>;
   current: Omit<ProcessorRecord<unknown, unknown>, "value"> = { key: null, timestamp: 0, headers: [] };
+  /** The key of the current record and its type, if it has one. The processor cannot modify these, unlike `current`. */
+  typed: { readonly key: unknown; readonly type: StatedType } | null = null;
   /** False while the user's factory function runs. Only timers that it schedules are created again after a restart. */
   isSetUp = false;
   readonly #task: TaskParts;
@@ -172,6 +176,7 @@ class TaskContext {
     if (this.isSetUp) this.#task.warn(LATE_TIMER);
     return this.#task.schedule(msOf(every, "schedule", 1), clock, (nowMs) => {
       this.current = { key: null, timestamp: nowMs, headers: [] };
+      this.typed = null;
       this.forwardYielded(this.call(() => act(nowMs)), "a timer");
     });
   };
@@ -196,9 +201,13 @@ export const stepOfProcessor = (
   keepsKeys = false,
 ): MakeStep =>
 (task, next) => {
-  const withKey: Step = (_, value, timestamp, headers) =>
-    next(context.current.key, value, timestamp, headers);
-  const context = new TaskContext(task, keepsKeys ? withKey : next, stores);
+  const forward: Step = (given, value, timestamp, headers) => {
+    const { current, typed } = context;
+    const key = keepsKeys ? current.key : given;
+    const type = typed !== null && isKeptKey(typed.key, key) ? typed.type : null;
+    next(key, value, timestamp, withKeyType(headers, type));
+  };
+  const context: TaskContext = new TaskContext(task, forward, stores);
   const process = context.call(() => processor(context as unknown as Context));
   context.isSetUp = true;
   if (typeof process !== "function") {
@@ -209,7 +218,9 @@ export const stepOfProcessor = (
   }
   return (key, value, timestamp, headers) => {
     const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
+    const type = keyTypeIn(headers);
     context.current = record;
+    context.typed = type && { key, type };
     context.forwardYielded(context.call(() => process(record)), "a processor");
   };
 };

@@ -3,6 +3,7 @@
 import type { MakeStep } from "../graph/node.ts";
 import { NULL_KEY } from "../task/record_problems.ts";
 import { settled } from "../../common/serdes/promises.ts";
+import { headersOfNewKey } from "./key_types.ts";
 import { checkedList, checkedPair } from "./pairs.ts";
 import { unshared } from "../../common/serdes/values.ts";
 
@@ -28,7 +29,7 @@ export const mapping = (mapper: Code<readonly [unknown, unknown]>): MakeStep =>
   headers,
 ) => {
   const mapped = checkedPair(mapper(value, key), "map");
-  next(mapped[0] ?? null, mapped[1] ?? null, timestamp, headers);
+  next(mapped[0] ?? null, mapped[1] ?? null, timestamp, headersOfNewKey(headers, key, mapped[0]));
 };
 
 export const mappingValues =
@@ -38,7 +39,7 @@ export const mappingValues =
 export const selectingKeys =
   (mapper: Code<unknown>): MakeStep => (_, next) => (key, value, timestamp, headers) => {
     const made = settled(mapper(value, key), "selectKey or groupBy") ?? null;
-    next(made, value, timestamp, headers);
+    next(made, value, timestamp, headersOfNewKey(headers, key, made));
   };
 
 export const flatMapping =
@@ -47,7 +48,7 @@ export const flatMapping =
   (key, value, timestamp, headers) => {
     for (const one of checkedList(mapper(value, key), "flatMap")) {
       const pair = checkedPair(one, "flatMap");
-      next(pair[0] ?? null, unshared(pair[1] ?? null), timestamp, headers);
+      next(pair[0] ?? null, unshared(pair[1] ?? null), timestamp, headersOfNewKey(headers, key, pair[0]));
     }
   };
 

@@ -6,6 +6,7 @@ import type { MakeStep } from "../graph/node.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { TimeRow, TimeStore } from "../stores/time_store.ts";
 import { StateMemoryError } from "../stores/rows/memory.ts";
+import { keyTypeIn, withKeyType } from "./key_types.ts";
 
 /** How long changes are held back, and what happens when there are too many of them. */
 export interface Suppressed {
@@ -33,14 +34,14 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
   const each = task.attempts.separate(next, { isOfTable: true });
   const isFinal = options.until === "windowCloses";
 
-  const release = (key: unknown, { time, value, timestamp }: TimeRow<Held>) => {
+  const release = (key: unknown, { time, value, timestamp, keyType }: TimeRow<Held>) => {
     held.put(key, { time, value: null, timestamp });
     // The operators after this one know only what was emitted. Kafka Streams passes the value before the last change,
     // so that an aggregate subtracts a value that it never added.
     const [now, , previous] = value;
     // If only final results are emitted, skips the tombstone of a removed window. No result was ever emitted for that
     // window.
-    if (now !== null || !isFinal) each(key, { next: now, previous }, timestamp, []);
+    if (now !== null || !isFinal) each(key, { next: now, previous }, timestamp, withKeyType([], keyType));
   };
   const releaseDue = observed.onAdvance = () => {
     for (const [key, row] of held.between(0, observed.ms - options.ms)) release(key, row);
@@ -48,12 +49,13 @@ export const suppressing = ({ store }: SuppressState, options: Suppressed): Make
   observed.holdsAt = (ms) => held.hasBetween(0, ms - options.ms);
   const isFull = () => held.size > options.maxRecords || held.usedBytes > options.maxBytes;
 
-  return changeStep((key, change, timestamp) => {
+  return changeStep((key, change, timestamp, headers) => {
     observed.see(timestamp);
     const former = held.fetch(key, 0, Infinity)[0];
     const time = former?.time ?? (isFinal ? (key as Windowed<unknown>).end : timestamp);
     const seen = former === undefined ? change.previous : former.value[2]!;
-    held.put(key, { time, value: [change.next, change.previous, seen], timestamp });
+    const value = [change.next, change.previous, seen];
+    held.put(key, { time, value, timestamp, keyType: keyTypeIn(headers) });
     releaseDue();
     if (!isFull()) return;
     if (!options.emitsEarly) {

@@ -9,6 +9,7 @@ import type { KeyValueStore } from "../stores/key_value_store.ts";
 import type { StoreSpec } from "../stores/store.ts";
 import type { VersionedStore } from "../stores/versioned_store.ts";
 import type { TaskParts } from "../task/task_parts.ts";
+import { headersOfNewKey } from "./key_types.ts";
 import { UsageError } from "../../common/core/errors.ts";
 
 type Versions = VersionedStore<unknown, unknown>;
@@ -150,6 +151,7 @@ export const derivedView = (
 
 /** Creates a step that converts a table to a stream. Each change of a row becomes a record with the row's new value. */
 export const streaming = (keyOf: ((value: unknown, key: unknown) => unknown) | null): MakeStep => (_, next) =>
-  changeStep((key, change, timestamp, headers) =>
-    next(keyOf === null ? key : keyOf(change.next, key) ?? null, change.next, timestamp, headers)
-  );
+  changeStep((key, change, timestamp, headers) => {
+    const made = keyOf === null ? key : keyOf(change.next, key) ?? null;
+    next(made, change.next, timestamp, headersOfNewKey(headers, key, made));
+  });

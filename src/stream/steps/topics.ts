@@ -22,6 +22,9 @@ import {
 import { typeHeaderOf } from "../../common/serdes/default_formats.ts";
 import { textOfBytes } from "../../common/serdes/small_bytes.ts";
 import { isJson } from "../../common/serdes/values.ts";
+import type { Windowed } from "../dsl/groups/windows.ts";
+import { isWindowedSerde } from "../dsl/groups/windowed_serde.ts";
+import { keyTypeIn, sinkKeyType, typedWindow, withKeyType } from "./key_types.ts";
 import type { Origin, TaskParts } from "../task/task_parts.ts";
 
 /**
@@ -95,8 +98,8 @@ export interface WritingOptions extends Serdes {
    */
   readonly hasSourceKey?: boolean;
   readonly hasSourceValue?: boolean;
-  /** Whether the key is serialized again, but unchanged, so that its type header is kept. */
-  readonly hasKeyType?: boolean;
+  /** Whether the sink has the key format of its input, in which the type of a key still holds. */
+  readonly inheritsKeySerde?: boolean;
   /** Whether the sink names no format for values, and so has that of its input. */
   readonly inheritsValueSerde?: boolean;
   /** Whether the application runs in a test, which reads the records back. */
@@ -123,7 +126,7 @@ export const writing = (
     valueSerde,
     hasSourceKey = false,
     hasSourceValue = false,
-    hasKeyType = false,
+    inheritsKeySerde = false,
     inheritsValueSerde = false,
     partitionOf,
     partitioner,
@@ -135,11 +138,10 @@ export const writing = (
   const topicFor = typeof name === "function" ? name : null;
   const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
   const isInternal = typeof name !== "function" && name.repartition !== undefined;
-  // The names of the headers to drop. Each header names the schema or the type of the source record's key or value. The
-  // header becomes wrong when an operator changes that key or value. An internal topic passes the type on to the sink.
+  // The names of the headers to drop. Each header names the schema of the source record's key or value, or the type of
+  // its value, and becomes wrong when an operator changes that part. An internal topic passes the type on to the sink.
   const outdated: readonly string[] = [
     ...hasSourceKey ? [] : [SCHEMA_HEADERS.key],
-    ...hasSourceKey || hasKeyType ? [] : [TYPE_HEADERS.key],
     ...hasSourceValue ? [] : [SCHEMA_HEADERS.value],
     ...hasSourceValue || isInternal ? [] : [TYPE_HEADERS.value],
   ];
@@ -154,12 +156,23 @@ export const writing = (
   const statesType = !isInternal && !hasSourceValue;
   // A source reads a value with a type header as that type, and JSON alone would not give it back.
   const followsHeader = statesType && inheritsValueSerde && valueSerde === jsonSerde;
+  const writesWindows = isWindowedSerde(keySerde);
+  const statesKeyType = !isInternal && !hasSourceKey;
   const write: Step = (given, value, timestamp, headers) => {
     const key = inForm === null ? given : inForm(given);
     if (timestamp > sent.ms) sent.ms = timestamp;
     const topic = topicOf(value, key);
-    const keyBytes = hasSourceKey ? task.source.key : key === null ? null : keySerde.serialize(key, topic);
-    const kept = headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key));
+    const keyType = inheritsKeySerde ? keyTypeIn(headers) : null;
+    const written = writesWindows && key !== null ? typedWindow(key as Windowed<unknown>, keyType) : key;
+    const keyBytes = hasSourceKey
+      ? task.source.key
+      : key === null
+      ? null
+      : keySerde.serialize(written, topic);
+    const valid = headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key));
+    const kept = statesKeyType
+      ? withKeyType(valid, writesWindows ? null : sinkKeyType(keySerde, key, keyType))
+      : valid;
     const isTyped = followsHeader && typeof value !== "string" && hasTypeHeader(headers, "value");
     const serde = isTyped ? plainSerde : valueSerde;
     const typeHeader = statesType && serde === plainSerde && value !== null
@@ -177,7 +190,7 @@ export const writing = (
         : keySerde.partitionKey?.(key, topic) ??
           (hashesJson && !isJson(key) ? jsonSerde.serialize(key, topic) : undefined),
       exactSerdes: isRead
-        ? { keySerde: exactSerdeOf(keySerde, key), valueSerde: exactSerdeOf(serde, value) }
+        ? { keySerde: exactSerdeOf(keySerde, written), valueSerde: exactSerdeOf(serde, value) }
         : undefined,
     });
   };

@@ -12,6 +12,7 @@ import type { OperatorTime } from "../task/operator_time.ts";
 import { EMPTY_SLIDING, NULL_KEY, SPLIT_SESSION } from "../task/record_problems.ts";
 import type { TaskParts } from "../task/task_parts.ts";
 import { adderOf, type Aggregation, checkedAggregate, copiesOf } from "./aggregates.ts";
+import { keyTypeIn, withKeyType } from "./key_types.ts";
 
 // Code that all windowed aggregates share. It opens the window store, tracks stream time, and emits the results of
 // closed windows.
@@ -44,8 +45,8 @@ interface OpenWindows {
   readonly late: () => void;
 
   /**
-   * Emits the final result of each window that ends before `beforeMs` and has not been emitted yet. It has no headers,
-   * because the record that closes a window may have any key.
+   * Emits the final result of each window that ends before `beforeMs` and has not been emitted yet. It has no headers
+   * besides the type of its key, because the record that closes a window may have any key.
    */
   readonly close: (beforeMs: number) => void;
 }
@@ -72,7 +73,8 @@ function openWindows(
     closed.ms = beforeMs;
     for (const [key, row] of rows.between(first, last)) {
       const timestamp = spanMs === 0 ? row.time : row.timestamp;
-      each({ key, ...rows.windowOf(row) }, { next: row.value, previous: null }, timestamp, []);
+      const headers = withKeyType([], row.keyType);
+      each({ key, ...rows.windowOf(row) }, { next: row.value, previous: null }, timestamp, headers);
     }
   };
   if (emitsAfterMs !== null) {
@@ -113,7 +115,7 @@ export const aggregatingWindows = (
       const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);
       const isLast = start + advanceMs > recordTimestamp;
       const aggregate = added(former?.value ?? null, isLast ? value : unshared(value), key);
-      rows.put(key, { time: start, value: aggregate, timestamp });
+      rows.put(key, { time: start, value: aggregate, timestamp, keyType: keyTypeIn(headers) });
       if (onClose) continue;
       const change = { next: aggregate, previous };
       next({ key, start, end: start + sizeMs }, change, timestamp, headers);
@@ -178,7 +180,7 @@ export const aggregatingSessions = (
       }
       aggregate = added(aggregate, value, key);
       const previous = state.sendsPrevious ? rows.get(key, end, start)?.value ?? null : null;
-      rows.put(key, { time: end, second: start, value: aggregate, timestamp });
+      rows.put(key, { time: end, second: start, value: aggregate, timestamp, keyType: keyTypeIn(headers) });
       if (!onClose) next({ key, start, end }, { next: aggregate, previous }, end, headers);
     } else late();
   };
@@ -273,7 +275,7 @@ export const aggregatingSlidingWindows = (
     differenceMs,
     store({ key, headers }, start, { value, timestamp }) {
       const previous = state.sendsPrevious ? rows.get(key, start)?.value ?? null : null;
-      rows.put(key, { time: start, value, timestamp });
+      rows.put(key, { time: start, value, timestamp, keyType: keyTypeIn(headers) });
       if (onClose) return;
       next({ key, start, end: start + differenceMs }, { next: value, previous }, timestamp, headers);
     },

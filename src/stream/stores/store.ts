@@ -1,5 +1,6 @@
 /** The types that all stores share. */
 
+import type { StatedType } from "../../common/serdes/default_formats.ts";
 import type { KeyForm } from "../../common/serdes/key_form.ts";
 import type { ReadKeys } from "../../common/serdes/read_keys.ts";
 import type { Serdes } from "../../common/serdes/serde.ts";
@@ -29,8 +30,8 @@ export interface StoreParts {
 export interface Store {
   /** The format of the keys. Undefined for internal stores, whose keys are not the application's keys. */
   readonly keys?: Pick<KeyCodec<unknown>, "isText" | "isJson">;
-  /** Applies a record of the changelog; records come oldest first. */
-  restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void;
+  /** Applies a record of the changelog; records come oldest first. `keyType` is from its type header. */
+  restore(key: Uint8Array, value: Uint8Array | null, timestamp: number, keyType?: StatedType | null): void;
 }
 
 /** A store that an application declares. Each task of the store's subtopology has its own instance of the store. */

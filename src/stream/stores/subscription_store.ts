@@ -4,6 +4,7 @@
  */
 
 import { ByteReader, ByteWriter } from "../../common/core/bytes/bytes.ts";
+import type { StatedType } from "../../common/serdes/default_formats.ts";
 import type { AnySerde, Serde } from "../../common/serdes/serde.ts";
 import { bytesOfId, idOfBytes, KeyCodec } from "./rows/key_codec.ts";
 import { PREFIX_LENGTH, prefixOf } from "./rows/ordered_ids.ts";
@@ -19,6 +20,11 @@ export interface Subscriber {
   readonly partition: number;
   /** The hash of the subscribing row's value at the time of the subscription. Empty if the row was removed. */
   readonly hash: string;
+}
+
+interface StoredSubscriber extends Subscriber {
+  /** The type of the subscribing row's key. */
+  readonly keyType: StatedType | null;
 }
 
 export interface SubscriptionOptions {
@@ -43,25 +49,26 @@ export class SubscriptionStore implements Store {
   }
 
   /** Yields the rows that subscribe to `foreignKey`, sorted by the bytes of their keys. */
-  *of(foreignKey: unknown): Generator<[unknown, Subscriber]> {
+  *of(foreignKey: unknown): Generator<[unknown, StoredSubscriber]> {
     const prefix = prefixOf(this.#foreignKeys.idOf(foreignKey));
-    for (const [id, { held }] of this.#rows.range(prefix, null)) {
+    for (const [id, { held, keyType }] of this.#rows.range(prefix, null)) {
       if (!id.startsWith(prefix)) return;
       const [hash, partition] = numberBehind(held as Uint8Array);
-      yield [this.#keys.keyOf(id.slice(prefix.length)), { partition, hash }];
+      yield [this.#keys.keyOf(id.slice(prefix.length)), { partition, hash, keyType }];
     }
   }
 
   /** Subscribes the left table's row `key` to `foreignKey`. If `subscriber` is null, removes that subscription. */
-  put(foreignKey: unknown, key: unknown, subscriber: Subscriber | null, timestamp: number): void {
+  put(foreignKey: unknown, key: unknown, subscriber: StoredSubscriber | null, timestamp: number): void {
     const id = prefixOf(this.#foreignKeys.idOf(foreignKey)) + this.#keys.idOf(key);
-    this.#rows.put(id, subscriber && withNumber(subscriber.hash, subscriber.partition).slice(), timestamp);
+    const held = subscriber && withNumber(subscriber.hash, subscriber.partition).slice();
+    this.#rows.put(id, held, timestamp, subscriber?.keyType);
   }
 
-  restore(key: Uint8Array, value: Uint8Array | null): void {
+  restore(key: Uint8Array, value: Uint8Array | null, _timestamp: number, keyType?: StatedType | null): void {
     const [ids, foreignLength] = numberBehind(key);
     const id = prefixOf(ids.slice(0, foreignLength)) + ids.slice(foreignLength);
-    this.#rows.set(id, value && new Uint8Array(value), 0);
+    this.#rows.set(id, value && new Uint8Array(value), 0, keyType);
   }
 }
 

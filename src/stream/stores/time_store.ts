@@ -5,6 +5,7 @@
  */
 
 import { UsageError } from "../../common/core/errors.ts";
+import type { StatedType } from "../../common/serdes/default_formats.ts";
 import type { AnySerde } from "../../common/serdes/serde.ts";
 import { type Cell, type Held, ValueCodec } from "./rows/cell.ts";
 import { bytesOfId, idOfBytes, KeyCodec } from "./rows/key_codec.ts";
@@ -50,7 +51,11 @@ export interface TimeRow<V> {
   readonly second: number;
   readonly value: V;
   readonly timestamp: number;
+  readonly keyType: StatedType | null;
 }
+
+/** A row to be stored. A null value removes the row. */
+type NewRow<V> = Pick<TimeRow<V | null>, "time" | "value" | "timestamp"> & Partial<TimeRow<V | null>>;
 
 /** The overhead of a row in {@link TimeStore.usedBytes}, besides its key and value. */
 const ROW_BYTES = 400;
@@ -157,15 +162,15 @@ export class TimeStore<K, V> implements Store {
   }
 
   /** Sets a row, or removes it if `value` is null. Returns false if the row is too old for the store. */
-  put(key: K, row: { time: number; second?: number; value: V | null; timestamp: number }): boolean {
-    const { time, second = 0, value, timestamp } = row;
+  put(key: K, row: NewRow<V>): boolean {
+    const { time, second = 0, value, timestamp, keyType } = row;
     this.#advance(time, "put");
     if (time < this.#firstStoredMs) return false;
     const id = this.#idOf(this.keys.idOf(key), time, second);
     const held = this.#values.heldOf(value);
     this.#parts.checkRow(id, held, timestamp);
     this.#index(id, time, held);
-    this.#rows.put(id, held, timestamp);
+    this.#rows.put(id, held, timestamp, keyType);
     return true;
   }
 
@@ -189,7 +194,7 @@ export class TimeStore<K, V> implements Store {
     return this.put(key, { time, second: free, value, timestamp: time });
   }
 
-  restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
+  restore(key: Uint8Array, value: Uint8Array | null, timestamp: number, keyType?: StatedType | null): void {
     const { secondBytes } = this.#options;
     const keyBytes = key.length - 8 - secondBytes;
     if (keyBytes < 0) {
@@ -207,7 +212,7 @@ export class TimeStore<K, V> implements Store {
     const id = this.#idOf(idOfBytes(key.subarray(0, keyBytes)), time, second);
     const held = this.#values.restored(value);
     this.#index(id, time, held);
-    this.#rows.set(id, held, timestamp);
+    this.#rows.set(id, held, timestamp, keyType);
   }
 
   get #firstUnexpiredMs(): number {
@@ -263,8 +268,8 @@ export class TimeStore<K, V> implements Store {
     this.#totals.firstMs = first === undefined ? Number.MAX_SAFE_INTEGER : numberIn(first[0], 0);
   }
 
-  #read({ held, timestamp }: Cell, time: number, second: number): TimeRow<V> {
-    return { time, second, value: this.#values.valueOf(held), timestamp };
+  #read({ held, timestamp, keyType }: Cell, time: number, second: number): TimeRow<V> {
+    return { time, second, value: this.#values.valueOf(held), timestamp, keyType };
   }
 
   #changelogKey(id: string): Uint8Array {

@@ -23,6 +23,7 @@ import { getsDelayed } from "../graph/upstream.ts";
 import { heldRecord, ownedRecord, type SinkRecord, type SourceRecord } from "../records.ts";
 import { asJson, type KeyForm } from "../../common/serdes/key_form.ts";
 import { type AnySerde, isOfJson, keyBesideSchema, keyInForm } from "../../common/serdes/serde.ts";
+import { withKeyType } from "../steps/key_types.ts";
 import type { Store, StoreSpec } from "../stores/store.ts";
 import { AsyncWork } from "./async_work.ts";
 import { Attempts, noRecord } from "./attempts.ts";
@@ -91,8 +92,8 @@ export class OperatorContext implements TaskParts {
     this.keyForm = topology.keyForm;
     this.getsDelayed = getsDelayed(topology, subtopology);
     this.internal = internalTopics(topology);
-    state.onChange = (topic, key, value, timestamp) =>
-      host.send(topic, { key, value, timestamp, headers: NO_HEADERS, partition });
+    state.onChange = (topic, key, value, timestamp, keyType = null) =>
+      host.send(topic, { key, value, timestamp, headers: withKeyType(NO_HEADERS, keyType), partition });
     state.wallMs = () => this.wallMs;
     this.attempts = new Attempts(
       host.endsAtFailure ? null : state.journal,

@@ -5,6 +5,7 @@
 
 import { messageOf, UsageError } from "../../common/core/errors.ts";
 import type { Database } from "../../common/platform/database.ts";
+import { type StatedType, statedTypeIn } from "../../common/serdes/default_formats.ts";
 import { KeyForm } from "../../common/serdes/key_form.ts";
 import { Journal } from "./journal.ts";
 import { Marks } from "./marks.ts";
@@ -19,7 +20,13 @@ import { endsTask } from "./task_error.ts";
 import type { StoreDescription } from "../graph/topology.ts";
 
 /** A callback that writes the change of a row to the changelog `topic`. */
-export type OnChange = (topic: string, key: Uint8Array, value: Uint8Array | null, timestamp: number) => void;
+export type OnChange = (
+  topic: string,
+  key: Uint8Array,
+  value: Uint8Array | null,
+  timestamp: number,
+  keyType?: StatedType | null,
+) => void;
 
 /**
  * The minimum time between two records of `#protectHistory`. It must be far below one day, the margin by which
@@ -27,7 +34,7 @@ export type OnChange = (topic: string, key: Uint8Array, value: Uint8Array | null
  */
 const PROTECTION_INTERVAL_MS = 3_600_000;
 
-type Row = Pick<SourceRecord, "key" | "value" | "timestamp">;
+type Row = Pick<SourceRecord, "key" | "value" | "timestamp" | "headers">;
 
 export interface StateOptions {
   readonly keyForm?: KeyForm;
@@ -90,12 +97,13 @@ export class TaskState {
   }
 
   /** Applies a record of a store's changelog; records come oldest first. */
-  restore(store: string, { key, value, timestamp }: Row): void {
+  restore(store: string, { key, value, timestamp, headers }: Row): void {
     const found = this.#stores.get(store);
     if (found === undefined) throw new UsageError(`the task has no store "${store}"`);
     if (key === null) return;
     try {
-      if (!this.marks.restore(store, key, value)) found.restore(key, value, Number(timestamp));
+      if (this.marks.restore(store, key, value)) return;
+      found.restore(key, value, Number(timestamp), statedTypeIn("key", headers));
     } catch (error) {
       if (endsTask(error)) throw error;
       throw new UsageError(
@@ -170,10 +178,10 @@ export class TaskState {
           this.onChange(topic, key, value, timestamp);
         }),
       rows: (keyOf = bytesOfId) => {
-        const log: LogRow = (id, value, timestamp) => {
+        const log: LogRow = (id, value, timestamp, keyType) => {
           // The removal of an expired row has the time of its window, which no check has seen.
           const isRefused = value === null && timeProblem(topic, timestamp) !== null;
-          this.onChange(topic, keyOf(id), value, isRefused ? this.wallMs() : timestamp);
+          this.onChange(topic, keyOf(id), value, isRefused ? this.wallMs() : timestamp, keyType);
         };
         const rows = new Rows(name, memory, log, journal);
         this.#rows.set(`${this.#rows.size} ${name}`, rows);

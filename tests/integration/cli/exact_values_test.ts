@@ -156,11 +156,11 @@ Deno.test("a value with a type header keeps its type through the operators of a 
   }
 });
 
-Deno.test("a key keeps its type header through a repartition topic, unless an operator changes it", async () => {
+Deno.test("a key keeps its type through a repartition topic and an aggregate, unless an operator changes it", async () => {
   const [source, kept, changed] = [await newTopic(), await newTopic(), await newTopic()];
   await using kafka = await client();
   await kafka.send(source, { key: 5, value: 1 });
-  await runUntil(() => stream(source).repartition().filter(() => true).to(kept), kept, 1);
+  await runUntil(() => stream(source).repartition().groupByKey().count().to(kept), kept, 1);
   await runUntil(
     () => stream(source).repartition().selectKey(() => "6").repartition().to(changed),
     changed,

@@ -154,13 +154,13 @@ Deno.test("a foreign-key subscription store restored from its changelog has the 
     keySerde: serdeOf("text"),
   });
   const { store: rows, state, changes } = openedStore(spec, memory);
-  const subscriber = { partition: 7, hash: "0123456789abcdef" };
+  const subscriber = { partition: 7, hash: "0123456789abcdef", keyType: "json" } as const;
   for (const key of ["b", "a", "c"]) rows.put(1, key, subscriber, 0);
   rows.put(2, "a", subscriber, 0);
   rows.put(1, "c", null, 0);
   state.log(0);
   const { store: restored, state: other } = openedStore(spec, memory);
-  for (const [key, value] of changes) restored.restore(key, value);
+  for (const change of changes) restored.restore(...change);
   for (const one of [rows, restored]) {
     assert.deepEqual([...one.of(1)], [["a", subscriber], ["b", subscriber]]);
     assert.deepEqual([...one.of(2)], [["a", subscriber]]);

@@ -61,11 +61,13 @@ Deno.test("a versioned store returns the value that was current at the requested
       if (!isExpired) taken.push({ key, value, timestamp });
     }
     const restored = opened(memory).store;
-    for (const change of changes) restored.restore(...change);
+    for (const [key, value, timestamp] of changes) restored.restore(key, value, timestamp);
     // Compaction keeps the last record of each key where it is.
     const lastOf = new Map(changes.map((one) => [String(one[0]), one]));
     const compacted = opened(memory).store;
-    for (const change of changes) if (lastOf.get(String(change[0])) === change) compacted.restore(...change);
+    for (const [key, value, timestamp] of changes.filter((one) => lastOf.get(String(one[0])) === one)) {
+      compacted.restore(key, value, timestamp);
+    }
     for (const key of ["tea", "milk"]) {
       assert.deepEqual(compacted.get(key), store.get(key));
       for (const asOfMs of [Infinity, ...Array.from({ length: 50 }, (_, ago) => nowMs - ago)]) {

@@ -45,6 +45,11 @@ function keyWithTimes(
   };
 }
 
+const windowedSerdes = new WeakSet<AnySerde>();
+
+/** Whether `serde` comes from {@link windowedSerde}. */
+export const isWindowedSerde = (serde: AnySerde): boolean => windowedSerdes.has(serde);
+
 /**
  * Returns the default serde for windowed keys in output topics, which writes readable JSON. It partitions by the plain
  * key, so all windows of a key go to the same partition.
@@ -56,7 +61,9 @@ export function windowedSerde(keySerde: AnySerde): AnySerde {
     ([start, end]) => ({ start: start!, end: end! }),
   );
   const { partitionKey, beforeWriting } = inner;
-  return { ...jsonSerde, inner, partitionKey: partitionKey!, beforeWriting };
+  const serde = { ...jsonSerde, inner, partitionKey: partitionKey!, beforeWriting };
+  windowedSerdes.add(serde);
+  return serde;
 }
 
 /**

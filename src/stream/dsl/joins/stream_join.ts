@@ -132,7 +132,6 @@ export function joinStreams(one: StreamParts, two: StreamParts, options: JoinOpt
     node: application.add(nodes, { roles: ["sides"], make: passing }),
     valueSerde: serdeAfter(left.valueSerde),
     hasSourceKey: false,
-    hasKeyType: false,
     hasSourceValue: false,
   };
 }

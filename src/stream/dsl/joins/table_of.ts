@@ -161,7 +161,6 @@ export function joinTable(
     node,
     valueSerde: serdeAfter(stream.valueSerde),
     hasSourceKey: false,
-    hasKeyType: false,
     hasSourceValue: false,
   };
 }

@@ -20,10 +20,12 @@ const CHECKPOINT_INTERVAL_MS = 2_000;
 /** The pause between checkpoints is at least the duration of the last checkpoint, multiplied by this factor. */
 const CHECKPOINT_SPACING = 20;
 /**
- * The version of the row format in local databases. Increase it when the format changes, so that old databases are
- * rebuilt.
+ * The version of the row format in local databases. Increase it when the format changes, so that a release rebuilds
+ * the databases that it cannot read.
  */
-const FORMAT = 1;
+const FORMAT = 2;
+/** Format 1 has no types of keys, so its rows are also rows of format 2. */
+const inCurrentFormat = (identity: string) => identity.replace(/^\[1,/, "[2,");
 const SUMMARY_TABLE = "summary";
 const SUMMARY_KEY = encodeUtf8("summary");
 
@@ -154,7 +156,7 @@ export class LocalState {
 
   async #isUsable(checkpoint: Checkpoint | null, identity: string): Promise<boolean> {
     if (checkpoint === null) return true;
-    if (checkpoint.identity !== identity) return false;
+    if (inCurrentFormat(checkpoint.identity) !== identity) return false;
     const { cluster, limits } = this.#parts;
     const places = checkpoint.positions.map(([topic]) => ({ topic, partition: this.#partition }));
     const starts = await findOffsets(cluster, places, { timestamp: EARLIEST });

@@ -4,7 +4,7 @@
  * the first response if the right row is missing and no earlier result needs removing.
  *
  * A response is stale if the left row has changed since it subscribed. Each response carries a hash of the left value,
- * so that stale responses can be detected.
+ * so that stale responses can be detected. The type header of subscriptions and responses is that of the left key.
  */
 
 import { changeStep, type View } from "../../dsl/parts.ts";
@@ -21,6 +21,7 @@ import type {
 } from "../../stores/subscription_store.ts";
 import { isSameKey } from "../aggregates.ts";
 import { inBothForms, rereadingView } from "../built_keys.ts";
+import { keyTypeIn, withKeyType } from "../key_types.ts";
 import type { Joiner } from "./stream_joins.ts";
 import { madeBefore } from "../tables.ts";
 
@@ -75,7 +76,7 @@ export const respondingToSubscriptions =
     return (foreignKey, value, timestamp, headers) => {
       const { key, partition, hash, isMade, needsResponse } = value as Subscription;
       const subscriber = { partition, hash };
-      const kept = isMade ? subscriber : null;
+      const kept = isMade ? { ...subscriber, keyType: keyTypeIn(headers) } : null;
       if (foreignKey !== null && inForms === null) subscriptions.put(foreignKey, key, kept, timestamp);
       else if (foreignKey !== null) {
         inForms!(foreignKey, (one) => subscriptions.put(one, key, kept, timestamp));
@@ -96,8 +97,8 @@ export const respondingToChanges = (store: SubscriptionStoreSpec): MakeStep => (
 
   return changeStep((foreignKey, change, timestamp, headers) => {
     if (foreignKey === null || change.isLate) return;
-    for (const [key, subscriber] of subscriptions.of(foreignKey)) {
-      next(key, { ...subscriber, value: change.next }, timestamp, headers);
+    for (const [key, { keyType, ...subscriber }] of subscriptions.of(foreignKey)) {
+      next(key, { ...subscriber, value: change.next }, timestamp, withKeyType(headers, keyType));
     }
   });
 };

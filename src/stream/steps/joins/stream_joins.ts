@@ -12,6 +12,7 @@ import type { StoreSpec } from "../../stores/store.ts";
 import type { TimeRow, TimeStore } from "../../stores/time_store.ts";
 import type { TaskParts } from "../../task/task_parts.ts";
 import { unshared } from "../../../common/serdes/values.ts";
+import { keyTypeIn, withKeyType } from "../key_types.ts";
 
 // deno-lint-ignore no-explicit-any -- The types are those of the streams that are joined.
 export type Joiner = (left: any, right: any, key: any) => unknown;
@@ -93,7 +94,8 @@ function emitAllUnmatched(released: Unmatched[], next: Step): void {
 
 function emitUnmatched({ side, rows, key, row }: Unmatched, next: Step): void {
   rows.put(key, { time: row.time, value: null, timestamp: row.time });
-  for (const value of row.value) next(key, pairOf(side, value, null), row.time, []);
+  const headers = withKeyType([], row.keyType);
+  for (const value of row.value) next(key, pairOf(side, value, null), row.time, headers);
 }
 
 /** Returns the values of two joined records as the pair `[left, right]`. */
@@ -157,7 +159,12 @@ export const joiningStreams = (join: StreamJoin, side: JoinSide): MakeStep => (t
     else {
       const former = ownUnmatched.get(key, timestamp)?.value ?? [];
       due.ms = Math.min(due.ms, timestamp);
-      ownUnmatched.put(key, { time: timestamp, value: [...former, value], timestamp });
+      ownUnmatched.put(key, {
+        time: timestamp,
+        value: [...former, value],
+        timestamp,
+        keyType: keyTypeIn(headers),
+      });
     }
   };
 };

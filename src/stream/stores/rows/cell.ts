@@ -3,6 +3,7 @@
  * Keeping the object itself would be unsafe, because an application may modify the object after storing it.
  */
 
+import type { StatedType } from "../../../common/serdes/default_formats.ts";
 import {
   type AnySerde,
   isOfJson,
@@ -30,6 +31,8 @@ export type Held = Uint8Array | string | number;
 export interface Cell {
   readonly held: Held;
   readonly timestamp: number;
+  /** The type of the row's key, for an operator that emits the key later; see steps/key_types.ts. */
+  readonly keyType: StatedType | null;
 }
 
 /** The memory overhead of a byte array, excluding its content. */

@@ -6,19 +6,26 @@
 
 import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import type { Table } from "../../../common/platform/database.ts";
+import { STATED_TYPES, type StatedType } from "../../../common/serdes/default_formats.ts";
 import type { Journal } from "../../task/journal.ts";
 import { bytesOfHeld, type Cell, type Held, heldBytes } from "./cell.ts";
 import { bytesOfId, idOfBytes } from "./key_codec.ts";
 import type { StateMemory } from "./memory.ts";
 
 /** Writes a row to the changelog. `value` is null if the row was removed. */
-export type LogRow = (id: string, value: Uint8Array | null, timestamp: number) => void;
+export type LogRow = (
+  id: string,
+  value: Uint8Array | null,
+  timestamp: number,
+  keyType: StatedType | null,
+) => void;
 
 interface Entry {
   readonly id: string;
   /** The serialized value. Null marks a removal that has not been written to the changelog or the disk table yet. */
   held: Held | null;
   timestamp: number;
+  keyType: StatedType | null;
   /**
    * Whether the row's last change must still be written to the changelog (`isUnlogged`) or to the table on disk
    * (`isUnsaved`).
@@ -35,10 +42,19 @@ interface Entry {
 
 function newEntry(
   id: string,
-  { held, timestamp }: Omit<Cell, "held"> & Pick<Entry, "held">,
+  { held, timestamp, keyType }: Omit<Cell, "held"> & Pick<Entry, "held">,
   isOld: boolean,
 ): Entry {
-  return { id, held, timestamp, isUnlogged: false, isUnsaved: false, wasLogged: isOld, wasSaved: isOld };
+  return {
+    id,
+    held,
+    timestamp,
+    keyType,
+    isUnlogged: false,
+    isUnsaved: false,
+    wasLogged: isOld,
+    wasSaved: isOld,
+  };
 }
 
 /**
@@ -54,16 +70,26 @@ const MAX_PAGE_ROWS = 256;
 const timestampBytes = new Uint8Array(8);
 const timestampView = new DataView(timestampBytes.buffer);
 
-function savedBytes(held: Held, timestamp: number): Uint8Array {
-  const bytes = bytesOfHeld(held, 8);
+/**
+ * On disk, a row is its timestamp as a double, and then its value. If its key has a type, this byte and the index of the
+ * type come first. A double that begins with this byte is NaN or below -1e303, and so is no timestamp.
+ */
+const HAS_KEY_TYPE = 0xff;
+
+function savedBytes({ held, timestamp, keyType }: Cell): Uint8Array {
+  const at = keyType === null ? 0 : 2;
+  const bytes = bytesOfHeld(held, at + 8);
+  if (keyType !== null) bytes.set([HAS_KEY_TYPE, STATED_TYPES.indexOf(keyType)]);
   timestampView.setFloat64(0, timestamp);
-  for (let index = 0; index < 8; index++) bytes[index] = timestampBytes[index]!;
+  for (let index = 0; index < 8; index++) bytes[at + index] = timestampBytes[index]!;
   return bytes;
 }
 
 function savedCell(bytes: Uint8Array): Cell {
-  for (let index = 0; index < 8; index++) timestampBytes[index] = bytes[index]!;
-  return { held: bytes.subarray(8), timestamp: timestampView.getFloat64(0) };
+  const keyType = bytes[0] === HAS_KEY_TYPE ? STATED_TYPES[bytes[1]!]! : null;
+  const at = keyType === null ? 0 : 2;
+  for (let index = 0; index < 8; index++) timestampBytes[index] = bytes[at + index]!;
+  return { held: bytes.subarray(at + 8), timestamp: timestampView.getFloat64(0), keyType };
 }
 
 export class Rows {
@@ -136,9 +162,9 @@ export class Rows {
    * Sets a row to the serialized value `held`, or removes the row if `held` is null. Queues the change for the
    * changelog.
    */
-  put(id: string, held: Held | null, timestamp: number): void {
+  put(id: string, held: Held | null, timestamp: number, keyType: StatedType | null = null): void {
     if (this.#journal?.isOpen) this.#noteUndo(id, "put");
-    const entry = this.#change(id, held, timestamp);
+    const entry = this.#change(id, held, timestamp, keyType);
     if (!entry.isUnlogged) this.#unlogged.push(entry);
     entry.isUnlogged = held !== null || entry.wasLogged || !entry.isUnlogged;
     this.#dropIfDone(entry);
@@ -146,11 +172,11 @@ export class Rows {
   }
 
   /** Sets a row without writing the change to the changelog. */
-  set(id: string, held: Held | null, timestamp: number): void {
+  set(id: string, held: Held | null, timestamp: number, keyType: StatedType | null = null): void {
     if (this.#journal?.isOpen) this.#noteUndo(id, "set");
     const former = this.#entries.get(id);
     if (former?.isUnlogged) this.#log(former);
-    const entry = this.#change(id, held, timestamp);
+    const entry = this.#change(id, held, timestamp, keyType);
     entry.wasLogged = true;
     this.#dropIfDone(entry);
     this.#memory.trimCaches();
@@ -197,8 +223,7 @@ export class Rows {
     for (const id of this.#unsaved.sort()) {
       const entry = this.#entries.get(id);
       if (entry?.isUnsaved !== true) continue;
-      const { held, timestamp } = entry;
-      this.#table!.put(bytesOfId(id), held === null ? null : savedBytes(held, timestamp));
+      this.#table!.put(bytesOfId(id), entry.held === null ? null : savedBytes(entry as Cell));
       entry.isUnsaved = false;
       entry.wasSaved = true;
       this.#dropIfDone(entry);
@@ -226,8 +251,8 @@ export class Rows {
   }
 
   #noteUndo(id: string, how: "put" | "set"): void {
-    const { held = null, timestamp = 0 } = this.get(id) ?? {};
-    this.#journal!.onUndo(() => this[how](id, held, timestamp));
+    const { held = null, timestamp = 0, keyType = null } = this.get(id) ?? {};
+    this.#journal!.onUndo(() => this[how](id, held, timestamp, keyType));
   }
 
   /** Whether an uncached row is known to be absent from the disk too. If so, the disk look-up can be skipped. */
@@ -259,18 +284,19 @@ export class Rows {
     this.#entries.set(id, newEntry(id, cell, true));
   }
 
-  #change(id: string, held: Held | null, timestamp: number): Entry {
+  #change(id: string, held: Held | null, timestamp: number, keyType: StatedType | null): Entry {
     let entry = this.#entries.get(id);
     this.#addUsedBytes(
       heldBytes(held) + (entry === undefined ? ENTRY_BYTES + id.length : -heldBytes(entry.held)),
     );
     if (entry === undefined) {
-      this.#entries.set(id, entry = newEntry(id, { held: null, timestamp }, !this.#isMissing(id)));
+      this.#entries.set(id, entry = newEntry(id, { held: null, timestamp, keyType }, !this.#isMissing(id)));
     }
     if (entry.held === null && held !== null) this.#sorted?.add(id);
     if (entry.held !== null && held === null) this.#sorted?.remove(id);
     entry.held = held;
     entry.timestamp = timestamp;
+    entry.keyType = keyType;
     if (held === null && !entry.wasSaved) entry.isUnsaved = false;
     else if (this.#table !== null && !entry.isUnsaved) {
       entry.isUnsaved = true;
@@ -284,7 +310,8 @@ export class Rows {
   #log(entry: Entry): void {
     entry.isUnlogged = false;
     entry.wasLogged = true;
-    this.#logRow(entry.id, entry.held === null ? null : bytesOfHeld(entry.held), entry.timestamp);
+    const { id, held, timestamp, keyType } = entry;
+    this.#logRow(id, held === null ? null : bytesOfHeld(held), timestamp, keyType);
   }
 
   #dropIfDone({ id, held, isUnlogged, isUnsaved }: Entry): void {
