@@ -3,6 +3,7 @@
  * the message indexes follow the id in both cases.
  */
 
+import { decodeUtf8 } from "../core/bytes/utf8.ts";
 import { concatenate, textOf } from "../core/bytes/bytes.ts";
 import { javaUuid } from "../core/bytes/uuid.ts";
 import type { Sink } from "./encoding.ts";
@@ -38,6 +39,25 @@ export const SCHEMA_HEADERS = { key: "__key_schema_id", value: "__value_schema_i
 
 /** The headers in which the client and stream applications state the type of a key or value with ambiguous bytes. */
 export const TYPE_HEADERS = { key: "sluice-key-type", value: "sluice-value-type" } as const;
+
+/**
+ * "doubles" is JSON whose large integers were JavaScript numbers, and so must not become bigints. "decimals" is JSON
+ * with a Decimal that looks like a printed double, and so must not be rounded. The stores of stream applications save an
+ * index into this list, so new types go at its end.
+ */
+export const STATED_TYPES = ["text", "bytes", "json", "doubles", "decimals"] as const;
+export type StatedType = (typeof STATED_TYPES)[number];
+
+/** Returns the type that the headers of a record state for its key or value; null if they state none that is known. */
+export function statedTypeIn(
+  part: RecordPart,
+  headers: readonly { readonly key: string; readonly value: Uint8Array | null }[],
+): StatedType | null {
+  if (headers.length === 0) return null;
+  const stated = headers.findLast(({ key }) => key === TYPE_HEADERS[part])?.value;
+  const name = stated && decodeUtf8(stated, 0, stated.length);
+  return STATED_TYPES.find((type) => type === name) ?? null;
+}
 
 export function hasTypeHeader(headers: readonly { readonly key: string }[], part: RecordPart): boolean {
   return headers.some(({ key }) => key === TYPE_HEADERS[part]);

@@ -8,9 +8,9 @@ import { isUtf8 } from "node:buffer";
 import { fitsNumber, isPrintedDouble } from "../schemas/decimal.ts";
 import { exactValueOf, ownValueOf } from "../schemas/json/values.ts";
 import { typeOf } from "../schemas/typed.ts";
-import { type RecordPart, TYPE_HEADERS } from "../schemas/wire_format.ts";
+import { type RecordPart, type StatedType, statedTypeIn, TYPE_HEADERS } from "../schemas/wire_format.ts";
 import { type AnySerde, type Header, isBytes, plainSerde, textOrBytes } from "./serde.ts";
-import { bytesOfText, textOfBytes } from "./small_bytes.ts";
+import { bytesOfText } from "./small_bytes.ts";
 import { isJson } from "./values.ts";
 
 /** Matches all valid JSON, and little other text, so that ordinary text costs no exception. */
@@ -38,14 +38,6 @@ const READERS: Readonly<Record<StatedType, (bytes: Uint8Array) => unknown>> = {
 
 export const readAsType = (type: StatedType, bytes: Uint8Array): unknown => READERS[type](bytes);
 
-/** Returns the type that the headers of a record state for its key or value; null if they state none that is known. */
-export function statedTypeIn(part: RecordPart, headers: readonly Header[]): StatedType | null {
-  if (headers.length === 0) return null;
-  const stated = headers.findLast(({ key }) => key === TYPE_HEADERS[part])?.value;
-  const name = stated && textOfBytes(stated);
-  return STATED_TYPES.find((type) => type === name) ?? null;
-}
-
 /** Returns a serde that reads a key or value as its type header states, and otherwise with `unstated`. */
 export function withStatedTypes(part: RecordPart, unstated: AnySerde["deserialize"]): AnySerde {
   return {
@@ -61,14 +53,6 @@ export const DEFAULT_SERDES: Readonly<Record<RecordPart, AnySerde>> = {
   key: withStatedTypes("key", textOrBytes),
   value: withStatedTypes("value", (bytes) => parsedOrPlain(bytes, exactValueOf)),
 };
-
-/**
- * "doubles" is JSON whose large integers were JavaScript numbers, and so must not become bigints. "decimals" is JSON
- * with a Decimal that looks like a printed double, and so must not be rounded. The stores of stream applications save an
- * index into this list, so new types go at its end.
- */
-export const STATED_TYPES = ["text", "bytes", "json", "doubles", "decimals"] as const;
-export type StatedType = (typeof STATED_TYPES)[number];
 
 /** A number that JSON prints like an integer that is too large for a number. */
 const LARGE_DOUBLE = 1;

@@ -8,14 +8,8 @@
  * - Internal topics keep the header, and a sink writes the one that {@link sinkKeyType} returns.
  */
 
-import { TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
-import {
-  headerOfType,
-  readAsType,
-  type StatedType,
-  statedTypeIn,
-  typeToState,
-} from "../../common/serdes/default_formats.ts";
+import { type StatedType, statedTypeIn, TYPE_HEADERS } from "../../common/schemas/wire_format.ts";
+import { headerOfType, readAsType, typeToState } from "../../common/serdes/default_formats.ts";
 import { type AnySerde, type Header, isBytes, jsonSerde, plainSerde } from "../../common/serdes/serde.ts";
 import { bytesOfText } from "../../common/serdes/small_bytes.ts";
 import type { Windowed } from "../dsl/groups/windows.ts";

@@ -20,7 +20,7 @@ import type { TaskParts } from "../task/task_parts.ts";
 import { typeOf } from "../../common/schemas/typed.ts";
 import type { Derivation, TableStore } from "./tables.ts";
 import { unshared } from "../../common/serdes/values.ts";
-import type { StatedType } from "../../common/serdes/default_formats.ts";
+import type { StatedType } from "../../common/schemas/wire_format.ts";
 import { isKeptKey, keyTypeIn, withKeyType } from "./key_types.ts";
 import { copyOfHeaders } from "../records.ts";
 

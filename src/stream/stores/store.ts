@@ -1,6 +1,6 @@
 /** The types that all stores share. */
 
-import type { StatedType } from "../../common/serdes/default_formats.ts";
+import type { StatedType } from "../../common/schemas/wire_format.ts";
 import type { KeyForm } from "../../common/serdes/key_form.ts";
 import type { ReadKeys } from "../../common/serdes/read_keys.ts";
 import type { Serdes } from "../../common/serdes/serde.ts";

@@ -4,7 +4,7 @@
  */
 
 import { ByteReader, ByteWriter } from "../../common/core/bytes/bytes.ts";
-import type { StatedType } from "../../common/serdes/default_formats.ts";
+import type { StatedType } from "../../common/schemas/wire_format.ts";
 import type { AnySerde, Serde } from "../../common/serdes/serde.ts";
 import { bytesOfId, idOfBytes, KeyCodec } from "./rows/key_codec.ts";
 import { PREFIX_LENGTH, prefixOf } from "./rows/ordered_ids.ts";

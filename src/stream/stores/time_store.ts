@@ -5,7 +5,7 @@
  */
 
 import { UsageError } from "../../common/core/errors.ts";
-import type { StatedType } from "../../common/serdes/default_formats.ts";
+import type { StatedType } from "../../common/schemas/wire_format.ts";
 import type { AnySerde } from "../../common/serdes/serde.ts";
 import { type Cell, type Held, ValueCodec } from "./rows/cell.ts";
 import { bytesOfId, idOfBytes, KeyCodec } from "./rows/key_codec.ts";

@@ -5,7 +5,7 @@
 
 import { messageOf, UsageError } from "../../common/core/errors.ts";
 import type { Database } from "../../common/platform/database.ts";
-import { type StatedType, statedTypeIn } from "../../common/serdes/default_formats.ts";
+import { type StatedType, statedTypeIn } from "../../common/schemas/wire_format.ts";
 import { KeyForm } from "../../common/serdes/key_form.ts";
 import { Journal } from "./journal.ts";
 import { Marks } from "./marks.ts";
@@ -34,7 +34,7 @@ export type OnChange = (
  */
 const PROTECTION_INTERVAL_MS = 3_600_000;
 
-type Row = Pick<SourceRecord, "key" | "value" | "timestamp" | "headers">;
+type Row = Pick<SourceRecord, "key" | "value" | "timestamp">;
 
 export interface StateOptions {
   readonly keyForm?: KeyForm;
@@ -97,7 +97,7 @@ export class TaskState {
   }
 
   /** Applies a record of a store's changelog; records come oldest first. */
-  restore(store: string, { key, value, timestamp, headers }: Row): void {
+  restore(store: string, { key, value, timestamp, headers }: Row & Pick<SourceRecord, "headers">): void {
     const found = this.#stores.get(store);
     if (found === undefined) throw new UsageError(`the task has no store "${store}"`);
     if (key === null) return;

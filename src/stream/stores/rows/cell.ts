@@ -3,7 +3,7 @@
  * Keeping the object itself would be unsafe, because an application may modify the object after storing it.
  */
 
-import type { StatedType } from "../../../common/serdes/default_formats.ts";
+import type { StatedType } from "../../../common/schemas/wire_format.ts";
 import {
   type AnySerde,
   isOfJson,

@@ -6,7 +6,7 @@
 
 import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import type { Table } from "../../../common/platform/database.ts";
-import { STATED_TYPES, type StatedType } from "../../../common/serdes/default_formats.ts";
+import { STATED_TYPES, type StatedType } from "../../../common/schemas/wire_format.ts";
 import type { Journal } from "../../task/journal.ts";
 import { bytesOfHeld, type Cell, type Held, heldBytes } from "./cell.ts";
 import { bytesOfId, idOfBytes } from "./key_codec.ts";

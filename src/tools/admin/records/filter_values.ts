@@ -7,8 +7,7 @@ import { parseMoment } from "../../../common/core/text/moment.ts";
 import { RecordCursor } from "../../../common/records/record.ts";
 import type { Decoded, ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { Decimal, fitsNumber, isDecimal } from "../../../common/schemas/decimal.ts";
-import { type RecordPart, TYPE_HEADERS } from "../../../common/schemas/wire_format.ts";
-import { statedTypeIn } from "../../../common/serdes/default_formats.ts";
+import { type RecordPart, statedTypeIn, TYPE_HEADERS } from "../../../common/schemas/wire_format.ts";
 import { type FieldScanner, NEEDS_PARSING } from "./field_scanner.ts";
 
 // Comparison and arithmetic for record filters. They work as in JavaScript, except that "long" numbers, which a double
