@@ -17,6 +17,8 @@ interface Move {
   readonly isQueue: boolean;
   /** False if the move is known to pass only markers and aborted records. */
   readonly passesRecords: boolean;
+  /** The offsets of all unfinished jobs, if they are known. The lag alone does not tell which of them a move passes. */
+  readonly unfinished?: readonly number[] | undefined;
 }
 
 /** Upper bounds; Infinity if unknown. */
@@ -30,7 +32,7 @@ interface Counts {
   readonly restarted: number;
 }
 
-function countsOf(offset: Long, { before, bounds, isQueue, passesRecords }: Move): Counts {
+function countsOf(offset: Long, { before, bounds, isQueue, passesRecords, unfinished }: Move): Counts {
   const { start = 0, end = Infinity } = bounds ?? {};
   const clamped = (value: Long) => value < start ? start : value > end ? end : value;
   // Without a commit, all records count as unread, as they do in the lag.
@@ -41,12 +43,14 @@ function countsOf(offset: Long, { before, bounds, isQueue, passesRecords }: Move
   if (!isQueue || before === undefined) return { again: back, skipped: forward, forgotten: 0, restarted: 0 };
   const { lag } = before;
   const rest = end - Math.max(Number(from), Number(to));
-  const forgotten = Math.max(0, Math.min(rest, end - Number(before.offset) - (lag ?? 0)));
+  const staying = unfinished?.filter((one) => one >= to).length;
+  const passed = unfinished?.filter((one) => one < to).length;
+  const forgotten = Math.max(0, Math.min(rest - (staying ?? 0), end - Number(before.offset) - (lag ?? 0)));
   return {
     again: back + forgotten,
-    skipped: Math.min(forward, lag ?? Infinity),
+    skipped: Math.min(forward, passed ?? lag ?? Infinity),
     forgotten,
-    restarted: Math.min(rest, lag ?? Infinity),
+    restarted: Math.min(rest, staying ?? lag ?? Infinity),
   };
 }
 

@@ -7,6 +7,7 @@
  */
 
 import { groupPermissions } from "../../../client/admin/access/permissions.ts";
+import { askAboutJobs } from "../../../client/admin/jobs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../../client/errors.ts";
 import {
@@ -328,6 +329,7 @@ async function commitChange(
     bounds,
     isQueue,
     passesRecords,
+    unfinished: isQueue ? await unfinishedJobs(context, wanted) : undefined,
   });
   const warning = [ofJobs, ...warnings, rangeWarning(context, wanted)].filter(Boolean).join("; ");
   const subject = { kind: "offset", name: `${group} ${keyOf(wanted)}`, ...warning !== "" && { warning } };
@@ -361,6 +363,28 @@ async function skipsNoRecord({ cluster, committedAt, boundsAt }: Context, wanted
   const endOffset = Number(wanted.offset);
   if (endOffset <= offset || endOffset > Math.min(bounds.end, offset + MAX_GAP)) return false;
   return (await nextTimestamp(cluster, wanted, { offset, endOffset })).timestamp === Infinity;
+}
+
+/** The longest backlog of a queue whose jobs are listed. The effects on a longer one are upper bounds from its lag. */
+const MAX_LISTED_JOBS = 1_000;
+
+/**
+ * Lists the offsets of the unfinished jobs, if a move ends among them and some jobs there are finished. Returns undefined
+ * if the lag says enough, or if the list would be incomplete.
+ */
+async function unfinishedJobs({ cluster, group, committedAt, boundsAt }: Context, wanted: OffsetToCommit) {
+  const { offset: start = Infinity, lag = Infinity } = committedAt(wanted) ?? {};
+  const { end = -Infinity } = boundsAt(wanted) ?? {};
+  const isAmong = start < wanted.offset && wanted.offset < end && lag < end - Number(start);
+  if (!isAmong || lag > MAX_LISTED_JOBS) return undefined;
+  const question = { groupId: group, action: "list", offset: 0, states: [], maxJobs: MAX_LISTED_JOBS + 1 };
+  const response = await askAboutJobs(cluster, wanted, question).catch((error) => {
+    // Apache Kafka cannot list jobs, and a user may lack the permission. The bounds from the lag hold anyway.
+    if (error instanceof BrokerError) return null;
+    throw error;
+  });
+  if (response === null || response.nextOffset >= 0 || response.hiddenOffsets > 0) return undefined;
+  return response.jobs.map(({ offset }) => offset);
 }
 
 /** Warns of an offset outside its partition, which brokers store like any other. */
