@@ -208,7 +208,10 @@ export async function carryOut(
     const responses = await carryOut(cluster, { steps: [{ ...checked, isCheckedFirst: false }] }, {
       isPreview: true,
     });
-    const refusals = new Map(responses.flatMap((one) => one.error === null ? [] : [[one.change, one]]));
+    // A check may return copies of its changes with more details.
+    const refusals = new Map(
+      responses.flatMap((one, index) => one.error === null ? [] : [[checked.changes[index], one]]),
+    );
     if (refusals.size === 0) continue;
     return changesIn({ steps }).map((change) =>
       refusals.get(change) ?? { change, error: null, outcome: "skipped" }

@@ -75,6 +75,25 @@ test("a reset or import that keeps the start offset of a queue says that its fin
   assert.equal(await resetSummary(group, { to: "latest" }), "This changes nothing.");
 });
 
+test("a reset of a queue into the middle of its jobs counts the finished and unfinished ones on each side", async (wire) => {
+  const queue = await newQueue(wire);
+  await send(wire, queue, 6);
+  const member = new ShareMember(wire, queue);
+  await member.take();
+  await member.close([[0, 0, RELEASE], [1, 3, ACCEPT], [4, 5, RELEASE]]);
+  assert.equal(
+    await resetSummary(queue.groupId, { to: "4" }),
+    "Up to 1 job will be skipped and up to 2 unfinished jobs will lose their delivery count and backoff.",
+  );
+});
+
+test("a purge of several topics deletes none of them if one is refused", async (wire) => {
+  const topic = freshTopic();
+  await createTopic(wire, topic);
+  await assertRefused(`topic delete ${topic} ${topic}-unknown --purge`, /there is no such topic/);
+  assert.ok((await output("topic list")).includes(topic));
+});
+
 test("a reset counts the records that it skips in partitions without a committed offset", async (wire) => {
   const topic = freshTopic();
   await createTopic(wire, topic, { partitions: 2 });

@@ -143,8 +143,11 @@ async function planPurge(
   const deletions = live.length === 0
     ? []
     : (await planDeletion(cluster, live, { ...options, purge: true })).steps;
-  // Nothing is purged after a refused deletion.
-  return planOf(...deletions.map((one) => ({ ...one, isIndependent: false })), ...purges);
+  // Nothing is purged after a refused deletion, so a refusal must also keep the other topics from being deleted.
+  return planOf(
+    ...deletions.map((one) => ({ ...one, isIndependent: false, isCheckedFirst: true })),
+    ...purges,
+  );
 }
 
 export const deleteTopic = changeOperation({
