@@ -247,7 +247,7 @@ function changedFlags(before: ApplicationFlags, after: ApplicationFlags): string
 
 function applicationChange(
   declaration: Pick<Declaration<never, void>, "name" | "route" | "summary">,
-  change: Pick<Change, "action" | "details" | "effects">,
+  changeOf: (program: Application) => Pick<Change, "action" | "details" | "effects">,
   recordsFor: (program: Application) => readonly ApplicationRecord[],
 ) {
   return changeOperation({
@@ -269,7 +269,7 @@ function applicationChange(
       return planOf(
         needing(
           [TopicPermission.WRITE, APPLICATIONS_TOPIC],
-          step({ ...change, kind: "program", name: program }, store),
+          step({ ...changeOf(found), kind: "program", name: program }, store),
         ),
       );
     },
@@ -282,7 +282,11 @@ export const pauseProgram = applicationChange(
     route: "POST /programs/{program}/pause",
     summary: "Stops an application until it is resumed",
   },
-  { action: "change", details: ["pause"], effects: effect("application-paused") },
+  ({ isPaused }) => ({
+    action: "change",
+    details: ["pause"],
+    effects: isPaused ? [] : effect("application-paused"),
+  }),
   ({ name }) => [pause(name, true)],
 );
 
@@ -292,7 +296,11 @@ export const resumeProgram = applicationChange(
     route: "POST /programs/{program}/resume",
     summary: "Runs a paused application again",
   },
-  { action: "change", details: ["resume"], effects: effect("application-resumed") },
+  ({ isPaused }) => ({
+    action: "change",
+    details: ["resume"],
+    effects: isPaused ? effect("application-resumed") : [],
+  }),
   ({ name }) => [pause(name, false)],
 );
 
@@ -302,6 +310,6 @@ export const removeProgram = applicationChange(
     route: "DELETE /programs/{program}",
     summary: "Stops an application and removes it",
   },
-  { action: "delete", details: [] },
+  () => ({ action: "delete", details: [] }),
   removal,
 );

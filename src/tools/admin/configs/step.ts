@@ -164,8 +164,15 @@ export async function configStep(
       `cannot ${options.action ?? "set the configs of"} ${resourceText(resource)}`,
       withoutSecrets(await alterConfigs(cluster, resource, sent, { validateOnly }), sent),
     );
-  const isCordoned = source === "broker" && sent.some(({ name, value }) => name === CORDON && value === "*");
-  const results = isSame ? [] : [...effects?.freed ?? [], ...isCordoned ? effect("broker-cordoned") : []];
+  const cordon = sent.find(({ name }) => name === CORDON);
+  const ofCordon = source !== "broker" || cordon === undefined
+    ? []
+    : cordon.value === "*"
+    ? effect("broker-cordoned")
+    : isSetAlready({ ...cordon, value: "*" })
+    ? effect("broker-uncordoned")
+    : [];
+  const results = isSame ? [] : [...effects?.freed ?? [], ...ofCordon];
   const measured = {
     ...change,
     details: [...change.details, ...effects?.details ?? []],
