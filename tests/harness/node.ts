@@ -1,7 +1,7 @@
 /** A whole node in the process of the test, for tests that need many of them or odd configs. */
 
 import { BrokerConfig } from "../../src/common/config/broker_config.ts";
-import type { Logger } from "../../src/common/core/logger.ts";
+import type { Logger, LogLevel } from "../../src/common/core/logger.ts";
 import { emptyImage, type MetadataImage } from "../../src/common/metadata/image.ts";
 import type { GossipSample } from "../../src/common/metrics/samples.ts";
 import { Node, type WatchedParts } from "../../src/node/node.ts";
@@ -18,6 +18,8 @@ type Settings = Parameters<typeof BrokerConfig.of>[0];
 /** What a node said, one line each: level, message, fields. */
 export class RecordingLogger implements Logger {
   readonly lines: string[];
+  /** Set to let requests change the log level. */
+  threshold?: { level: LogLevel };
 
   constructor(lines: string[] = []) {
     this.lines = lines;
@@ -47,6 +49,7 @@ export interface TestNode extends AsyncDisposable {
   readonly node: Node;
   readonly address: Address;
   readonly log: readonly string[];
+  readonly logger: RecordingLogger;
   /** The newest metadata that it has. */
   readonly image: () => MetadataImage;
   readonly replicas: () => Partition[];
@@ -115,6 +118,7 @@ export async function startNodeOf(
     node,
     address: address!,
     log: logger.lines,
+    logger,
     image: () => image(),
     replicas: () => replicas(),
     broker: () => broker(),
