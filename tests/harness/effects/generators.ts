@@ -1,8 +1,10 @@
 /** For each change operation, a function that gives a cluster a random state, and returns a random input. */
 
 import { removeNode } from "../../../src/client/admin/brokers.ts";
+import { deleteTopics } from "../../../src/client/admin/topics.ts";
 import { setThrottle } from "../../../src/client/admin/moves/throttle.ts";
 import { deployment, pause, storeApplications } from "../../../src/client/stream_applications.ts";
+import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { updateFeatures } from "../../../src/common/protocol/messages/57_update_features.ts";
 import { operations } from "../../../src/tools/admin/operations.ts";
 import { bootstrapOf } from "../broker.ts";
@@ -291,16 +293,6 @@ async function throttledTopic({ world, dice }: Setting): Promise<string> {
   return topic;
 }
 
-async function stoppedNode(
-  { world }: Setting,
-  whileRunning?: (id: number) => Promise<unknown>,
-): Promise<number> {
-  const id = await world.addNode();
-  await whileRunning?.(id);
-  await world.stopNode(id);
-  return id;
-}
-
 const votes = (world: World, node: number) => world.node(1).voters().some(({ id }) => id === node);
 
 function voter({ world, dice, afterwards }: Setting) {
@@ -309,6 +301,8 @@ function voter({ world, dice, afterwards }: Setting) {
   const { host, port } = world.node(node).node.controllerAddress!;
   return { node, address: { host, port } };
 }
+
+const LOSSES = ["partitions-emptied", "partitions-truncated", "partitions-offline"] as const;
 
 const CLUSTER: Record<string, Generator> = {
   reassignPartitions: {
@@ -321,7 +315,10 @@ const CLUSTER: Record<string, Generator> = {
   },
   rebalance: {
     shows: ["reassignments-started"],
-    input: async (setting) => ({ moves: await moves(setting), force: !setting.dice.oneIn(4) }),
+    input: async (setting) => ({
+      ...setting.dice.pick<object>({ moves: await moves(setting) }, { maxMoves: 2 }),
+      force: !setting.dice.oneIn(4),
+    }),
   },
   cancelReassignments: {
     shows: ["reassignments-cancelled"],
@@ -340,31 +337,46 @@ const CLUSTER: Record<string, Generator> = {
     },
   },
   cancelDrain: {
-    shows: ["broker-uncordoned"],
+    shows: ["broker-uncordoned", "reassignments-cancelled", "reassignments-started"],
     async input(setting) {
       const { world, dice } = setting;
       const { broker, places, others } = await topicOnBroker(setting);
       for (const place of places) if (dice.oneIn(2)) await world.holdMove(place, others);
       if (!dice.oneIn(4)) await world.configure({ broker }, { "cordoned.log.dirs": "*" });
-      return { broker };
+      return { broker, moveBack: dice.oneIn(2) };
     },
   },
   removeNode: {
-    shows: ["broker-cordoned", "reassignments-started"],
+    shows: ["broker-cordoned", ...LOSSES],
     async input(setting) {
-      const { world, dice, afterwards } = setting;
-      if (dice.oneIn(2)) return { node: (await topicOnBroker(setting)).broker };
-      const node = await stoppedNode(
-        setting,
-        async (id) => dice.oneIn(2) && await world.topic(dice, { replicas: [[1, id]] }),
-      );
-      afterwards(() => removeNode(world.cluster, node));
-      return { node };
+      const { world, dice, unseen, afterwards } = setting;
+      const fate = LOSSES.find((one) => unseen.has(one)) ??
+        dice.pick("running", "running", "replicated", "unused", ...LOSSES);
+      if (fate === "running") return { node: (await topicOnBroker(setting)).broker };
+      const node = await world.addNode();
+      const partner = fate === "partitions-truncated" || fate === "partitions-offline"
+        ? [await world.addNode()]
+        : [];
+      const replicas = [fate === "unused" ? [1] : fate === "replicated" ? [1, node] : [node, ...partner]];
+      const { topic } = await world.topic(dice, { replicas });
+      await observe(world);
+      afterwards(async () => {
+        await deleteTopics(world.cluster, [topic]);
+        for (const id of [node, ...partner]) {
+          if (world.nodes.has(id)) await world.stopNode(id);
+          const { errorCode } = await removeNode(world.cluster, id);
+          if (errorCode !== ErrorCode.BROKER_ID_NOT_REGISTERED) check("remove", errorCode);
+        }
+      });
+      for (const id of [...partner, node]) await world.stopNode(id);
+      if (fate === "partitions-truncated") await world.addNode(partner[0]);
+      return { node, acceptLoss: !dice.oneIn(5) };
     },
   },
   readmitNode: {
     async input(setting) {
-      const node = await stoppedNode(setting);
+      const node = await setting.world.addNode();
+      await setting.world.stopNode(node);
       check("remove", (await removeNode(setting.world.cluster, node)).errorCode);
       return { node };
     },
@@ -589,7 +601,7 @@ const SERVICES: Record<string, Generator> = {
   },
   resetCluster: {
     needsTestBroker: true,
-    implied: ["records-deleted", "bytes-freed"],
+    implied: ["records-deleted", "bytes-freed", "jobs-dead-again"],
     async input(setting) {
       await anyGroup(setting);
       return { keepTopics: setting.dice.oneIn(2) };

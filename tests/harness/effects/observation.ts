@@ -126,6 +126,7 @@ function otherOwnersOf(config: string, resource: string): string[] {
   if (config.includes("throttle")) return ["throttle"];
   if (/^(mirror|client)\//.test(config)) return [`mirror ${config.split("/")[1]}`];
   if (config.startsWith("undeleted/")) return ["create topic"];
+  if (config.startsWith("replication.automatic")) return ["topic"];
   return config === "cluster.removed" ? [`node ${resource}`] : [];
 }
 
@@ -165,18 +166,18 @@ async function notePartitions(seen: Observation, world: World, image: MetadataIm
     await Promise.all(partitions.map(async (state, partition) => {
       const { replicas, leader, directories, addingReplicas: adding, removingReplicas } = state;
       const name = `${topic}-${partition}`;
-      if (isInternal(topic)) return;
       const places = [`topic ${topic}`, ...replicas.map((one) => `delete node ${one}`)];
       seen.note(`partition ${name}`, { replicas, leader, directories }, ...places);
       const { wire, replica } = world.leaderOf({ topic, partition }) ?? {};
       const { startOffset = 0, highWatermark = 0, lastStableOffset = 0 } = replica ?? {};
-      const read = startOffset < highWatermark
+      const read = !isInternal(topic) && startOffset < highWatermark
         ? await readData(wire!, { topic, partition }, startOffset)
         : [];
       const records = read.map(({ offset }) => offset);
       const target = replicas.filter((one) => !removingReplicas.includes(one));
       const isDense = records.length === highWatermark - startOffset;
       seen.partitions.set(name, { records, startOffset, isDense, target, adding, replicas, leader });
+      if (leader < 0) seen.note(`content of ${name}`, "unreadable", `partition ${name}`, `topic ${topic}`);
       if (records.length > 0) {
         seen.note(
           `content of ${name}`,
@@ -187,7 +188,7 @@ async function notePartitions(seen: Observation, world: World, image: MetadataIm
           `records from dlq.${name}`,
         );
       }
-      if (lastStableOffset < highWatermark) {
+      if (!isInternal(topic) && lastStableOffset < highWatermark) {
         seen.note(
           `open transaction in ${name}`,
           true,

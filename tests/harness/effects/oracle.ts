@@ -105,6 +105,13 @@ function addEffectsOnPartitions(amounts: Amounts, before: Observation, after: Ob
   for (const [name, was] of before.partitions) {
     const is = after.partitions.get(name);
     if (is === undefined) continue;
+    const hasLostNode = was.replicas.some((id) =>
+      before.resources.has(`node ${id}`) && !after.resources.has(`node ${id}`)
+    );
+    if (is.leader < 0 && hasLostNode) amounts.add("partitions-offline", 1);
+    if (was.leader < 0 && is.leader >= 0) {
+      amounts.add(was.replicas.includes(is.leader) ? "partitions-truncated" : "partitions-emptied", 1);
+    }
     amounts.add("records-deleted", missing(was.records, is.records).length);
     if (was.leader >= 0) amounts.add("jobs-redriven", missing(is.records, was.records).length);
     if (isSameList(was.target, is.target)) continue;

@@ -27,7 +27,7 @@ type Settings = Readonly<Record<string, string | number | boolean>>;
 export const DOWN = 4 as NodeId;
 const DAY_MS = 86_400_000;
 
-/** Only retention happens without a request, and the internal topics stay on node 1. */
+/** Only retention happens without a request, and the internal topics begin on node 1. */
 const SETTINGS: Settings = {
   "controller.listen": "127.0.0.1:0",
   "controller.quorum.auto.join.enable": false,
@@ -117,10 +117,10 @@ export class World implements AsyncDisposable {
   /** The running nodes, by id. */
   readonly nodes = new Map<number, Member>();
   readonly #settings: Settings;
+  readonly #directories = new Map<number, readonly string[]>();
   #cluster: (Cluster & Disposable) | null = null;
   #applications: ApplicationsReader | null = null;
   #lastName = 0;
-  #lastId = 0;
 
   private constructor(settings: Settings) {
     this.#settings = { ...SETTINGS, ...settings };
@@ -161,10 +161,10 @@ export class World implements AsyncDisposable {
     return `${prefix}${++this.#lastName}`;
   }
 
-  /** Starts a node with two log directories, and resolves with its id. */
-  async addNode(): Promise<number> {
-    const id = ++this.#lastId;
-    const directories = [temporaryDirectory(), temporaryDirectory()];
+  /** Starts a node with two log directories, or a stopped node again, and resolves with its id. */
+  async addNode(id = this.#directories.size + 1): Promise<number> {
+    const directories = this.#directories.get(id) ?? [temporaryDirectory(), temporaryDirectory()];
+    this.#directories.set(id, directories);
     const node = await startNode({
       ...this.#settings,
       "node.id": id,

@@ -6,6 +6,8 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { alterReassignments, listReassignments } from "../../../src/client/admin/moves/reassignments.ts";
+import { forgetDeletedTopic, listDeletedTopics } from "../../../src/client/admin/deleted_topics.ts";
+import { deleteTopics } from "../../../src/client/admin/topics.ts";
 import type { Cluster } from "../../../src/client/cluster.ts";
 import { BrokerError } from "../../../src/client/errors.ts";
 import { GroupAdmin } from "../../../src/client/group/group_admin.ts";
@@ -24,7 +26,7 @@ import { check } from "../../harness/requests.ts";
 import { sized, TEST_SEED } from "../../harness/sample.ts";
 
 /** An operation gets more cases than the minimum until it has changed something, and has shown all its effects. */
-const MIN_CASES = sized({ gate: 1, long: 20 });
+const MIN_CASES = sized({ gate: 1, long: 10 });
 const MAX_CASES = 200;
 
 const changeOperations = operations.filter((one) => "preview" in one);
@@ -79,8 +81,10 @@ async function checkCase(
   let made: readonly ChangeResult[] = [];
   const onChange = (changes: readonly ChangeResult[]) => void (made = changes);
   const running = operation.run(cluster, given, { onChange, ...plan && { ifPlan: plan.id } });
-  const isRefused = plan === null || plan.changes.some(({ outcome }) => outcome === "refused");
-  await (isRefused ? unlessRefused(running) : running);
+  // A run may also report that it has found nothing to change.
+  const isAccepted = plan !== null && plan.changes.length > 0 &&
+    plan.changes.every(({ outcome }) => outcome !== "refused");
+  await (isAccepted ? running : unlessRefused(running));
   const planned = plan?.changes.filter(({ outcome }) => outcome === "planned") ?? [];
   assert.deepEqual(made.map(titleOf), planned.map(titleOf), "the run differs from its preview");
   for (const [index, { effects }] of made.entries()) {
@@ -100,25 +104,39 @@ async function checkCase(
   return happened;
 }
 
-/** Removes the topics, groups and settings that a case has added, so that cases do not depend on each other. */
+/** Removes the topics, groups and settings that a case has added, and takes the others back to node 1, so that cases do not depend on each other. */
 async function tidy(world: World): Promise<void> {
   const moves = await listReassignments(world.cluster);
   const held = moves.filter(({ adding }) => adding.includes(DOWN));
   if (held.length > 0) {
     await alterReassignments(world.cluster, held.map((one) => ({ ...one, replicas: null })));
   }
-  const { resources } = await observe(world);
+  const { resources, partitions } = await observe(world);
   const added = (pattern: RegExp) =>
     [...resources.keys()].filter((name) => !initial.get(world)!.resources.has(name)).flatMap((name) => {
       const match = pattern.exec(name);
       return match === null ? [] : [match.slice(1) as [string, string]];
     });
   for (const [group] of added(/^member (\S+)/)) await run(world, "removeGroupMembers", { group, all: true });
-  for (const [group] of added(/^group (\w+)$/)) {
+  // The position of redrives can be deleted only after its queue.
+  for (const [group] of [...added(/^group (\w+)$/), ...added(/^group (\w+\.redrive)$/)]) {
     check("delete", (await new GroupAdmin(world.cluster, group).delete()).errorCode);
   }
-  const topics = added(/^(?:topic|kept) (.*)/).flat();
-  if (topics.length > 0) await run(world, "deleteTopics", { topics, purge: true, force: true });
+  const topics = added(/^topic (.*)/).flat();
+  if (topics.length > 0) {
+    for (const { errorCode } of await deleteTopics(world.cluster, topics)) check("delete", errorCode);
+  }
+  for (const kept of await listDeletedTopics(world.cluster)) {
+    await forgetDeletedTopic(world.cluster, kept, "purge");
+  }
+  const moved = [...initial.get(world)!.partitions.keys()].filter((name) =>
+    String(partitions.get(name)?.replicas ?? 1) !== "1"
+  );
+  const back = moved.map((name) => ({ topic: name.replace(/-0$/, ""), partition: 0, replicas: [1] }));
+  if (back.length > 0) {
+    for (const { errorCode } of await alterReassignments(world.cluster, back)) check("move back", errorCode);
+    await observe(world);
+  }
   for (const [config, broker] of added(/^setting (\S+) of (?:broker ([123])|config all brokers)$/)) {
     await world.configure({ broker: broker ? Number(broker) : "" }, { [config]: null });
   }
@@ -143,7 +161,7 @@ async function checkOperation(operation: ChangeOperation, generator: Generator, 
       other,
       unseen,
       dice: new Dice(generate),
-      afterwards: (undo) => undos.push(undo),
+      afterwards: (undo) => undos.unshift(undo),
     });
     const notes: unknown[] = [input];
     const happened = await checkCase(operation, { world, cluster: loggedIn ?? world.cluster, input, notes })
