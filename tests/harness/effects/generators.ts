@@ -350,9 +350,9 @@ const CLUSTER: Record<string, Generator> = {
     shows: ["broker-cordoned", ...LOSSES],
     async input(setting) {
       const { world, dice, unseen, afterwards } = setting;
-      const fate = LOSSES.find((one) => unseen.has(one)) ??
-        dice.pick("running", "running", "replicated", "unused", ...LOSSES);
-      if (fate === "running") return { node: (await topicOnBroker(setting)).broker };
+      const fate = [...unseen].find((one) => one !== "a change") ??
+        dice.pick("broker-cordoned", "replicated", "unused", ...LOSSES);
+      if (fate === "broker-cordoned") return { node: (await topicOnBroker(setting)).broker };
       const node = await world.addNode();
       const partner = fate === "partitions-truncated" || fate === "partitions-offline"
         ? [await world.addNode()]

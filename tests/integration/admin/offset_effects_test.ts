@@ -61,7 +61,10 @@ test("a reset or import that keeps the start offset of a queue says that its fin
     "Up to 5 finished jobs will run again and up to 1 unfinished job will lose its delivery count and backoff.";
   assert.equal(await resetSummary(group, { to: "0" }), effects);
   assert.equal(await summary("group import", line(group, topic, 0, { type: "share" })), effects);
-  assert.match(await resetSummary(group, { to: "4" }), /^Up to 2 finished jobs will run again, up to 1 job/);
+  assert.equal(
+    await resetSummary(group, { to: "4" }),
+    "Up to 2 finished jobs will run again and up to 1 job will be skipped.",
+  );
   assert.equal(await resetSummary(group, { to: "latest" }), "Up to 1 job will be skipped.");
   assert.match(await summary(`group delete ${group} --topic ${topic}`), /^Up to 5 finished jobs will run/);
 
