@@ -6,7 +6,7 @@
 import { changesIn, type Plan } from "../../tools/admin/plan.ts";
 import { planLevel, planMode } from "../../tools/admin/schemas/change.ts";
 import { type RegistryApi, settingPath } from "../../tools/admin/schemas/registry_api.ts";
-import { COMPATIBILITY_LEVELS } from "../../common/config/table/schema_registry.ts";
+import { COMPATIBILITY_LEVELS } from "../../common/config/compatibility_levels.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { MODES } from "../../tools/registry/records.ts";
 import { defineCommand } from "../command.ts";

@@ -79,7 +79,7 @@ Deno.test("apply makes the changes that apply --plan listed for a cluster file, 
   assert.equal(await done("export"), empty);
   assert.match(
     plan,
-    /^create\ttopic\t007\tpartitions: 2, retention.ms: 604800000, cleanup.policy: compact,delete$/m,
+    /^create\ttopic\t007\tpartitions: 2, retention.ms: 7d, cleanup.policy: compact,delete$/m,
   );
   assert.equal(await done("apply", saved(FILE)), plan);
   const exported = await done("export");
@@ -160,7 +160,7 @@ Deno.test("apply makes the changes that apply --plan listed for a cluster file, 
       );
       assert.equal(
         await done("apply", file),
-        "change\ttopic\torders\tpartitions: 3 -> 4, retention.ms: 604800000 -> 86400000\n",
+        "change\ttopic\torders\tpartitions: 3 -> 4, retention.ms: 7d -> 1d\n",
       );
       assert.match(
         (await run("apply", file, "--prune")).stderr,

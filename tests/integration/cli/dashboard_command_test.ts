@@ -181,7 +181,7 @@ Deno.test("dashboard requests are authorized as the logged-in user, not as the u
   );
   await as("admin:a").done("PATCH", "/topics/mine", { configs: { "retention.ms": "30d" } });
   await eventually(() =>
-    assert.match(dashboard.said(), /mine": change topic mine retention.ms: 604800000 -> 2592000000$/m)
+    assert.match(dashboard.said(), /mine": change topic mine retention.ms: 7d -> 30d$/m)
   );
 
   // Brokers leave the offsets of hidden topics out without an error.

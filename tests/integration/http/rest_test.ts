@@ -288,7 +288,7 @@ Deno.test("a produce body that is not a valid record is refused, and the error g
   await rest.refused(415, "POST", path, { text: "{}", headers: { "content-type": "text/plain" } });
   await rest.refused(400, "POST", `${path}?acks=2`, { body: { value: 1 } });
   const { detail: wrongName } = await rest.refused(400, "POST", `${path}?ack=1`, { body: { value: 1 } });
-  assert.equal(wrongName, 'the query parameter "ack": is unknown; expected acks, partitioner');
+  assert.equal(wrongName, 'the query parameter "ack": is unknown; expected acks, partitioner, topicId');
   await rest.refused(400, "POST", `${path}?acks=1&acks=1`, { body: { value: 1 } });
   const { faults } = await rest.refused(422, "POST", path, {
     body: { records: [{ value: 1 }, { valeu: 1 }] },

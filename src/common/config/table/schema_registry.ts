@@ -1,17 +1,7 @@
 /** The broker configs for the schema registry. */
 
+import { COMPATIBILITY_LEVELS } from "../compatibility_levels.ts";
 import { boolean, choice, list, long, short } from "../definition.ts";
-
-/** The compatibility levels for new versions of a schema, with the names of Confluent's registry. */
-export const COMPATIBILITY_LEVELS = [
-  "NONE",
-  "BACKWARD",
-  "BACKWARD_TRANSITIVE",
-  "FORWARD",
-  "FORWARD_TRANSITIVE",
-  "FULL",
-  "FULL_TRANSITIVE",
-] as const;
 
 export const schemaRegistryConfigs = {
   "schema.registry.listeners": list(

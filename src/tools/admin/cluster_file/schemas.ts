@@ -3,7 +3,7 @@
  * lets the registry's own code detect duplicate, invalid and incompatible schemas.
  */
 
-import { COMPATIBILITY_LEVELS } from "../../../common/config/table/schema_registry.ts";
+import { COMPATIBILITY_LEVELS } from "../../../common/config/compatibility_levels.ts";
 import { addTo, compareTexts } from "../../../common/core/collections/lists.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../../common/core/work/concurrently.ts";
 import type { Registration } from "../../registry/changes/register.ts";

@@ -5,7 +5,7 @@
  * only the newest version that can be parsed.
  */
 
-import { COMPATIBILITY_LEVELS } from "../../../common/config/table/schema_registry.ts";
+import { COMPATIBILITY_LEVELS } from "../../../common/config/compatibility_levels.ts";
 import type { SandboxedSchema } from "../sandbox/sandboxed_schema.ts";
 import { refusing } from "../parsed.ts";
 import type { Metadata, RegistryConfig, StoredSchema } from "../records.ts";

@@ -5,7 +5,7 @@
  */
 
 import { useSignal } from "@preact/signals";
-import { COMPATIBILITY_LEVELS } from "../../../../../common/config/table/schema_registry.ts";
+import { COMPATIBILITY_LEVELS } from "../../../../../common/config/compatibility_levels.ts";
 import { visible, visibleLines } from "../../../../../common/core/text/visible.ts";
 import { subjectBehind, subjectSegment } from "../../../../registry/subjects.ts";
 import { path } from "../api.ts";

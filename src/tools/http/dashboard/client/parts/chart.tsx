@@ -93,7 +93,7 @@ function Legend(
   );
 }
 
-const library = lazyModule<typeof import("../plot.ts")>(new URL("./plot.js", import.meta.url));
+export const plotting = lazyModule<typeof import("../plot.ts")>(new URL("./plot.js", import.meta.url));
 
 export function Chart({ title, lines, format, height = 150, filled = true, steps = "any" }: ChartProps) {
   const container = useRef<HTMLDivElement>(null);
@@ -104,7 +104,7 @@ export function Chart({ title, lines, format, height = 150, filled = true, steps
   const drawn = useRef<{ readonly plot: uPlot; readonly lines: readonly Line[] } | null>(null);
   const pointed = useSignal<number | null>(null);
   const shape = lines.map(({ series }) => series).join("|");
-  const Plot = library()?.default;
+  const Plot = plotting()?.default;
 
   useEffect(() => {
     const element = container.current!;

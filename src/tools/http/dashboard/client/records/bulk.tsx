@@ -11,11 +11,10 @@ import { firstOf } from "../../../../../common/core/text/amounts.ts";
 import { printExact } from "../../../../../common/core/text/exact_json.ts";
 import type { RecordJson } from "../../../rest/records/record_json.ts";
 import { count, plural } from "../format.ts";
-import { Note } from "../parts/basics.tsx";
+import { Note, textTools } from "../parts/basics.tsx";
 import { announce, FormDialog } from "../parts/dialog.tsx";
 import { Check, Choice } from "../parts/fields.tsx";
 import type { Columns } from "./columns.ts";
-import { exportFormats, undecodedIn } from "./export_text.ts";
 import { MISSED, type RecordSearch } from "./record_search.ts";
 import { useTarget } from "./send_again.tsx";
 import { storedRecord } from "./stored_record.ts";
@@ -83,6 +82,7 @@ export function ExportDialog(
   const save = async () => {
     undecoded.value = undefined;
     const name = `${search.topic}.${extension.value}`;
+    const { exportFormats, undecodedIn } = textTools()!;
     const { mediaType, head, line } = exportFormats[extension.value]!;
     const parts = [new Blob([head(paths)])];
     let length = 0;
@@ -107,7 +107,7 @@ export function ExportDialog(
       isStoppable
       title="Export all matches"
       action="Export"
-      ready={!search.isEdited && refusals.length === 0}
+      ready={textTools() !== null && !search.isEdited && refusals.length === 0}
       onSubmit={save}
     >
       <Conditions search={search} />

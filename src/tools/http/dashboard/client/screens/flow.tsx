@@ -4,9 +4,10 @@
 import { useEffect, useRef } from "preact/hooks";
 import { useSignal } from "@preact/signals";
 import { visible } from "../../../../../common/core/text/visible.ts";
-import { type FlowBand, type FlowBox, flowLayout, type FlowTopicBox } from "../flow/flow_layout.ts";
+import type { FlowBand, FlowBox, FlowTopicBox } from "../flow/flow_layout.ts";
 import { compact, lagText, plural, rate } from "../format.ts";
 import { groupLink, PageHead, Panel } from "../parts/basics.tsx";
+import { plotting } from "../parts/chart.tsx";
 import { latestRate, layout } from "../state/live.ts";
 import { goTo, hrefOf } from "../state/route.ts";
 import { groupViews, type TopicView, topicViews } from "../state/view.ts";
@@ -102,7 +103,7 @@ function Diagram({ width }: { width: number }) {
     .filter(({ place }) => place >= 0)
     .sort((a, b) => a.place - b.place)
     .slice(0, MAX_GROUPS);
-  const diagram = flowLayout(
+  const diagram = plotting()!.flowLayout(
     topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map(({ index }) => latestRate(`in:${name}/${index}`) ?? 0),
@@ -200,7 +201,7 @@ export function Flow() {
         {isEmpty && <FirstRecord />}
         <Panel>
           <div ref={place} class="flow-place">
-            {width.value > 0 && !isEmpty && <Diagram width={width.value} />}
+            {width.value > 0 && !isEmpty && plotting() && <Diagram width={width.value} />}
           </div>
         </Panel>
         {!isEmpty && (
