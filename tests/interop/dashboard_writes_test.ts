@@ -38,7 +38,7 @@ requires(BROWSER).test(
     });
 
     await test.step("a write without a response is unknown, and the earlier success is gone", async () => {
-      await page.route("**/produce", (route) => route.abort());
+      await page.route("**/produce?*", (route) => route.abort());
       await submit(page, "Send", { Value: "third" });
       await shows(page, "dialog", "It is unknown whether");
       assert.doesNotMatch(await dialog(page).innerText(), /Stored in/);

@@ -30,8 +30,12 @@ const columns: readonly Column<GroupView>[] = [
   {
     head: "State",
     value: ({ state }) => state,
-    cell: (group) => <>{GroupState(group)} {group.type === "share" && <DeadJobs groupId={group.groupId} />}
-    </>,
+    cell: (group) => (
+      <span class="row">
+        {GroupState(group)}
+        {group.type === "share" && <DeadJobs groupId={group.groupId} />}
+      </span>
+    ),
   },
   { head: "Type", cell: ({ type }) => type },
   { head: "Members", number: ({ members }) => members.length },
