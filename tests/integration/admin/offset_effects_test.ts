@@ -191,8 +191,8 @@ test("undelete gives an application with stores its offsets back without --force
   assert.equal(JSON.parse(await output(`group export ${group}`)).offset, 2);
 });
 
-/** Creates a queue with three dead jobs, of which the last two are redriven. */
-async function redrivenQueue(wire: WireClient) {
+/** Creates a queue with three dead jobs. */
+async function failedQueue(wire: WireClient) {
   const letters = `dlq.${freshTopic()}`;
   await createTopic(wire, letters, { configs: { "errors.deadletterqueue.group.enable": "true" } });
   const queue = await newQueue(wire, { "errors.deadletterqueue.topic.name": letters });
@@ -201,14 +201,36 @@ async function redrivenQueue(wire: WireClient) {
   await member.take();
   await member.close([[0, 2, REJECT]]);
   await becomes(async () => (await readData(wire, { topic: letters })).length, 3);
+  return { ...queue, letters };
+}
+
+/** Creates a queue with three dead jobs, of which the last two are redriven. */
+async function redrivenQueue(wire: WireClient) {
+  const queue = await failedQueue(wire);
   await succeed(`group redrive ${queue.groupId} --job ${queue.topic}-0@1 --job ${queue.topic}-0@2`);
   const position = `${queue.groupId}.redrive`;
   await becomes(async () => (await run(`group export ${position}`)).stdout.includes("redriven:1-2"), true);
-  return { ...queue, letters, position };
+  return { ...queue, position };
 }
 
 const deadJobs = async (group: string) =>
   (await rest().done("GET", `/consumer-groups/${group}/jobs?state=dead`)).jobs.length;
+
+test("a plan that deletes dead jobs names their queue until they are redriven", async (wire) => {
+  const { groupId, letters } = await failedQueue(wire);
+  const lines = [
+    `trim ${letters} --before end`,
+    `delete ${letters}`,
+    `alter ${letters} -c retention.bytes=0`,
+  ];
+  const naming = async () => {
+    const plans = await Promise.all(lines.map((line) => succeed(`topic ${line} --dry-run`)));
+    return plans.map(({ stdout, stderr }) => (stdout + stderr).includes(`group "${groupId}"`));
+  };
+  assert.deepEqual(await naming(), [true, true, true]);
+  await succeed(`group redrive ${groupId}`);
+  await becomes(naming, [false, false, false]);
+});
 
 test("the position of redrives is not listed as a group", async (wire) => {
   const { groupId, position, letters } = await redrivenQueue(wire);

@@ -467,7 +467,7 @@ async function retentionEffects(
   return {
     isHarmless: !deletesRecords && retentionMs >= PLAUSIBLE_MS && retentionMs < Infinity,
     warnings: [
-      ...deletesRecords ? await overtakenGroups(cluster, { kept, extents }) : [],
+      ...deletesRecords ? await overtakenGroups(cluster, { topics: names, kept, extents }) : [],
       ...holdWarnings(replicas),
     ],
     freed: freedBy(replicas),

@@ -51,7 +51,7 @@ export async function positionState(cluster: Cluster, queue: string): Promise<"s
 }
 
 /** Maps the ids of the positions among `groups` to their queues, which must be among `groups` too. */
-export function queuesOfPositions(groups: readonly NamedGroup[]): Map<string, string> {
+function queuesOfPositions(groups: readonly NamedGroup[]): Map<string, string> {
   const queues = new Set(
     groups.filter(({ protocolType }) => protocolType === SHARE_PROTOCOL).map(({ groupId }) => groupId),
   );

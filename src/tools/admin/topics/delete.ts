@@ -104,7 +104,7 @@ export async function planDeletion(
     isIndependent: true,
   });
   const readers = async () => {
-    const unread = Map.groupBy(await unreadPartitions(cluster), ({ topic }) => topic);
+    const unread = Map.groupBy(await unreadPartitions(cluster, new Set(names)), ({ topic }) => topic);
     const uses = options.uses === undefined ? await usesOf(cluster) : () => [];
     const spaceOf = await spaceOfDeleted(cluster, names, { isPurged: options.purge ?? false });
     return await Promise.all(names.map(async (name) => {
@@ -284,7 +284,7 @@ export const trimTopic = changeOperation({
       return limits.map((one) => isRefused ? client.compactedError(one) : null);
     };
     const readers = async () => {
-      const unread = Map.groupBy(await unreadPartitions(cluster), keyOf);
+      const unread = Map.groupBy(await unreadPartitions(cluster, new Set([topic])), keyOf);
       return limits.map((limit) => {
         const behind = unread.get(keyOf(limit)) ?? [];
         const losers = behind.filter((one) =>

@@ -10,13 +10,15 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "../../../client/errors.ts";
 import { describeGroups, listGroups } from "../../../client/group/group_admin.ts";
 import { lagsOf } from "../../../client/group/lag.ts";
+import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { EARLIEST, LATEST, reachableOffsets } from "../../../client/offsets.ts";
 import { APPLICATION_ENTRY, readEntries } from "../../../client/stream_application.ts";
 import type { RetentionLimits } from "../../../common/config/changes/losses.ts";
 import { firstOf } from "../../../common/core/text/amounts.ts";
 import { APPLICATION_TOPIC, applicationOf, applicationsAmong } from "../../../common/core/topic_names.ts";
-import { queuesOfPositions } from "../groups/redrive_position.ts";
+import { letterRanges, letterTopicOf } from "../groups/letters.ts";
+import { listUserGroups } from "../groups/redrive_position.ts";
 import type { Extent } from "./deletion_preview.ts";
 import { listProducers } from "./describe.ts";
 
@@ -178,17 +180,27 @@ export async function keptOffsets(
   return kept;
 }
 
-/** The partitions in which groups have records left to read, or queues have dead-letter records left to redrive. */
-export async function unreadPartitions(cluster: Cluster) {
+/** The partitions of `topics` in which a queue has dead-letter records left to redrive. */
+async function unredrivenPartitions(cluster: Cluster, group: string, topics: ReadonlySet<string>) {
+  const topic = await letterTopicOf(cluster, group);
+  const ranges = topics.has(topic) ? await letterRanges(cluster, { group, topic }) : [];
+  return ranges.filter(({ begin, end }) => begin < end)
+    .map(({ partition, begin }) => ({ topic, partition, committedOffset: begin, groupId: group }));
+}
+
+/** The partitions of `topics` in which groups have records left to read, or queues have some left to redrive. */
+export async function unreadPartitions(cluster: Cluster, topics: ReadonlySet<string>) {
   const find = async () => {
-    const groups = await listGroups(cluster, { onUnreachable: () => {} });
+    const groups = await listUserGroups(cluster, { onUnreachable: () => {} });
     // A member that is stuck before its first commit loses records too.
     const described = await describeGroups(cluster, groups.filter(({ state }) => state !== "Empty"));
-    const queues = queuesOfPositions(groups);
-    const names = groups.map(({ groupId }) => queues.get(groupId) ?? groupId);
-    return (await lagsOf(cluster, groups, described)).flatMap((lags, at) =>
-      (lags ?? []).filter(({ lag }) => lag !== 0).map((one) => ({ ...one, groupId: names[at]! }))
+    const unread = (await lagsOf(cluster, groups, described)).flatMap((lags, at) =>
+      (lags ?? []).filter(({ topic, lag }) => lag !== 0 && topics.has(topic))
+        .map((one) => ({ ...one, groupId: groups[at]!.groupId }))
     );
+    const unredriven = groups.filter(({ protocolType }) => protocolType === SHARE_PROTOCOL)
+      .map(({ groupId }) => unredrivenPartitions(cluster, groupId, topics).catch(emptyIfUnavailable));
+    return [...unread, ...(await Promise.all(unredriven)).flat()];
   };
   return await find().catch(emptyIfUnavailable);
 }
@@ -206,12 +218,13 @@ export function unreadDetails(partitions: readonly { readonly groupId: string }[
  */
 export async function overtakenGroups(
   cluster: Cluster,
-  { kept, extents }: {
+  { topics, kept, extents }: {
+    readonly topics: readonly string[];
     readonly kept: ReadonlyMap<string, KeptOffsets>;
     readonly extents: ReadonlyMap<string, readonly Extent[]>;
   },
 ): Promise<string[]> {
-  const byFate = Map.groupBy(await unreadPartitions(cluster), (one) => {
+  const byFate = Map.groupBy(await unreadPartitions(cluster, new Set(topics)), (one) => {
     const next = one.committedOffset ?? 0;
     const isBeyond = next < (kept.get(one.topic)?.get(keyOf(one)) ?? 0);
     const replicas = extents.get(keyOf(one));
