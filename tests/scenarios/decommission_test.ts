@@ -170,6 +170,18 @@ Deno.test("a drain is undone in one operation, and neither shows a problem while
   }
 });
 
+Deno.test("the plan that cancels a drain names the partitions whose automatic replication factor rises again", async () => {
+  const { staged, run } = await started(3);
+  await run("topic create automatic -p 6");
+  await run("topic create named -p 3 -r 3");
+  await run("cluster drain 3 --fewer-replicas");
+  const { warnings, moves } = await staged.withClient((cluster) =>
+    cancelDrain.run(cluster, { broker: 3, moveBack: true })
+  );
+  assert.match(warnings!.join(), /will copy 6 partitions with an automatic replication factor/);
+  assert.deepEqual(moves.filter(({ topic }) => topic === "automatic"), []);
+});
+
 Deno.test("doctor notes that three nodes have one voter", async () => {
   const { run } = await started(3);
   assert.match(await run("doctor"), /^note\s+controllers\W+3 nodes have only 1 voter/m);

@@ -5,17 +5,20 @@
 
 import { balanceFacts } from "../../../client/admin/moves/balance_input.ts";
 import { CORDON, cordonBroker } from "../../../client/admin/brokers.ts";
-import { brokerConfigValue } from "../../../client/admin/configs.ts";
+import { brokerConfigValue, topicsWithAutomaticFactor } from "../../../client/admin/configs.ts";
 import {
   alterReassignments,
   listReassignments,
   type Reassignment,
   type ReplicasWanted,
 } from "../../../client/admin/moves/reassignments.ts";
+import { listTopics } from "../../../client/admin/topics.ts";
 import { BrokerError, mustSucceed } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
+import { counted } from "../../../common/core/text/amounts.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
+import { AUTOMATIC_REPLICAS } from "../../../common/metadata/replication_marks.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   type BalanceInput,
@@ -94,7 +97,7 @@ export function drainMoves(
 }
 
 /** The step that blocks new replicas on a broker, or allows them again (KIP-1066). */
-export function cordonStep(cluster: Cluster, broker: number, isCordoned: boolean): Step {
+export function cordonStep(cluster: Cluster, broker: number, isCordoned: boolean, warning?: string): Step {
   const action = `${isCordoned ? "block" : "allow"} new replicas`;
   return needing(
     [ClusterPermission.ALTER_CONFIGS],
@@ -105,6 +108,7 @@ export function cordonStep(cluster: Cluster, broker: number, isCordoned: boolean
         name: String(broker),
         details: [action],
         effects: effect(isCordoned ? "broker-cordoned" : "broker-uncordoned"),
+        ...warning && { warning },
       },
       async () =>
         mustSucceed(`cannot ${action} on broker ${broker}`, await cordonBroker(cluster, broker, isCordoned)),
@@ -182,10 +186,16 @@ export const cancelDrain = changeOperation({
       checkBrokers([broker], [...running, ...await otherBrokers(cluster, running)]);
       throw new OperationError("missing", `broker ${broker} is not running`, "Start it and try again.");
     }
-    const moves = moveBack ? await returningMoves(cluster, broker, cancelled) : [];
+    const growing = await growingPartitions(cluster, broker, Math.min(running.length, AUTOMATIC_REPLICAS));
+    const warning = growing.size === 0
+      ? undefined
+      : `the controller will copy ${
+        counted(growing.size, "partition")
+      } with an automatic replication factor to it`;
+    const moves = moveBack ? await returningMoves(cluster, broker, { cancelled, growing }) : [];
     const moving = await moveSteps(cluster, moves, { throttle, force });
     const steps = [
-      cordonStep(cluster, broker, false),
+      cordonStep(cluster, broker, false, warning),
       ...[...cancellationSteps(cluster, cancelled), ...moving].map((one) => awaitingUncordon(cluster, one)),
     ];
     return { steps, facts: moves, output: () => ({ moves, ...moveWarnings(steps) }) };
@@ -230,18 +240,38 @@ function cancellationSteps(cluster: Cluster, former: readonly Assignment[]): Ste
   return batch(changes, run, { needs: () => [[ClusterPermission.ALTER]], isIndependent: true });
 }
 
-/** The moves of a rebalance that give `broker` a replica or a leader, once the `cancelled` moves are undone. */
+/** Names the partitions without a replica on `broker` whose automatic replication factor rises to `factor`. */
+async function growingPartitions(cluster: Cluster, broker: number, factor: number): Promise<Set<string>> {
+  const short = (await listTopics(cluster)).flatMap(({ name, partitions }) =>
+    partitions.filter(({ replicas }) => replicas.length < factor && !replicas.includes(broker))
+      .map(({ index }) => ({ topic: name, index }))
+  );
+  const automatic = await topicsWithAutomaticFactor(cluster, [...new Set(short.map(({ topic }) => topic))]);
+  return new Set(short.filter(({ topic }) => automatic.has(topic)).map(nameOf));
+}
+
+/**
+ * The moves of a rebalance that give `broker` a replica or a leader, once the `cancelled` moves are undone and the
+ * `growing` partitions have their replica on it.
+ */
 async function returningMoves(
   cluster: Cluster,
   broker: number,
-  cancelled: readonly Assignment[],
+  { cancelled, growing }: {
+    readonly cancelled: readonly Assignment[];
+    readonly growing: ReadonlySet<string>;
+  },
 ): Promise<PlannedMove[]> {
   const facts = await balanceFacts(cluster);
   const former = new Map(cancelled.map((one) => [keyOf(one), one.replicas]));
   const steps = balanceSteps({
     brokers: facts.brokers.map((one) => one.id === broker ? { ...one, isAlive: true } : one),
     partitions: facts.partitions.map((one) =>
-      former.has(nameOf(one)) ? { ...one, replicas: former.get(nameOf(one))!, isFixed: false } : one
+      growing.has(nameOf(one))
+        ? { ...one, replicas: [...one.replicas, broker], isFixed: true }
+        : former.has(nameOf(one))
+        ? { ...one, replicas: former.get(nameOf(one))!, isFixed: false }
+        : one
     ),
   });
   const moves = await runSteps(steps, { loop: cluster.options, what: "planning a rebalance" });
