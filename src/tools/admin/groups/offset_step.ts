@@ -336,7 +336,8 @@ async function commitChange(
   if (before === undefined) {
     // A new group has no backlog that it could skip.
     const hasEffects = committed.length > 0 && effects.length > 0;
-    return { action: "create", ...subject, details: [`${wanted.offset}`], ...hasEffects && { effects } };
+    const details = [`${wanted.offset}`, ...hasEffects ? [meaning] : []];
+    return { action: "create", ...subject, details, ...hasEffects && { effects } };
   }
   const hasNewMetadata = !isQueue && (wanted.metadata ?? before.metadata) !== before.metadata;
   const isSame = meaning === NO_CHANGE && !hasNewMetadata;
