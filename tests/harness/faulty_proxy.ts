@@ -5,6 +5,8 @@ export class FaultyProxy implements AsyncDisposable {
   isDown = false;
   /** If set, the next stream of records is cut after this many of them. */
   cutAfter: number | null = null;
+  /** Whether it forwards the next POST twice, as a browser sends it if the first response is lost. */
+  repeatsPost = false;
   /** The number of streams of records that it has opened. */
   streams = 0;
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
@@ -22,12 +24,20 @@ export class FaultyProxy implements AsyncDisposable {
 
   async #forward(target: string, request: Request): Promise<Response> {
     const { pathname, search } = new URL(request.url);
-    const response = this.isDown ? null : await fetch(target + pathname + search, {
+    const forwarded = {
       method: request.method,
-      headers: [...request.headers].filter(([name]) => /^(accept|content-type|last-event-id)$/.test(name)),
+      headers: [...request.headers].filter(([name]) =>
+        /^(accept|content-type|last-event-id|sluice-.*)$/.test(name)
+      ),
       body: request.method === "GET" ? null : await request.arrayBuffer(),
       signal: this.#closing.signal,
-    }).catch(() => null);
+    };
+    const send = () => fetch(target + pathname + search, forwarded).catch(() => null);
+    if (this.repeatsPost && request.method === "POST") {
+      this.repeatsPost = false;
+      await (await send())?.bytes();
+    }
+    const response = this.isDown ? null : await send();
     if (response === null) return new Response("<h1>Bad Gateway</h1>", { status: 502 });
     const init = {
       status: response.status,

@@ -6,11 +6,13 @@
  * toward it. The handler also serves HEAD as GET, converts errors to responses, and counts the responses.
  */
 
+import { FairMap } from "../../common/core/collections/fair_map.ts";
 import { messageOf } from "../../common/core/errors.ts";
 import type { Logger } from "../../common/core/logger.ts";
 import { FairSlots } from "../../common/core/work/fair_slots.ts";
 import { lazily } from "../../common/core/work/lazily.ts";
 import type { App } from "./app.ts";
+import { REQUEST_ID_HEADER } from "./dashboard/snapshot.ts";
 import { pathOf } from "./origin/url.ts";
 import type { HttpLoad } from "./load.ts";
 import { Problem, problemOf } from "../admin/problem.ts";
@@ -36,6 +38,9 @@ export interface GateLimits {
   readonly maxHeaderBytes: number;
   readonly maxRequests: number;
 }
+
+const MAX_REQUEST_IDS = 10_000;
+const MAX_REQUEST_ID_LENGTH = 64;
 
 /** Returns the size of the headers in bytes, in HTTP/1.1 format. */
 function headerBytes(headers: HttpHeaders): number {
@@ -68,6 +73,7 @@ export interface GateParts {
 /** Creates a handler that loads its routes on first use. */
 export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts): SentHandler {
   const slots = new FairSlots(() => limits.maxRequests);
+  const requestIds = new FairMap<string, true>(MAX_REQUEST_IDS);
   const probes = lazily(apps.probes);
   const all = lazily(apps.all);
   let loaded: App | undefined;
@@ -92,6 +98,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
       slots.take(user);
       try {
         checkSize(request, limits);
+        checkFirstArrival(request, requestIds, user);
         response = await (loaded?.quick?.(request, info.sender ?? anybody) ?? handle(request, info));
       } catch (error) {
         if (problemOf(error).status === 500) {
@@ -122,6 +129,14 @@ function tooBusy({ maxRequests }: GateLimits): Problem {
     503,
     `too many requests: ${maxRequests} are in progress, which is the limit (http.max.requests)`,
   );
+}
+
+/** Throws a {@link Problem} for a request whose id has arrived before. The first one may have run. */
+function checkFirstArrival({ headers }: HttpRequest, known: FairMap<string, true>, user: string): void {
+  const id = headers.get(REQUEST_ID_HEADER)?.slice(0, MAX_REQUEST_ID_LENGTH);
+  if (id === undefined) return;
+  if (known.get(id)) throw new Problem(503, "the connection was lost before the response arrived");
+  known.set(id, true, user);
 }
 
 /** Throws a {@link Problem} for a request that is too large. */

@@ -41,7 +41,7 @@ Deno.test("http permissions: without authentication, the ACLs of User:ANONYMOUS 
   }
   const page = await ask("GET", "/", { accept: "text/html" });
   assert.equal(page.status, 403);
-  assert.match(page.text, /<p role="alert">User:ANONYMOUS may not DESCRIBE the cluster\.<\/p>/);
+  assert.match(page.text, /<p role="alert">User:ANONYMOUS may not DESCRIBE the cluster or any topic\.<\/p>/);
 });
 
 Deno.test("http permissions: a super user needs no ACL, and http.open=metrics makes /metrics readable without an ACL", async () => {

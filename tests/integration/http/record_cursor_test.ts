@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
+import { UnknownOutcome, write } from "../../../src/tools/http/dashboard/client/api.ts";
 import { RecordSearch } from "../../../src/tools/http/dashboard/client/records/record_search.ts";
 import { sharedBroker } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
@@ -115,6 +116,32 @@ Deno.test("following shows each record once after a search, a cut inside a batch
   proxy.isDown = false;
   await showsUpTo(50);
   assert.deepEqual([search.problem.value, search.followed.value], [null, { arrived: 50, skipped: 0 }]);
+});
+
+Deno.test("resuming shows the newest records of all partitions", async () => {
+  await using page = await newPage(3);
+  const { search, proxy } = page;
+  search.open(new URLSearchParams({ from: "follow" }));
+  await until(() => proxy.streams === 1, "the stream");
+  search.pause();
+  const startMs = Date.now() - 60_000;
+  await page.produce(
+    numbered(0, 900).map((one, at) => ({ ...one, partition: at % 3, timestamp: startMs + at })),
+  );
+  await becomes(() => search.followed.value!.arrived, 900);
+  search.resume();
+  assert.deepEqual(page.shown(), numbered(700, 900).map(({ value }) => value).reverse());
+});
+
+Deno.test("a change that the browser repeats is made once, and its outcome is unknown", async () => {
+  await using page = await newPage(1);
+  const send = () => write("POST", `/topics/${page.topic}/produce`, { records: [{ value: "once" }] });
+  page.proxy.repeatsPost = true;
+  await assert.rejects(send, UnknownOutcome);
+  await send();
+  page.search.open(new URLSearchParams());
+  await page.idle();
+  assert.deepEqual(page.shown(), ["once", "once"]);
 });
 
 Deno.test("following marks the records that were trimmed or skipped during an outage", async () => {

@@ -186,6 +186,8 @@ export interface Past {
 
 /** Names the login session of a response. A request with this header is refused in any other session. */
 export const SESSION_HEADER = "sluice-session";
+/** Identifies a change, so that it is not made again if a browser repeats the request after losing its connection. */
+export const REQUEST_ID_HEADER = "sluice-request-id";
 
 /** The response to the page's first request. It lists the optional features that the page may show. */
 export interface Session {

@@ -9,6 +9,7 @@ import { FairSlots } from "../../../common/core/work/fair_slots.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { Gate } from "../../../common/core/work/gate.ts";
+import { problemOf } from "../../admin/problem.ts";
 import type { ConsoleContext } from "../context.ts";
 import { anybody, type Sender, userOf } from "../sender.ts";
 import type { Pulse } from "./snapshot.ts";
@@ -116,7 +117,7 @@ export class Watch {
    * Sends a sampling error to all pages, for example when a remote cluster is unreachable or rejects the credentials.
    */
   #broadcastFailure(error: unknown): void {
-    const bytes = eventBytes("problem", { detail: messageOf(error) });
+    const bytes = eventBytes("problem", { detail: messageOf(error), status: problemOf(error).status });
     for (const { sink } of this.#watchers) if ((sink.desiredSize ?? 0) > 0) sink.enqueue(bytes);
   }
 

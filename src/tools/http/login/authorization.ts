@@ -170,10 +170,10 @@ function lackOf(principal: Principal, missing: readonly Need[]): string {
 }
 
 /** Formats a required permission, such as `READ topic orders`. */
-function textOf({ permission: { operation, resourceType }, name }: Need): string {
+function textOf({ permission: { operation, resourceType }, name, orAnyTopic }: Need): string {
   const type = nameOf(ResourceType, resourceType).toLowerCase();
   const resource = resourceType === ResourceType.CLUSTER
-    ? "the cluster"
+    ? `the cluster${orAnyTopic ? " or any topic" : ""}`
     : name === null
     ? `all ${type}s`
     : `${type} ${name}`;

@@ -7,7 +7,7 @@ import { urlPath } from "../../../../common/core/text/url_path.ts";
 import { parseGiven, printExact } from "../../../../common/core/text/exact_json.ts";
 import { type Infer } from "../../../admin/schema.ts";
 import { type problemSchema } from "../../../admin/problem_schema.ts";
-import { SESSION_HEADER } from "../snapshot.ts";
+import { REQUEST_ID_HEADER, SESSION_HEADER } from "../snapshot.ts";
 import { announceSessionChange, checkSession, isLoggedOut, sessionId } from "./state/session.ts";
 
 /** A failed HTTP request, with a message for the user. */
@@ -76,7 +76,11 @@ export async function request<T>(
 ): Promise<T> {
   const response = await send(address, {
     method,
-    headers: { accept: "application/json", ...body !== undefined && { "content-type": "application/json" } },
+    headers: {
+      accept: "application/json",
+      ...body !== undefined && { "content-type": "application/json" },
+      ...method !== "GET" && { [REQUEST_ID_HEADER]: crypto.getRandomValues(new Uint32Array(4)).join("-") },
+    },
     body: body === undefined ? null : printExact(body),
     signal: stop ?? null,
   });

@@ -40,7 +40,8 @@ export const MISSED = "Some records were deleted before the search came to them,
 const NOTHING: Arrivals = { newest: [], count: 0 };
 
 const joined = (later: Arrivals, earlier: Arrivals): Arrivals => ({
-  newest: [...later.newest, ...earlier.newest].slice(0, MAX_ARRIVALS),
+  newest: [...later.newest, ...earlier.newest].sort((a, b) => Number(b.timestamp) - Number(a.timestamp))
+    .slice(0, MAX_ARRIVALS),
   count: later.count + earlier.count,
 });
 

@@ -10,6 +10,7 @@ import { count, plural } from "../format.ts";
 import { Button, Empty, Note, Panel } from "../parts/basics.tsx";
 import { Choice, TextField } from "../parts/fields.tsx";
 import { DialogButton } from "../parts/dialog.tsx";
+import { OpenTransactions } from "../screens/open_transactions.tsx";
 import { bootstrap } from "../screens/first_record.tsx";
 import { hrefOf, noteInAddress, route, useAddress, visits } from "../state/route.ts";
 import type { TopicView } from "../state/view.ts";
@@ -171,10 +172,10 @@ function Offline({ partitions }: { partitions: readonly number[] }) {
   return (
     <Note tone="warn">
       {partitions.length === 1
-        ? `Partition ${names} was offline when the search began, so its`
-        : `Partitions ${names} were offline when the search began, so their`}{" "}
-      records are missing here until you search or follow again. To count, export or send matches, choose an
-      available partition.
+        ? `Partition ${names} was offline, so its`
+        : `Partitions ${names} were offline, so their`}{" "}
+      records are incomplete here until you search or follow again. To count, export or send matches, choose
+      an available partition.
     </Note>
   );
 }
@@ -230,6 +231,7 @@ export function Records({ topic, search }: { topic: TopicView; search: RecordSea
       {columnsIn(columns.value).problems.map((text) => <Note key={text} tone="bad">{text}</Note>)}
       {search.unreadable.value && <Note tone="warn">{unreadableText(search.unreadable.value)}</Note>}
       {progress?.hasMissed && <Note tone="warn">{MISSED}</Note>}
+      <OpenTransactions topic={topic.name} />
       <Offline partitions={search.offline.value} />
       <Gaps texts={[...search.gaps.value.values()]} />
       <MissingRecord search={search} />

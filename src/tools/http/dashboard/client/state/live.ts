@@ -77,7 +77,11 @@ async function watch(stop: AbortSignal): Promise<void> {
       silenceMs: SILENCE_MS,
       onEvent({ event, data }) {
         if (event === "layout") layout.value = JSON.parse(data);
-        if (event === "problem") lose(`No broker responds (${JSON.parse(data).detail}).`);
+        if (event === "problem") {
+          const { detail, status } = JSON.parse(data);
+          if (status === 403) refusal.value = detail;
+          else lose(`No broker responds (${detail}).`);
+        }
         if (event !== "pulse") return;
         failures = 0;
         applyPulse(JSON.parse(data));

@@ -249,7 +249,7 @@ function UnlistedGroup() {
   return (
     <Empty title="There is no such group">
       <p class="quiet">
-        It may have been deleted, or its offsets may have expired. <a href="#/groups">All groups</a>
+        It was deleted, its offsets have expired, or you may not see it. <a href="#/groups">All groups</a>
       </p>
     </Empty>
   );

@@ -166,7 +166,7 @@ export function Topic() {
   const topic = useTopic(name);
   const ids = useRef<string[]>([]).current;
   if (topic !== undefined && topic.topicId !== ids.at(-1)) ids.push(topic.topicId);
-  const isNew = ids.length > 1;
+  const isNew = ids.at(-1) !== ids[0];
   // The search outlives the tabs of the page, but not the topic's id.
   const search = useMemo(() => new RecordSearch(name, { topicId: ids.at(-1)!, isNew }), [ids.length]);
   useEffect(() => () => search.stop(), [search]);

@@ -138,7 +138,6 @@ function DeletedActions(
       <OperationButton
         label="Undelete"
         title={`Undelete ${name}`}
-        action="Undelete"
         operation="undeleteTopic"
         given={given}
         main={["as"]}
