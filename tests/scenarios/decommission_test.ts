@@ -182,6 +182,18 @@ Deno.test("the plan that cancels a drain names the partitions whose automatic re
   assert.deepEqual(moves.filter(({ topic }) => topic === "automatic"), []);
 });
 
+Deno.test("undoing a drain gives nothing to a broker that has its share, however large the partitions are", async () => {
+  const { staged, create } = await started(3);
+  for (const [at, replicas] of [[1, 2], [2, 1], [3, 1], [1, 3], [2, 3], [3, 2]].entries()) {
+    await create(`t${at}`, replicas);
+    if (at < 2) await staged.write(`t${at}`, [{ key: "k", value: "x".repeat(500_000) }]);
+  }
+  const { moves } = await staged.withClient((cluster) =>
+    cancelDrain.run(cluster, { broker: 3, moveBack: true })
+  );
+  assert.deepEqual(moves, []);
+});
+
 Deno.test("doctor notes that three nodes have one voter", async () => {
   const { run } = await started(3);
   assert.match(await run("doctor"), /^note\s+controllers\W+3 nodes have only 1 voter/m);

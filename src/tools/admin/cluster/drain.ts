@@ -266,7 +266,8 @@ async function returningMoves(
   const former = new Map(cancelled.map((one) => [keyOf(one), one.replicas]));
   const steps = balanceSteps({
     brokers: facts.brokers.map((one) => one.id === broker ? { ...one, isAlive: true } : one),
-    partitions: facts.partitions.map((one) =>
+    // Sizes and traffic would make the planner swap partitions, and only half of a swap leads to the broker.
+    partitions: facts.partitions.map(({ sizeBytes: _, bytesPerSecond: __, ...one }) =>
       growing.has(nameOf(one))
         ? { ...one, replicas: [...one.replicas, broker], isFixed: true }
         : former.has(nameOf(one))
@@ -275,9 +276,10 @@ async function returningMoves(
     ),
   });
   const moves = await runSteps(steps, { loop: cluster.options, what: "planning a rebalance" });
+  const sizes = new Map(facts.partitions.map((one) => [nameOf(one), one.sizeBytes ?? null]));
   return moves.filter(({ from, to }) =>
     from.includes(broker) ? to[0] === broker && from[0] !== broker : to.includes(broker)
-  ).map(moveOf);
+  ).map((move) => ({ ...moveOf(move), sizeBytes: sizes.get(nameOf(move))! }));
 }
 
 const UNCORDON_POLL_MS = 100;

@@ -4,6 +4,7 @@ import type { Run } from "../../../../src/cli/shared/node/run.ts";
 import { silentLogger } from "../../../../src/common/core/logger.ts";
 import { denoPlatform } from "../../../../src/common/platform/adapters/deno/deno.ts";
 import { incrementalAlterConfigs } from "../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
+import { listPartitionReassignments } from "../../../../src/common/protocol/messages/46_list_partition_reassignments.ts";
 import { temporaryDirectory } from "../../../harness/broker.ts";
 import { FakeCluster } from "../../client/fake_cluster.ts";
 import { FakeProcess } from "../fake_process.ts";
@@ -17,6 +18,7 @@ Deno.test("cancelling a decommissioning deletes the broker's cordoned.log.dirs, 
     }
     return { responses: [{ errorCode: 0, errorMessage: null, resourceType: 4, resourceName: "0" }] };
   });
+  fake.handle(listPartitionReassignments, () => ({ errorCode: 0, errorMessage: null, topics: [] }));
   const node = { id: 0, openClient: () => fake.client() };
   const stopped = Promise.resolve("SIGTERM");
   const run = { logger: silentLogger, directories: [temporaryDirectory()], stopped } as unknown as Run;
