@@ -232,6 +232,13 @@ test("a plan that deletes dead jobs names their queue until they are redriven", 
   await becomes(naming, [false, false, false]);
 });
 
+test("a redrive counts no deleted job as lost that was redriven on its own", async (wire) => {
+  const { groupId, letters } = await redrivenQueue(wire);
+  await succeed(`topic trim ${letters} --before end`);
+  const { stderr } = await succeed(`group redrive ${groupId} --dry-run`);
+  assert.match(stderr, /deleted offsets 0 to 2 of \S+, 1 of which no redrive had read/);
+});
+
 test("the position of redrives is not listed as a group", async (wire) => {
   const { groupId, position, letters } = await redrivenQueue(wire);
   const member = new ShareMember(wire, { groupId, topic: letters, topicId: "" });

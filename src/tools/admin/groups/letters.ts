@@ -45,8 +45,10 @@ export interface Letter extends TopicPartition {
 export interface LetterRange extends TopicPartition {
   readonly begin: number;
   readonly end: number;
-  /** How many offsets before `begin` were deleted before a redrive had read them. */
+  /** How many offsets before `begin` were deleted before the position of redrives had passed them. */
   readonly deleted?: number;
+  /** How many of those had been redriven on their own. */
+  readonly deletedRedriven?: number;
   /** The offsets of the letters beyond the stored position that were selected for an earlier redrive. */
   readonly redriven: ReadonlySet<number>;
   /** Whether those letters are read again. */
@@ -118,6 +120,7 @@ export async function letterRanges(
       begin: Math.max(point.startOffset, begin),
       end: point.endOffset,
       deleted: Math.max(0, point.startOffset - begin),
+      deletedRedriven: redrivenIn(stored?.metadata ?? "", begin, point.startOffset).size,
       redriven: redrivenIn(stored?.metadata ?? "", point.startOffset, point.endOffset),
       repeats: from !== undefined,
     };

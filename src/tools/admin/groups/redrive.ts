@@ -273,10 +273,11 @@ function passedOverWarnings(letters: readonly SkippedLetter[]): string[] {
     : [...texts.slice(0, MAX_NAMED), "skipped more dead-letter records for other reasons"];
 }
 
-function deletionWarning({ deleted = 0, ...range }: LetterRange): string | undefined {
-  if (deleted === 0) return undefined;
+function deletionWarning({ deleted = 0, deletedRedriven = 0, ...range }: LetterRange): string | undefined {
+  if (deleted === deletedRedriven) return undefined;
   const offsets = offsetsText(range.begin - deleted, range.begin);
-  return `retention or a trim has deleted ${offsets} of ${keyOf(range)}, which no redrive had read`;
+  const unread = deletedRedriven === 0 ? "which" : `${deleted - deletedRedriven} of which`;
+  return `retention or a trim has deleted ${offsets} of ${keyOf(range)}, ${unread} no redrive had read`;
 }
 
 /** Stops a redrive at a known offset, from which nothing was produced. The outcome is "refused", not "unknown". */
