@@ -144,6 +144,8 @@ test("a record is sent again once, and the list shows the copy whatever the form
   assert.equal((await rest().done("GET", "/topics/again/records")).records[1].key, null);
 
   await dialog(page).getByLabel("Value", { exact: true }).fill("8");
+  // A button that a refusal disables leaves the focus outside the form.
+  await dialog(page).getByLabel("Value", { exact: true }).blur();
   await page.keyboard.press("Escape");
   await shows(page, "dialog .note.warn", "Press Escape again");
   await page.keyboard.press("Escape");

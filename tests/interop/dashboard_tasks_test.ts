@@ -312,9 +312,13 @@ test("a new version of a schema begins with the latest, and a refusal is in view
 
   await editor.fill(text);
   await shows(page, "dialog footer", "This changes nothing.");
-  await rest.done("POST", "/subjects/s/versions", { schema: schemaOf(...many, "added", "meanwhile") });
   await editor.fill(schemaOf(...many, "added", "mine"));
+  await shows(page, "dialog", "new AVRO version");
+  await rest.done("POST", "/subjects/s/versions", { schema: schemaOf(...many, "added", "meanwhile") });
+  await press(page, "Register");
   await shows(page, "dialog footer", /began with version 2 .* is now 3/);
+  await page.keyboard.press("Escape");
+  await shows(page, "dialog footer", "Press Escape again");
   await press(page, "Cancel");
   await press(page, "New version");
   await submit(page, "Register", { Schema: schemaOf(...many, "added", "meanwhile", "mine") });

@@ -123,7 +123,7 @@ export function FormDialog(
     problem.value = null;
     try {
       if (await onSubmit() !== "stay") close();
-      edit.value = "none";
+      else if (sendsRecords) edit.value = "none";
     } catch (error) {
       problem.value = { error };
     } finally {
@@ -131,10 +131,6 @@ export function FormDialog(
     }
   };
   const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key === "Escape" && edit.value === "unsaved") {
-      event.preventDefault();
-      edit.value = "warned";
-    }
     if (event.key !== "Enter" || event.target instanceof HTMLTextAreaElement) return;
     if (event.repeat || (sendsRecords && !(event.target instanceof HTMLButtonElement))) {
       event.preventDefault();
@@ -142,6 +138,10 @@ export function FormDialog(
   };
   // Closing would not take back a request that has been sent, but would hide its result.
   const mustStay = busy.value && !isStoppable;
+  const onCancel = (event: Event) => {
+    if (mustStay || edit.value === "unsaved") event.preventDefault();
+    if (!mustStay && edit.value === "unsaved") edit.value = "warned";
+  };
   const onInput = ({ target }: Event) => target instanceof HTMLTextAreaElement && (edit.value = "unsaved");
   return (
     <dialog
@@ -149,7 +149,7 @@ export function FormDialog(
       class={wide ? "wide" : ""}
       aria-label={isLoggedOut.value ? "Logged out" : title}
       onClose={close}
-      onCancel={(event) => mustStay && event.preventDefault()}
+      onCancel={onCancel}
     >
       {isLoggedOut.value
         ? LOGGED_OUT

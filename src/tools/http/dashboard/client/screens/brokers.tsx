@@ -24,11 +24,12 @@ function useClusterStatus() {
 
 /** Without a controller, no broker is fenced when it fails, and no ISR changes. */
 export function BrokerState({ broker: { id, isFenced, isStopping, isServingPage } }: { broker: BrokerView }) {
-  const { response } = useClusterStatus();
+  const { response, problem } = useClusterStatus();
   const state = response?.brokers.find((one) => one.id === id)?.state;
   if (isUnknown.value || isStale.value && !isFenced && !isServingPage) return <Chip>Unknown</Chip>;
   if (isFenced) return <Chip tone="bad">Fenced</Chip>;
   if (isStopping) return <Chip tone="warn">Leaving</Chip>;
+  if (response === null && problem === null && !isClusterHidden.value) return <Chip>Loading</Chip>;
   if (state !== "draining" && state !== "drained") return <Chip tone="good">Ready</Chip>;
   const isMoving = response!.reassignments?.some(({ removing }) => removing.includes(id)) ?? true;
   return (
