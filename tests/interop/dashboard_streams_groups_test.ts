@@ -51,13 +51,11 @@ requires(BROWSER).test({
     await page.getByText("There is no such group").waitFor();
     // A real coordinator loads too fast to be seen, so each live update gets the field on its way.
     await page.addInitScript(`{
-      const { get } = Object.getOwnPropertyDescriptor(MessageEvent.prototype, "data");
-      Object.defineProperty(MessageEvent.prototype, "data", {
-        get() {
-          const data = get.call(this);
-          return this.type === "pulse" ? data.replace("{", '{"areGroupsLoading":true,') : data;
-        },
-      });
+      const { parse } = JSON;
+      JSON.parse = (...args) => {
+        const data = parse(...args);
+        return data?.atMs === undefined ? data : { ...data, areGroupsLoading: true };
+      };
     }`);
     await page.reload();
     await page.getByText("It may exist, but a coordinator is still loading.").waitFor();
