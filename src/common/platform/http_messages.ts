@@ -83,18 +83,21 @@ export class ReceivedRequest implements HttpRequest {
   }
 }
 
+/** The status, 200 by default, and the header fields of a response. Names are in lower case. */
+export interface ResponseHead {
+  readonly status?: number;
+  readonly headers?: Readonly<Record<HeaderName, string>>;
+}
+
 /** A response whose whole body is one string. */
 export class TextResponse {
   readonly status: number;
   readonly headers = new HeaderMap();
   readonly content: string;
 
-  constructor(
-    content: string,
-    { status, contentType }: { readonly status: number; readonly contentType: string },
-  ) {
+  constructor(content: string, { status = 200, headers = {} }: ResponseHead) {
     this.status = status;
-    this.headers.set("content-type", contentType);
+    for (const name in headers) this.headers.set(name as HeaderName, headers[name as HeaderName]!);
     this.content = content;
   }
 }

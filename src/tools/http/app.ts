@@ -14,23 +14,18 @@ import { pathOf } from "./origin/url.ts";
 import { openRest } from "./rest/index.ts";
 import { notFound } from "./rest/serve.ts";
 import { routerOf } from "./router.ts";
-import type { Sender, SentHandler } from "./sender.ts";
-import type { HttpRequest, HttpResponse } from "../../common/platform/http_messages.ts";
-
-export interface App {
-  readonly handle: SentHandler;
-  /** Handles very frequent requests without the router. Returns null for all other requests. */
-  readonly quick?: (request: HttpRequest, sender: Sender) => Promise<HttpResponse> | null;
-}
+import type { SentHandler } from "./sender.ts";
 
 /** Creates all endpoints. Resources are opened when the first request needs them. */
-export function createApp(context: HttpContext): App {
-  const { endpoints, quick } = openRest(context);
+export function createApp(context: HttpContext): SentHandler {
   const registry = new RegistryServer(context);
-  const handle = routerOf(
-    [...endpoints, ...openProbes(context), ...openDashboard(context, { demo: context.demo !== null })],
+  return routerOf(
+    [
+      ...openRest(context),
+      ...openProbes(context),
+      ...openDashboard(context, { demo: context.demo !== null }),
+    ],
     (request, sender) =>
       isRegistryPath(pathOf(request.url)) ? registry.handle(request, sender) : notFound(request),
   );
-  return { handle, quick };
 }

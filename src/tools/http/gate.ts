@@ -7,17 +7,15 @@
  */
 
 import { FairMap } from "../../common/core/collections/fair_map.ts";
-import { messageOf } from "../../common/core/errors.ts";
 import type { Logger } from "../../common/core/logger.ts";
 import { FairSlots } from "../../common/core/work/fair_slots.ts";
 import { lazily } from "../../common/core/work/lazily.ts";
-import type { App } from "./app.ts";
 import { REQUEST_ID_HEADER } from "./dashboard/snapshot.ts";
 import { pathOf } from "./origin/url.ts";
 import type { HttpLoad } from "./load.ts";
-import { Problem, problemOf } from "../admin/problem.ts";
-import { problemResponse } from "./problem_response.ts";
-import { anybody, type SentHandler, userOf } from "./sender.ts";
+import { Problem } from "../admin/problem.ts";
+import { loggedProblem, problemResponse } from "./problem_response.ts";
+import { type SentHandler, userOf } from "./sender.ts";
 import {
   asGetRequest,
   type HttpHeaders,
@@ -29,8 +27,8 @@ import {
 /** The loaders of the routes. Each loader is called when its routes are first needed. */
 export interface Apps {
   /** Loads only the health and metrics routes. */
-  readonly probes: () => Promise<App>;
-  readonly all: () => Promise<App>;
+  readonly probes: () => Promise<SentHandler>;
+  readonly all: () => Promise<SentHandler>;
 }
 
 export interface GateLimits {
@@ -76,16 +74,7 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
   const requestIds = new FairMap<string, true>(MAX_REQUEST_IDS);
   const probes = lazily(apps.probes);
   const all = lazily(apps.all);
-  let loaded: App | undefined;
-  const appFor = async (request: HttpRequest) => {
-    if (isProbe(request)) return await probes();
-    return loaded = await all();
-  };
-  const handle: SentHandler = async (request, info) => {
-    const app = loaded ?? await appFor(request);
-    if (request.method !== "HEAD") return await app.handle(request, info);
-    return await withoutBody(await app.handle(asGetRequest(request), info));
-  };
+  let loaded: SentHandler | undefined;
   return async (request, info) => {
     let response: HttpResponse;
     const user = userOf(info.sender);
@@ -99,17 +88,12 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
       try {
         checkSize(request, limits);
         checkFirstArrival(request, requestIds, user);
-        response = await (loaded?.quick?.(request, info.sender ?? anybody) ?? handle(request, info));
+        const app = loaded ?? (isProbe(request) ? await probes() : loaded = await all());
+        response = request.method === "HEAD"
+          ? await withoutBody(await app(asGetRequest(request), info))
+          : await app(request, info);
       } catch (error) {
-        if (problemOf(error).status === 500) {
-          const stack = error instanceof Error ? error.stack : undefined;
-          logger.error("an HTTP request failed", {
-            path: pathOf(request.url),
-            reason: messageOf(error),
-            stack,
-          });
-        }
-        response = refuse(problemOf(error), request);
+        response = refuse(loggedProblem(error, request, logger), request);
       } finally {
         counters.active--;
         slots.release(user);

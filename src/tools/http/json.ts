@@ -97,12 +97,7 @@ export function jsonText(value: unknown): string {
 
 /** Creates a JSON response for a small value. */
 export function jsonResponse(value: unknown, status = 200): HttpResponse {
-  return new TextResponse(jsonText(value), { status, contentType: "application/json" });
-}
-
-/** Like {@link jsonText}, but yields between list items, for plain data that may be large. */
-export function* jsonTextSteps(value: object): PlainSteps<string> {
-  return `${(yield* jsonPieceSteps(value)).join("")}\n`;
+  return new TextResponse(jsonText(value), { status, headers: { "content-type": "application/json" } });
 }
 
 /**

@@ -8,6 +8,7 @@
 
 import type { BrokerConfig } from "../../common/config/broker_config.ts";
 import { FairSlots } from "../../common/core/work/fair_slots.ts";
+import { type HttpResponse, type ResponseHead, TextResponse } from "../../common/platform/http_messages.ts";
 import type { Clock } from "../../common/platform/platform.ts";
 import { LongString } from "../../common/core/text/long_string.ts";
 import { chunksOf, type Piece, sizeOf } from "./json.ts";
@@ -85,21 +86,18 @@ export class HttpLoad {
    * and duplicate them.
    */
   respond(
-    text: string | readonly Piece[],
-    { user, isReceipt = false, ...init }: ResponseInit & {
-      readonly user: string;
-      readonly isReceipt?: boolean;
-    },
+    pieces: readonly Piece[],
+    head: ResponseHead & { readonly user: string; readonly isReceipt?: boolean },
     pause?: () => Promise<void>,
-  ): Response {
-    const pieces = typeof text === "string" ? [text] : text;
+  ): HttpResponse {
     const total = pieces.reduce((sum, piece) => sum + sizeOf(piece), 0);
     if (total <= FREE_BYTES && pieces.every((piece) => typeof piece === "string")) {
-      return new Response(pieces.join(""), init);
+      return new TextResponse(pieces.join(""), head);
     }
-    if (isReceipt) this.#abortStalled();
+    const { user } = head;
+    if (head.isReceipt) this.#abortStalled();
     else this.checkMemory(user);
-    return new Response(this.#streamOf(pieces.toReversed(), { user, total }, pause), init);
+    return new Response(this.#streamOf(pieces.toReversed(), { user, total }, pause), head);
   }
 
   /**

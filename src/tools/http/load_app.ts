@@ -1,7 +1,7 @@
 /** Loads the routes when the first request needs them. */
 
-import type { App } from "./app.ts";
 import type { HttpContext } from "./context.ts";
+import type { SentHandler } from "./sender.ts";
 
 /**
  * The modules that the routes need, in import order. They are loaded one by one, so that other requests can be served
@@ -27,7 +27,7 @@ const parts: readonly (() => Promise<unknown>)[] = [
   () => import("./dashboard/index.ts"),
 ];
 
-export async function loadApp(context: HttpContext): Promise<App> {
+export async function loadApp(context: HttpContext): Promise<SentHandler> {
   const { timers } = context;
   for (const load of parts) {
     await load();

@@ -5,11 +5,11 @@
  */
 
 import { Problem } from "../admin/problem.ts";
-import type { App } from "./app.ts";
 import type { HttpContext } from "./context.ts";
 import { healthEndpoints } from "./health/routes.ts";
 import { openMetrics } from "./metrics/routes.ts";
 import { type Endpoint, routerOf, withContext } from "./router.ts";
+import type { SentHandler } from "./sender.ts";
 
 /** The endpoints of health and metrics. */
 export function openProbes(context: HttpContext): Endpoint[] {
@@ -17,9 +17,8 @@ export function openProbes(context: HttpContext): Endpoint[] {
 }
 
 /** An app that serves only health and metrics. */
-export function createProbes(context: HttpContext): App {
-  const handle = routerOf(openProbes(context), () => {
+export function createProbes(context: HttpContext): SentHandler {
+  return routerOf(openProbes(context), () => {
     throw new Problem(404, "unknown path; expected /metrics, /health, /health/live or /health/ready");
   });
-  return { handle };
 }

@@ -87,45 +87,29 @@ interface Match<Entry> {
 export function matcherOf<Entry extends Routed>(
   entries: readonly Entry[],
 ): (method: string, path: string) => Match<Entry> | null {
-  const patterns = entries.map((entry) => {
-    const segments = entry.path.split("/").map((text, at) => ({ text, at }));
-    const isParam = ({ text }: Segment) => text.startsWith("{");
-    return {
-      entry,
-      length: segments.length,
-      // The last segments differ most often.
-      literals: segments.filter((one) => !isParam(one)).reverse(),
-      params: segments.filter(isParam).map(({ text, at }) => ({ text: text.slice(1, -1), at })),
-    };
-  });
-  const byLength = Map.groupBy(patterns, ({ length }) => length);
+  const patterns = entries.map((entry) => ({ entry, segments: entry.path.split("/") }));
+  const endingIn = (last: string) => patterns.filter(({ segments }) => fits(segments.at(-1)!, last));
+  // The last segment rules out most routes.
+  const byLast = new Map(patterns.map(({ segments }) => [segments.at(-1), endingIn(segments.at(-1)!)]));
+  const endingInParameter = endingIn("{}");
   return (method, path) => {
     const given = path.includes("%") ? path.split("/").map(decodeURIComponent) : path.split("/");
     const wanted = method === "HEAD" ? "GET" : method;
     const methods: string[] = [];
     const params: Record<string, string> = {};
-    let entry: Entry | null = null;
-    for (const pattern of byLength.get(given.length) ?? []) {
-      if (!matches(pattern, given)) continue;
-      methods.push(pattern.entry.method);
-      if (entry !== null || pattern.entry.method !== wanted) continue;
-      entry = pattern.entry;
-      for (const { text, at } of pattern.params) params[text] = given[at]!;
+    let found: Entry | null = null;
+    for (const { entry, segments } of byLast.get(given.at(-1)) ?? endingInParameter) {
+      if (segments.length !== given.length || !segments.every((one, at) => fits(one, given[at]!))) continue;
+      methods.push(entry.method);
+      if (found !== null || entry.method !== wanted) continue;
+      found = entry;
+      segments.forEach((one, at) => one[0] === "{" && (params[one.slice(1, -1)] = given[at]!));
     }
-    return methods.length === 0 ? null : { entry, params, methods };
+    return methods.length === 0 ? null : { entry: found, params, methods };
   };
 }
 
-/** A literal or the name of a parameter, and its position in a path. */
-interface Segment {
-  readonly text: string;
-  readonly at: number;
-}
-
-function matches(
-  pattern: Record<"literals" | "params", readonly Segment[]>,
-  given: readonly string[],
-): boolean {
-  for (const { text, at } of pattern.literals) if (given[at] !== text) return false;
-  return pattern.params.every(({ at }) => given[at] !== "");
+/** Whether a segment of a path pattern, which is a literal or a parameter in braces, accepts `text`. */
+function fits(segment: string, text: string): boolean {
+  return segment[0] === "{" ? text !== "" : segment === text;
 }

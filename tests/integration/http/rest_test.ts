@@ -310,7 +310,7 @@ Deno.test("a produce body that is not a valid record is refused, and the error g
   assert.equal(endOffset, 0);
 });
 
-Deno.test("the single-record fast path of REST produce refuses invalid bodies with the same errors as the general path", async () => {
+Deno.test("REST produce refuses invalid bodies with the same errors, whether or not their content type names a charset", async () => {
   const topic = await newTopic({ configs: { "cleanup.policy": "compact" } });
   const texts = [
     ...["", "{", "[]", "null", "7", "{}", `{"value":1}`, `{"value":1,"x":2}`, `{"value":1,"partition":-1}`],
@@ -335,6 +335,17 @@ Deno.test("the single-record fast path of REST produce refuses invalid bodies wi
     assert.deepEqual([short.status, short.body], [usual.status, usual.body], text);
     assert.ok(short.status >= 400 && short.status < 500, text);
   }
+});
+
+Deno.test("each request is served with its own query, after a valid or an invalid one", async () => {
+  const topic = await newTopic();
+  const path = `/topics/${topic}/produce`;
+  const send = async (query: string) => (await done("POST", path + query, { value: 1, partition: 0 })).offset;
+  assert.deepEqual([await send(""), await send("?acks=1"), await send("?acks=1")], [0, 1, 2]);
+  for (const query of ["?acks=2", "?acks=2", "?acks=1&acks=1", "?acks=1&ACKS=0", "?ack=1", "?__proto__=1"]) {
+    await node.rest.refused(400, "POST", path + query, { body: { value: 1 } });
+  }
+  assert.deepEqual([await send(""), await send("?acks=0")], [3, null]);
 });
 
 Deno.test("producing to a topic that was deleted and recreated starts at offset 0 despite cached metadata", async () => {

@@ -28,6 +28,7 @@ const LOWER_CASE = 0x20;
 /** Stands for the byte after the last one. */
 const END = -1;
 
+const NO_BYTES = new Uint8Array();
 const NULL = encodeUtf8("null");
 const TRUE = encodeUtf8("true");
 const FALSE = encodeUtf8("false");
@@ -62,14 +63,14 @@ export function jsonBytesOf(data: JsonData | null): Uint8Array {
 export class JsonScanner {
   /** The number of arrays, objects and primitives in the value that {@link json} has returned last. */
   valueCount = 0;
-  #bytes: Uint8Array = new Uint8Array();
+  #bytes: Uint8Array = NO_BYTES;
   #at = 0;
   #depth = 0;
   /** Whether nothing has been read since an opening bracket. */
   #isFirst = false;
   #isWellFormed = true;
   /** Holds the results. A full buffer is replaced and never reused, so the results stay valid. */
-  #output = new Uint8Array();
+  #output = NO_BYTES;
   #to = 0;
 
   /** Starts reading another text. */

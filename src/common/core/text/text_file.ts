@@ -5,6 +5,9 @@
 
 import { messageOf, UsageError } from "../errors.ts";
 
+/** Shared, because creating a decoder takes longer than decoding a small request body. */
+const UTF8 = new TextDecoder("utf-8", { fatal: true });
+
 /** The encoding that a byte-order mark names; UTF-8 if there is none. */
 export function encodingOf({ 0: first, 1: second }: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   return first === 0xff && second === 0xfe
@@ -17,7 +20,8 @@ export function encodingOf({ 0: first, 1: second }: Uint8Array): "utf-8" | "utf-
 /** The text without its byte-order mark. Null if it is invalid, or is UTF-16 without a mark, which has zero bytes. */
 export function textOfFile(bytes: Uint8Array): string | null {
   try {
-    const text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
+    const encoding = encodingOf(bytes);
+    const text = (encoding === "utf-8" ? UTF8 : new TextDecoder(encoding, { fatal: true })).decode(bytes);
     return text.includes("\0") ? null : text;
   } catch {
     return null;

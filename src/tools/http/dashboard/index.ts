@@ -16,7 +16,7 @@ import { Problem } from "../../admin/problem.ts";
 import type { Session } from "./snapshot.ts";
 import { seriesFilter } from "./acl_filter.ts";
 import { Watch } from "./watch.ts";
-import type { HttpRequest } from "../../../common/platform/http_messages.ts";
+import type { HttpRequest, HttpResponse } from "../../../common/platform/http_messages.ts";
 
 /** Loads the static files on first use, because they are large and many nodes never serve them. */
 const assets = () => import("./assets.ts");
@@ -89,7 +89,7 @@ async function historyResponse(
   { headers }: HttpRequest,
   { past, load }: ConsoleContext,
   sender: Sender,
-): Promise<Response> {
+): Promise<HttpResponse> {
   const { times, series } = past();
   const isVisible = seriesFilter(sender, Object.keys(series));
   const seen = Object.entries(series).filter(([name]) => isVisible(name));
@@ -97,7 +97,7 @@ async function historyResponse(
   const text = `${JSON.stringify({ times, series: Object.fromEntries(seen) }, rounded)}\n`;
   const responseHeaders = { "content-type": "application/json", "cache-control": "no-store" };
   if (!/\bgzip\b/.test(headers.get("accept-encoding") ?? "")) {
-    return load.respond(text, { user: userOf(sender), headers: responseHeaders });
+    return load.respond([text], { user: userOf(sender), headers: responseHeaders });
   }
   return new Response(new Uint8Array(await compress(text)), {
     headers: { ...responseHeaders, "content-encoding": "gzip" },

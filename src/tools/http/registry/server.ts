@@ -1,7 +1,6 @@
 /** Serves schema registry requests with the same content types and error codes as Confluent's registry. */
 
 import { changeOptionsOf } from "./permissions.ts";
-import { messageOf } from "../../../common/core/errors.ts";
 import { EventLog } from "../../../common/core/event_log.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import { refusals, RegistryError } from "../../registry/errors.ts";
@@ -11,9 +10,9 @@ import { SchemaError } from "../../../common/schemas/schema.ts";
 import { principalText } from "../../../common/security/principal.ts";
 import type { HttpContext } from "../context.ts";
 import { pathOf } from "../origin/url.ts";
-import { jsonTextSteps } from "../json.ts";
+import { jsonPieceSteps } from "../json.ts";
 import { BodyReader, contentTypeOf, parseJson } from "../rest/body/body.ts";
-import { problemOf } from "../../admin/problem.ts";
+import { loggedProblem } from "../problem_response.ts";
 import type { Call } from "../router.ts";
 import { identityOf, type Sender, userOf } from "../sender.ts";
 import { inContext } from "./context_path.ts";
@@ -22,7 +21,11 @@ import { asksForPlan, handlePlanned } from "./plans.ts";
 import { type RegistryApi } from "../../admin/schemas/registry_api.ts";
 import { charged, inAccount } from "../../../common/core/work/meter.ts";
 import { printExact } from "../../../common/core/text/exact_json.ts";
-import type { HttpRequest } from "../../../common/platform/http_messages.ts";
+import {
+  fetchResponseOf,
+  type HttpRequest,
+  type HttpResponse,
+} from "../../../common/platform/http_messages.ts";
 
 /** The content types that are accepted and returned; the first is the default. */
 const TYPES = [
@@ -48,16 +51,16 @@ export class RegistryServer {
   }
 
   /** `isStep` marks the lookups and changes of a plan. Only the outcome of the whole plan is logged. */
-  async handle(request: HttpRequest, sender: Sender, { isStep = false } = {}): Promise<Response> {
+  async handle(request: HttpRequest, sender: Sender, { isStep = false } = {}): Promise<HttpResponse> {
     const http = this.#http;
     const meter = http.meterOf?.(identityOf(sender));
     const type = typeFor(request.headers.get("accept"));
     const reply = async (value: unknown, status: number) => {
-      const text = await runSteps(jsonTextSteps(value as object), {
+      const pieces = await runSteps(jsonPieceSteps(value as object), {
         loop: { ...http, meter },
         what: "answering for the schema registry",
       });
-      return http.load.respond(text.trimEnd(), {
+      return http.load.respond(pieces, {
         user: userOf(sender),
         status,
         headers: { "content-type": type ?? TYPES[0] },
@@ -133,8 +136,8 @@ export class RegistryServer {
           body: body === undefined ? null : printExact(body),
         };
         const response = await this.handle(new Request(new URL(path, url), init), sender, { isStep: true });
-        const result = await response.json();
-        if (!response.ok) throw new RegistryError(result.error_code, result.message);
+        const result = await fetchResponseOf(response).json();
+        if (response.status >= 300) throw new RegistryError(result.error_code, result.message);
         return result;
       },
     };
@@ -152,18 +155,10 @@ export class RegistryServer {
       : charged(this.#http.meterOf?.(identityOf(sender)), () => parseJson(text));
   }
 
-  #refusalOf(error: unknown, { url }: HttpRequest): Pick<RegistryError, "code" | "message"> {
+  #refusalOf(error: unknown, request: HttpRequest): Pick<RegistryError, "code" | "message"> {
     if (error instanceof RegistryError) return error;
     if (error instanceof SchemaError) return refusals.invalidSchema(error.message);
-    const { status, message } = problemOf(error);
-    if (status === 500) {
-      const stack = error instanceof Error ? error.stack : undefined;
-      this.#http.logger.error("a request to the schema registry failed", {
-        path: pathOf(url),
-        error: messageOf(error),
-        stack,
-      });
-    }
+    const { status, message } = loggedProblem(error, request, this.#http.logger);
     return { code: status === 403 ? 40301 : status, message };
   }
 }

@@ -86,7 +86,7 @@ export class RemoteServer {
         ? this.#withLogin(name, access, { config, load, keepsHistory: false, isVisitor: true })
         : sharedSiteProvider(access, { config, load, keepsHistory: true, isVisitor: false }),
     ]));
-    const app = () => Promise.resolve({ handle: this.#handle.bind(this) });
+    const app = () => Promise.resolve(this.#handle.bind(this));
     const gate = gateOf({ probes: app, all: app }, { limits, logger, load, counters: new HttpCounters() });
     this.handler = new OriginCheck({ names: () => hostNames, origins: [], hostFlag: "--allow-host" }).before(
       gate,

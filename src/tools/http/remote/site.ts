@@ -94,7 +94,7 @@ export class Site {
     );
     this.#registry = isVisitor ? guardedRegistry(registry, cluster) : registry;
     this.#cluster = cluster;
-    const endpoints = [...openRest(context).endpoints, ...openDashboard(context, { demo: false })];
+    const endpoints = [...openRest(context), ...openDashboard(context, { demo: false })];
     this.#router = routerOf(endpoints, async (request, sender) => {
       if (!isRegistryPath(pathOf(request.url))) return notFound(request);
       const hasBody = request.method === "POST" || request.method === "PUT";

@@ -2,14 +2,12 @@
 
 import { VERSION } from "../../../common/core/version.ts";
 import { lazily } from "../../../common/core/work/lazily.ts";
-import type { App } from "../app.ts";
 import type { ConsoleContext } from "../context.ts";
 import { jsonText } from "../json.ts";
 import { openApiOf } from "./openapi.ts";
-import { quickProduce } from "./records/write/quick_produce.ts";
 import { type Endpoint, get, withContext } from "../router.ts";
 import { routes } from "./routes.ts";
-import { RouteServer } from "./serve.ts";
+import { serve } from "./serve.ts";
 import { UserContexts } from "./user_contexts.ts";
 
 const openApiText = lazily(() => jsonText(openApiOf(routes, { version: VERSION })));
@@ -19,8 +17,7 @@ export const restEndpoints: readonly Endpoint<UserContexts>[] = [
     method: route.method,
     path: route.path,
     needs: route.needs,
-    handle: (call, contexts) =>
-      contexts.use(call.sender, (rest) => new RouteServer(route, rest).handle(call)),
+    handle: (call, contexts) => contexts.use(call.sender, (rest) => serve(route, call, rest)),
   })),
   get(
     "/openapi.json",
@@ -29,10 +26,6 @@ export const restEndpoints: readonly Endpoint<UserContexts>[] = [
   ),
 ];
 
-/** Creates the endpoints of the REST interface, and a fast path for produce requests, which are the most frequent. */
-export function openRest(
-  context: ConsoleContext,
-): { endpoints: Endpoint[]; quick: NonNullable<App["quick"]> } {
-  const contexts = new UserContexts(context);
-  return { endpoints: withContext(restEndpoints, contexts), quick: quickProduce(contexts) };
+export function openRest(context: ConsoleContext): Endpoint[] {
+  return withContext(restEndpoints, new UserContexts(context));
 }

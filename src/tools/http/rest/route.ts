@@ -6,7 +6,7 @@ import type { Sender } from "../sender.ts";
 import type { ProblemStatus } from "../../admin/problem.ts";
 import type { RestContext } from "./context.ts";
 import type { Schema, Shape, ShapeOf } from "../../admin/schema.ts";
-import type { HttpRequest } from "../../../common/platform/http_messages.ts";
+import type { HttpRequest, HttpResponse } from "../../../common/platform/http_messages.ts";
 
 export type Method = "GET" | "POST" | "PATCH" | "DELETE";
 
@@ -21,7 +21,7 @@ export interface RouteInput<P extends Shape, Q extends Shape, B> {
 }
 
 /** The handler's result: a value for the response schema, or a complete response. */
-export type Reply<R> = Response | { readonly status?: number; readonly body: R };
+export type Reply<R> = HttpResponse | { readonly status?: number; readonly body: R };
 
 /** Describes a request body that the route's handler reads and validates itself, such as a large batch of records. */
 export interface RawBody {
@@ -50,8 +50,6 @@ export interface RouteDefinition<P extends Shape, Q extends Shape, B, R> {
   /** If true, an empty request body is accepted and read as `{}`. */
   readonly isBodyOptional?: boolean;
   readonly rawBody?: RawBody;
-  /** Whether the route stores records. Its response is then sent even if `http.max.queued.bytes` is used up. */
-  readonly storesRecords?: boolean;
   /**
    * Whether the route changes users, quotas or broker configs. Such a change can grant or revoke access to the cluster.
    */

@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { FairSlots } from "../../../../src/common/core/work/fair_slots.ts";
 import { silentLogger } from "../../../../src/common/core/logger.ts";
-import type { App } from "../../../../src/tools/http/app.ts";
 import { anybody } from "../../../../src/tools/http/sender.ts";
 import type { HttpContext } from "../../../../src/tools/http/context.ts";
 import { createProbes } from "../../../../src/tools/http/probes.ts";
@@ -22,19 +21,15 @@ const parts = (counters = new HttpCounters(), load = { awaitedBodies: new FairSl
 const info = { remote: { host: "127.0.0.1", port: 1 } };
 const at = (path: string, init: RequestInit = {}) => new Request(`http://127.0.0.1:8080${path}`, init);
 
-function appOf(fetch: (request: HttpRequest) => Response | Promise<Response>): App {
-  return { handle: fetch };
-}
-
 function appsOf(fetch: (request: HttpRequest) => Response | Promise<Response>): Apps {
-  return { all: () => Promise.resolve(appOf(fetch)), probes: () => Promise.resolve(appOf(fetch)) };
+  return { all: () => Promise.resolve(fetch), probes: () => Promise.resolve(fetch) };
 }
 
 Deno.test("requests to /metrics and /health are served without loading the other routes", async () => {
   const loaded: string[] = [];
   const load = (name: string) => () => {
     loaded.push(name);
-    return Promise.resolve(appOf(() => new Response(name)));
+    return Promise.resolve(() => new Response(name));
   };
   const gate = gateOf({ probes: load("probes"), all: load("all") }, parts());
   const textOf = async (path: string) => await fetchResponseOf(await gate(at(path), info)).text();
@@ -127,12 +122,11 @@ Deno.test("an unknown path or a failing health check gets a problem+json respons
   }
 });
 
-Deno.test("the size limits also apply to requests that skip the router", async () => {
-  const app = { ...appOf(() => new Response("routed")), quick: () => Promise.resolve(new Response("quick")) };
-  const gate = gateOf({ probes: () => Promise.resolve(app), all: () => Promise.resolve(app) }, parts());
+Deno.test("a request whose body or headers exceed their limit is refused before it is routed", async () => {
+  const gate = gateOf(appsOf(() => new Response("routed")), parts());
   const send = async (headers: Record<string, string>) =>
     fetchResponseOf(await gate(at("/topics/t/produce", { method: "POST", headers }), info));
-  assert.deepEqual([await (await send({})).text(), await (await send({})).text()], ["routed", "quick"]);
+  assert.equal(await (await send({})).text(), "routed");
   assert.equal((await send({ "content-length": "16000" })).status, 413);
   assert.equal((await send({ "x-large": "x".repeat(2_000) })).status, 431);
 });

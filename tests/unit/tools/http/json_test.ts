@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { runSteps } from "../../../../src/common/core/work/runner.ts";
-import { jsonTextSteps } from "../../../../src/tools/http/json.ts";
+import { jsonPieceSteps } from "../../../../src/tools/http/json.ts";
 
 /** Not known to the type checker yet. */
 interface RawJson {
@@ -31,7 +31,8 @@ Deno.test("a JSON response serialized incrementally equals the output of JSON.st
     { topics: [{ name: "t", partitions }, { name: "u", partitions: [] }], list: [undefined, null, "x", 1.5] },
   ];
   for (const body of bodies) {
-    assert.equal(await runSteps(jsonTextSteps(body), { loop, what: "a test" }), `${JSON.stringify(body)}\n`);
+    const pieces = await runSteps(jsonPieceSteps(body), { loop, what: "a test" });
+    assert.equal(pieces.join(""), JSON.stringify(body));
   }
   assert.ok(turns >= 2, `${turns} turns`);
 });

@@ -10,7 +10,7 @@ Deno.test("loading the routes yields to the event loop several times, and the lo
   const random = { ...context.random, bytes: (length: number) => new Uint8Array(length) };
   const app = await loadApp({ ...context, random });
   assert(time.yields >= 6, `others had ${time.yields} turns`);
-  const answer = await app.handle(new Request("http://localhost/openapi.json"), {
+  const answer = await app(new Request("http://localhost/openapi.json"), {
     remote: { host: "127.0.0.1", port: 1 },
   });
   assert.equal(answer.status, 200);

@@ -1,6 +1,7 @@
 /** Large answers, and clients that do not take them. */
 
 import assert from "node:assert/strict";
+import { fetchResponseOf } from "../../../../src/common/platform/http_messages.ts";
 import { HttpLoad } from "../../../../src/tools/http/load.ts";
 import { Problem } from "../../../../src/tools/admin/problem.ts";
 
@@ -14,9 +15,13 @@ const large = "é".repeat(100_000);
 
 const user = "loud";
 
+function respond(load: HttpLoad, text: string, head: Parameters<HttpLoad["respond"]>[1]): Response {
+  return fetchResponseOf(load.respond([text], head));
+}
+
 Deno.test("a large response arrives unchanged, and its memory is released as it is read", async () => {
   const { load } = newLoad();
-  const response = load.respond(large, { user, status: 207, headers: { "x-one": "1" } });
+  const response = respond(load, large, { user, status: 207, headers: { "x-one": "1" } });
   assert.deepEqual([response.status, response.headers.get("x-one")], [207, "1"]);
   assert.equal(load.heldBytes, 0, "nobody reads it yet, as with HEAD");
   assert.equal(await response.text(), large);
@@ -25,21 +30,21 @@ Deno.test("a large response arrives unchanged, and its memory is released as it 
 
 Deno.test("unread response bodies over the memory budget cause the next large response to be refused, and are dropped after 5 s", async () => {
   const { load, time } = newLoad();
-  const reader = load.respond(large, { user }).body!.getReader();
+  const reader = respond(load, large, { user }).body!.getReader();
   await reader.read();
-  await load.respond(large, { user }).body!.getReader().read();
+  await respond(load, large, { user }).body!.getReader().read();
   assert.equal(load.heldBytes, 2 * (200_000 - 65_536));
   assert.throws(
-    () => load.respond(large, { user }),
+    () => respond(load, large, { user }),
     (error) =>
       error instanceof Problem && error.status === 503 && /http\.max\.queued\.bytes/.test(error.message),
   );
-  assert.equal(await load.respond("small", { user }).text(), "small");
+  assert.equal(await respond(load, "small", { user }).text(), "small");
   time.nowMs = 4_000;
   await reader.read();
   time.nowMs = 6_000;
   assert.equal(
-    await load.respond(large, { user }).text(),
+    await respond(load, large, { user }).text(),
     large,
     "the one that took nothing for 5 s is gone",
   );
@@ -51,7 +56,7 @@ Deno.test("unread response bodies over the memory budget cause the next large re
 Deno.test("while one user's bodies fill the memory, another user gets large responses and bodies", async () => {
   const { load } = newLoad();
   load.holdBody(user, 150_000);
-  assert.throws(() => load.respond(large, { user }), /http.max.queued.bytes/);
-  assert.equal(await load.respond(large, { user: "calm" }).text(), large);
+  assert.throws(() => respond(load, large, { user }), /http.max.queued.bytes/);
+  assert.equal(await respond(load, large, { user: "calm" }).text(), large);
   load.holdBody("calm", 100_000).release();
 });

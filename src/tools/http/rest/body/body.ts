@@ -14,6 +14,8 @@ import { FREE_BYTES, type HttpLoad } from "../../load.ts";
 import { type Sender, userOf } from "../../sender.ts";
 import { Problem } from "../../../admin/problem.ts";
 
+export const JSON_TYPE = "application/json";
+
 /** A body times out unless it ends, or grows by {@link PROGRESS_BYTES}, within this many milliseconds. */
 const BODY_TIMEOUT_MS = 10_000;
 const PROGRESS_BYTES = 16_384;
@@ -28,7 +30,7 @@ const CHECK_INTERVAL_MS = 1_000;
 /** The media type of a request without its parameters, in lower case. */
 export function contentTypeOf(request: HttpRequest): string {
   const type = request.headers.get("content-type");
-  if (type === null) return "";
+  if (type === null || type === JSON_TYPE) return type ?? "";
   const end = type.indexOf(";");
   return (end < 0 ? type : type.slice(0, end)).trim().toLowerCase();
 }
@@ -185,7 +187,9 @@ type Bytes = ArrayBuffer | Uint8Array;
 /** Returns the charset of the request's body; null if it is UTF-8, or is left to a byte-order mark. */
 function charsetOf(request: HttpRequest): string | null {
   const type = request.headers.get("content-type");
-  const named = type === null ? undefined : /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1];
+  const named = type === null || type === JSON_TYPE
+    ? undefined
+    : /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1];
   return named === undefined || /^utf-?(8|16)$/i.test(named) ? null : named;
 }
 

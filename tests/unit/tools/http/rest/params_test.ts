@@ -5,7 +5,6 @@ import { position } from "../../../../../src/tools/admin/fields.ts";
 import { continuationOf, rangesOf } from "../../../../../src/tools/admin/records/search_topic.ts";
 import { parsePartitions } from "../../../../../src/tools/http/rest/records/partition_list.ts";
 import { idOfOffsets, offsetsOfId } from "../../../../../src/tools/http/rest/records/stream_position.ts";
-import { produceTarget } from "../../../../../src/tools/http/rest/records/write/quick_produce.ts";
 import { Problem } from "../../../../../src/tools/admin/problem.ts";
 import { InvalidValue } from "../../../../../src/tools/admin/schema.ts";
 
@@ -52,24 +51,4 @@ Deno.test("a server-sent event id round-trips the next offset of each partition,
   assert.deepEqual(offsetsOfId(idOfOffsets(offsets)), offsets);
   assert.equal(offsetsOfId("").size, 0);
   assert.equal(offsetsOfId("x-1,2-y,3").size, 0);
-});
-
-Deno.test("the produce fast path matches a plain topic name with an optional acks parameter, and rejects other URLs", () => {
-  const base = "http://127.0.0.1:8080/topics/a.b-c_D/produce";
-  assert.deepEqual(produceTarget(base), { topic: "a.b-c_D", acks: "all" });
-  assert.deepEqual(produceTarget(`${base}?acks=1`), { topic: "a.b-c_D", acks: "1" });
-  for (
-    const path of [
-      "/topics/a/produce?acks=2",
-      "/topics/a/produce?acks=1&acks=1",
-      "/topics/a/produce?",
-      "/topics//produce",
-      "/topics/a%20b/produce",
-      "/topics/a/b/produce",
-      "/topic/a/produce",
-      "/topics/produce",
-      `/topics/${"x".repeat(250)}/produce`,
-      "/?x=/topics/a/produce",
-    ]
-  ) assert.equal(produceTarget(`http://127.0.0.1:8080${path}`), null, path);
 });

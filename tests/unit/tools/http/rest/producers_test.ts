@@ -11,7 +11,7 @@ Deno.test("the REST API closes and replaces a producer that has written to more 
   const producers = new Producers({ open: () => cluster, close: () => closed++ }, false);
   const record = { key: null, value: new Uint8Array(1), headers: [] };
   const store = (topic: string) =>
-    producers.use({ topic, acks: "all" }, [record], async (producer) => {
+    producers.use(topic, { acks: "all" }, [record], async (producer) => {
       await producer.send(topic, record);
       await producer.flush();
       return producer;
@@ -41,7 +41,8 @@ Deno.test("records with a schema get a separate producer connection per topic, u
   const hold = (topic: string, value: Uint8Array) => {
     let used: unknown;
     void producers.use(
-      { topic, acks: "all" },
+      topic,
+      { acks: "all" },
       [{ key: null, value }],
       (one) => new Promise(() => used = one),
     );
@@ -61,7 +62,7 @@ Deno.test("records with a schema get a separate producer connection per topic, u
 Deno.test("a request whose body arrives after the producers were closed is refused with status 503", async () => {
   const producers = new Producers({ open: () => assert.fail("no client is opened"), close() {} }, false);
   await producers.close(runningTime);
-  const late = producers.use({ topic: "t", acks: "all" }, [], () => assert.fail("nothing is sent"));
+  const late = producers.use("t", { acks: "all" }, [], () => assert.fail("nothing is sent"));
   await assert.rejects(late, { status: 503 });
 });
 
@@ -74,7 +75,7 @@ Deno.test("records in flight keep their partitioner when their topic is created 
     return { key, value: key, hash: "librdkafka" } as const;
   });
   const store = (topic: string) =>
-    producers.use({ topic, acks: "all" }, records, async (producer) => {
+    producers.use(topic, { acks: "all" }, records, async (producer) => {
       for (const record of records) await producer.send(topic, record, () => {});
       await producer.flush();
     });
@@ -100,7 +101,8 @@ Deno.test("outside a node, a write uses added partitions once the metadata is a 
   );
   const usedPartitions = async () => {
     const results = await producers.use(
-      { topic: "t", acks: "1" },
+      "t",
+      { acks: "1" },
       records,
       (one) => sendRecords(one, "t", records),
     );

@@ -3,10 +3,8 @@
  * the status is 207.
  */
 
-import { encodeUtf8 } from "../../../../../common/core/bytes/utf8.ts";
-import { printExact, WrittenJson } from "../../../../../common/core/text/exact_json.ts";
 import type { SendResult } from "../../../../admin/records/send.ts";
-import { contentTypeOf } from "../../body/body.ts";
+import { contentTypeOf, JSON_TYPE } from "../../body/body.ts";
 import { partitionIndex, topicName } from "../../../../admin/fields.ts";
 import { problemBody, problemOf } from "../../../../admin/problem.ts";
 import { problemSchema } from "../../../../admin/problem_schema.ts";
@@ -24,21 +22,18 @@ import {
   struct,
   withDefault,
 } from "../../../../admin/schema.ts";
-import { acksNames, type ProduceTarget } from "./producers.ts";
+import { acksNames } from "./producers.ts";
 import { newRecord, newRecords, recordsOf, recordsOfLines, type SentRecord } from "./read_records.ts";
 import { partitionerChoice } from "../../../../admin/records/input/topic_writer.ts";
-import type { PartitionerChoice } from "../../../../../client/partitioner.ts";
 import { consumePartition, produceRecords } from "../../../../admin/records/operations.ts";
-import type { RestContext } from "../../context.ts";
-import type { Sender } from "../../../sender.ts";
+import { receipt } from "../../serve.ts";
 import { declaredBy } from "../../mount.ts";
 import { TopicPermission } from "../../../../../common/security/acl/permissions.ts";
 
-const JSON_TYPE = "application/json";
 const LINES_TYPE = "application/x-ndjson";
 
-const place = {
-  topic: string(),
+/** The fields that say where a record is stored. */
+export const place = {
   partition: partitionIndex,
   offset: nullable(integer({ description: "Null when it is unknown, as with acks=0." })),
   timestamp: long({
@@ -49,7 +44,7 @@ const place = {
 const followed = optional(
   string({ description: "Set if the topic uses a partitioner other than Java's." }),
 );
-const stored = named("Stored", struct({ ...place, partitioner: followed }));
+const stored = named("Stored", struct({ topic: string(), ...place, partitioner: followed }));
 const outcome = named(
   "Outcome",
   struct({
@@ -87,7 +82,6 @@ export const produceRoute = route({
       maxLength: 36,
     })),
   },
-  storesRecords: true,
   rawBody: {
     contentTypes: {
       [JSON_TYPE]: either("a record or records", [newRecord, newRecords]),
@@ -105,58 +99,36 @@ export const produceRoute = route({
     const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
     if (query.topicId !== undefined) await consumePartition.identify(rest.reading, topic, query.topicId);
     const to = { rest, sender, topic };
-    const records = contentTypeOf(request) === LINES_TYPE ? recordsOfLines(text, to) : recordsOf(text, to);
-    const { status, body } = await produceAll(rest, { ...query, topic, sender }, await records);
-    // The number of results is limited, so they are printed in one step, which is several times faster.
-    return { status, body: new WrittenJson(encodeUtf8(printExact(body))) as unknown as typeof body };
+    // Most requests have nothing to wait for in these steps, so they are spared an `await`.
+    const parsed = (contentTypeOf(request) === LINES_TYPE ? recordsOfLines : recordsOf)(text, to);
+    const records = parsed instanceof Promise ? await parsed : parsed;
+    // With acks=0 a broker sends no response, so its refusal would not reach the sender.
+    if (query.acks === "0") sender.demand(TopicPermission.WRITE, topic);
+    const placed = rest.writers.place(topic, isList(records) ? records : [records], query.partitioner);
+    const { records: all, followed } = placed instanceof Promise ? await placed : placed;
+    const results = await rest.producers.use(topic, query, all, (one) => produceRecords.run(one, topic, all));
+    const failed = results.filter(({ outcome }) => outcome !== "done").length;
+    const partitioner = followed ?? undefined;
+    const outcomeOf = (result: SendResult, index: number) =>
+      result.outcome === "done"
+        ? placeOf(result, all[index]!)
+        : { problem: problemBody(problemOf(result.error)) };
+    const body = isList(records)
+      ? { topic, stored: all.length - failed, failed, records: results.map(outcomeOf), partitioner }
+      : { topic, ...placeOf(results[0]!, all[0]!), partitioner };
+    return receipt(rest, failed === 0 ? 200 : 207, body);
   },
 });
-
-/** Stores one or more records and returns the result of each. Throws when none was stored. */
-export async function produceAll(
-  rest: RestContext,
-  target: ProduceTarget & { readonly partitioner?: PartitionerChoice | undefined; readonly sender: Sender },
-  records: SentRecord | readonly SentRecord[],
-) {
-  const { topic, sender } = target;
-  // With acks=0 a broker sends no response, so its refusal would not reach the sender.
-  if (target.acks === "0") sender.demand(TopicPermission.WRITE, topic);
-  const given = isList(records) ? records : [records];
-  const placed = rest.writers.place(topic, given, target.partitioner);
-  const { records: all, followed } = placed instanceof Promise ? await placed : placed;
-  const note = followed !== null && { partitioner: followed };
-  const results = await rest.producers.use(
-    target,
-    all,
-    (producer) => produceRecords.run(producer, topic, all),
-  );
-  if (!isList(records)) return { status: 200, body: { topic, ...placeOf(results[0]!, all[0]!), ...note } };
-  const failed = results.filter(({ outcome }) => outcome !== "done").length;
-  return {
-    status: failed === 0 ? 200 : 207,
-    body: {
-      topic,
-      stored: results.length - failed,
-      failed,
-      records: results.map((result, index) =>
-        result.outcome === "done"
-          ? placeOf(result, all[index]!)
-          : { problem: problemBody(problemOf(result.error)) }
-      ),
-      ...note,
-    },
-  };
-}
 
 function isList(records: SentRecord | readonly SentRecord[]): records is readonly SentRecord[] {
   return Array.isArray(records);
 }
 
-function placeOf({ partition, offset, logAppendTimeMs }: SendResult, { timestamp, warnings }: SentRecord) {
-  const place = {
+export function placeOf({ partition, offset, logAppendTimeMs }: SendResult, record: SentRecord) {
+  return {
     partition,
     offset: offset < 0 ? null : offset,
-    timestamp: logAppendTimeMs < 0 ? timestamp : logAppendTimeMs,
+    timestamp: logAppendTimeMs < 0 ? record.timestamp : logAppendTimeMs,
+    warning: record.warnings?.join("; "),
   };
-  return warnings === undefined ? place : { ...place, warning: warnings.join("; ") };
 }

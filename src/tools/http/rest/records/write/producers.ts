@@ -22,11 +22,9 @@ import { schemaDataOf } from "../../../../../common/schemas/wire_format.ts";
 
 /** The valid values of the `acks` query parameter. */
 export const acksNames = ["all", "1", "0"] as const;
-export type AcksName = (typeof acksNames)[number];
+type AcksName = (typeof acksNames)[number];
 
-/** The topic and the acks setting of a produce request. */
-export interface ProduceTarget {
-  readonly topic: string;
+interface ProduceQuery {
   readonly acks: AcksName;
   /** Set if the sender means an existing topic, which must not be created again. */
   readonly topicId?: string | undefined;
@@ -118,7 +116,8 @@ export class Producers {
    * must choose the same partition for a key.
    */
   async use<T>(
-    { topic, acks, topicId }: ProduceTarget,
+    topic: string,
+    { acks, topicId }: ProduceQuery,
     records: readonly ProducerRecord[],
     send: (producer: Producer) => Promise<T>,
   ): Promise<T> {

@@ -5,25 +5,15 @@
  * register stay registered if the transaction aborts.
  */
 
-import { sum } from "../../../../../common/core/collections/lists.ts";
+import { addTo, sum } from "../../../../../common/core/collections/lists.ts";
 import type { Sender } from "../../../sender.ts";
+import { JSON_TYPE } from "../../body/body.ts";
 import { MAX_BATCH_RECORDS, type RestContext } from "../../context.ts";
-import { partitionIndex } from "../../../../admin/fields.ts";
 import { Problem } from "../../../../admin/problem.ts";
 import { route } from "../../route.ts";
-import {
-  type Infer,
-  integer,
-  InvalidValue,
-  list,
-  long,
-  mapOf,
-  named,
-  optional,
-  string,
-  struct,
-} from "../../../../admin/schema.ts";
-import { readValue } from "../../serve.ts";
+import { type Infer, integer, InvalidValue, list, mapOf, named, struct } from "../../../../admin/schema.ts";
+import { readValue, receipt } from "../../serve.ts";
+import { place, placeOf } from "./produce.ts";
 import { MAX_RECORD_BYTES } from "./producers.ts";
 import { partitionerChoice } from "../../../../admin/records/input/topic_writer.ts";
 import type { PartitionerChoice } from "../../../../../client/partitioner.ts";
@@ -31,7 +21,6 @@ import { bodyWithRecords, encodedRecords, newRecord, type SentRecord } from "./r
 import { produceAtomically } from "../../../../admin/records/operations.ts";
 import { declaredBy } from "../../mount.ts";
 
-const JSON_TYPE = "application/json";
 const MAX_TOPICS = 1_000;
 
 const newTransaction = named(
@@ -44,15 +33,10 @@ const newTransaction = named(
   }),
 );
 
-const place = struct({
-  partition: partitionIndex,
-  offset: integer({ minimum: 0 }),
-  timestamp: long({ description: "Unix milliseconds." }),
-  warning: optional(string({ description: "Set if the stored record may not be what the sender expects." })),
-});
+const committedPlace = struct({ ...place, offset: integer({ minimum: 0 }) });
 const committed = named(
   "Committed",
-  struct({ topics: mapOf(list(place)) }, {
+  struct({ topics: mapOf(list(committedPlace)) }, {
     description: "The partition and offset of each record, in their order.",
   }),
 );
@@ -66,7 +50,6 @@ interface TopicRecord {
 export const transactionRoute = route({
   ...declaredBy(produceAtomically),
   query: { partitioner: partitionerChoice },
-  storesRecords: true,
   rawBody: { contentTypes: { [JSON_TYPE]: newTransaction } },
   success: { status: 200, description: "Everything is stored.", schema: committed },
   problems: [404, 413, 422],
@@ -90,21 +73,11 @@ export const transactionRoute = route({
         ),
       rest.waiting,
     );
-    const byTopic = Map.groupBy(records.keys(), (index) => records[index]!.topic);
-    const topics = [...byTopic].map(([topic, indexes]) => {
-      const places = indexes.map((index): Infer<typeof place> => {
-        const { timestamp, warnings } = records[index]!.record;
-        const { partition, offset, logAppendTimeMs } = results[index]!;
-        return {
-          partition,
-          offset,
-          timestamp: logAppendTimeMs < 0 ? timestamp : logAppendTimeMs,
-          ...warnings && { warning: warnings.join("; ") },
-        };
-      });
-      return [topic, places] as const;
-    });
-    return { body: { topics: Object.fromEntries(topics) } };
+    const topics = new Map<string, Infer<typeof committedPlace>[]>();
+    for (const [index, { topic, record }] of records.entries()) {
+      addTo(topics, topic, { ...placeOf(results[index]!, record), offset: results[index]!.offset });
+    }
+    return receipt(rest, 200, { topics: Object.fromEntries(topics) });
   },
 });
 
