@@ -50,13 +50,13 @@ export class Watch {
 
   constructor(context: ConsoleContext) {
     this.#context = context;
-    context.stopping?.addEventListener("abort", () => this.#pause.open());
+    context.stopping.addEventListener("abort", () => this.#pause.open());
   }
 
   /** Opens the event stream for one page. Returns null if too many pages are open, or the node is stopping. */
   open(sender: Sender = anybody): ReadableStream<Uint8Array<ArrayBuffer>> | null {
     const user = userOf(sender);
-    if (!this.#slots.admits(user) || this.#context.stopping?.aborted === true) return null;
+    if (!this.#slots.admits(user) || this.#context.stopping.aborted) return null;
     let watcher: Watcher;
     return new ReadableStream<Uint8Array<ArrayBuffer>>({
       start: (sink) => {
@@ -87,7 +87,7 @@ export class Watch {
     const sampler = this.#context.sampler();
     const endWatch = sampler.watch();
     try {
-      while (this.#watchers.size > 0 && !this.#context.stopping?.aborted) {
+      while (this.#watchers.size > 0 && !this.#context.stopping.aborted) {
         const startMs = clock.monotonicMs();
         await sampler.sample().then(
           (sample) => this.#broadcast(sample),
@@ -102,7 +102,7 @@ export class Watch {
       endWatch();
     }
     this.#isRunning = false;
-    if (this.#context.stopping?.aborted) return this.#closeStreams();
+    if (this.#context.stopping.aborted) return this.#closeStreams();
     // Restarts sampling if a browser started to watch while the sampling loop was ending.
     if (this.#watchers.size > 0) this.#startSampling();
   }

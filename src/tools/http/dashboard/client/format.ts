@@ -11,38 +11,28 @@ const short = new Intl.NumberFormat("en", { notation: "compact", maximumSignific
 /** Shown for unknown values. */
 export const UNKNOWN = "–";
 
+type Amount = number | null | undefined;
+
+const isKnown = (value: Amount): value is number => Number.isFinite(value) && value! >= 0;
+
 /** Formats a count with thousands separators, such as `12,345`. */
-export function count(value: number | null | undefined): string {
-  return value === null || value === undefined || value < 0 ? UNKNOWN : whole.format(value);
-}
+export const count = (value: Amount): string => isKnown(value) ? whole.format(value) : UNKNOWN;
 
 /** Formats a number in compact form, such as `12.3K`, for narrow spaces. */
-export function compact(value: number | null | undefined): string {
-  if (value === null || value === undefined || value < 0 || !Number.isFinite(value)) return UNKNOWN;
-  return short.format(value);
-}
+export const compact = (value: Amount): string => isKnown(value) ? short.format(value) : UNKNOWN;
 
 /** Formats a size in bytes, such as `3.4 MiB`. */
-export function bytes(value: number | null | undefined): string {
-  if (value === null || value === undefined || value < 0 || !Number.isFinite(value)) return UNKNOWN;
-  return humanBytes(value);
-}
+export const bytes = (value: Amount): string => isKnown(value) ? humanBytes(value) : UNKNOWN;
 
 /** Formats a byte rate, such as `3.4 MiB/s`. */
-export function byteRate(value: number | null | undefined): string {
-  const text = bytes(value);
-  return text === UNKNOWN ? text : `${text}/s`;
-}
+export const byteRate = (value: Amount): string => isKnown(value) ? `${bytes(value)}/s` : UNKNOWN;
 
 /** Formats a rate per second, such as `12.3K/s`. */
-export function rate(value: number | null | undefined): string {
-  const text = compact(value);
-  return text === UNKNOWN ? text : `${text}/s`;
-}
+export const rate = (value: Amount): string => isKnown(value) ? `${compact(value)}/s` : UNKNOWN;
 
 /** Formats a duration given in milliseconds, such as `0.4 ms`, `120 ms`, `4.2 s`, or as the commands do `1h 40m`. */
-export function duration(ms: number | null | undefined): string {
-  if (ms === null || ms === undefined || ms < 0 || !Number.isFinite(ms)) return UNKNOWN;
+export function duration(ms: Amount): string {
+  if (!isKnown(ms)) return UNKNOWN;
   if (ms < 1) return `${Number(ms.toPrecision(2))} ms`;
   if (ms < 10) return `${ms.toFixed(1)} ms`;
   if (ms < 1_000) return `${Math.round(ms)} ms`;
@@ -75,7 +65,7 @@ export function timestamp(value: number | bigint | null | undefined): string {
 
 /** Formats the sum of sizes, of which the negative or null ones are unknown. */
 export function totalBytes(sizes: readonly (number | null)[]): string {
-  const known = sizes.filter((size) => size !== null && size >= 0) as number[];
+  const known = sizes.filter(isKnown);
   if (known.length === sizes.length) return bytes(sum(known));
   return known.length === 0 ? UNKNOWN : `at least ${bytes(sum(known))}`;
 }

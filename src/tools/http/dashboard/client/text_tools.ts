@@ -1,4 +1,4 @@
-/** The code that searches the manual, compares schemas and exports records. It is a file of their own, which few pages load. */
+/** The code that searches the manual, compares schemas and exports records. Few pages need it, so it loads on demand. */
 
 export { diffLines } from "diff";
 export { indexManual } from "../../../../manual/search.ts";

@@ -82,7 +82,7 @@ function Users() {
         <List
           label="Users"
           rows={response.users}
-          keyOf={({ name }) => name}
+          keyOf="name"
           empty="No users"
           isMain
           columns={[
@@ -123,14 +123,14 @@ function Acls() {
           columns={[
             { head: "User", cell: ({ user }) => userLink(user) },
             { head: "Permission", cell: ({ permission }) => verdict(permission === "allow") },
-            { head: "Operation", cell: ({ operation }) => operation },
+            { head: "Operation", cell: "operation" },
             {
               head: "Resource",
               cell: ({ resource }) => (
                 <a href={hrefOf(["access", "check"], { resource })}>{nameText(resource)}</a>
               ),
             },
-            { head: "Host", cell: ({ host }) => host },
+            { head: "Host", cell: "host" },
             { head: "Actions", isHeadHidden: true, cell: remove },
           ]}
         />
@@ -183,11 +183,11 @@ function Quotas() {
                 Object.entries({ user, "client id": clientId, address: ip })
                   .flatMap(([kind, name]) => name === null ? [] : `${kind} ${nameText(name)}`).join(", "),
             },
-            { head: "Quota", cell: ({ name }) => name },
+            { head: "Quota", cell: "name" },
             amountColumn("Limit", ({ limit }) => limit),
             amountColumn("Highest use", ({ use }) => use),
             { head: "Used by", class: "wrap", cell: ({ usedBy }) => visible(usedBy ?? "") },
-            { head: "Throttled", class: "wrap", cell: ({ throttled }) => throttled },
+            { head: "Throttled", class: "wrap", cell: "throttled" },
             { head: "Actions", isHeadHidden: true, cell: remove },
           ]}
         />
@@ -229,12 +229,12 @@ function Decisions() {
                 empty="No ACL applies"
                 rows={response.decisions}
                 columns={[
-                  { head: "User", class: "wrap", cell: (one) => one.user },
-                  { head: "Operation", cell: (one) => one.operation },
+                  { head: "User", class: "wrap", cell: "user" },
+                  { head: "Operation", cell: "operation" },
                   { head: "Result", cell: (one) => verdict(one.isAllowed) },
-                  { head: "Resource", class: "wrap", cell: (one) => one.resource },
-                  { head: "Host", cell: (one) => one.host },
-                  { head: "Decided by", class: "wrap mono", cell: (one) => one.rule },
+                  { head: "Resource", class: "wrap", cell: "resource" },
+                  { head: "Host", cell: "host" },
+                  { head: "Decided by", class: "wrap mono", cell: "rule" },
                 ]}
               />
             </Panel>

@@ -37,7 +37,7 @@ function Instances({ programs }: { programs: readonly Application[] }) {
       keyOf={({ name, id }) => `${name}/${id}`}
       columns={[
         { head: "Application", cell: ({ name }) => <a href={hrefOf(["groups", name])}>{name}</a> },
-        { head: "Broker", number: ({ id }) => id, format: String },
+        { head: "Broker", number: "id", format: String },
         { head: "State", cell: stateOf },
         { head: "Tasks", cell: ({ tasks }) => tasks.join(", ") },
         { head: "Last error", class: "wrap", cell: ({ reason, lastError }) => reason ?? lastError ?? "" },
@@ -84,13 +84,13 @@ export function ApplicationList() {
                 <List
                   label="Stream applications"
                   rows={programs}
-                  keyOf={({ name }) => name}
+                  keyOf="name"
                   columns={[
                     { head: "Application", cell: linkTo },
                     { head: "State", cell: stateOf },
                     { head: "Deployed by", cell: ({ deployedBy }) => deployedBy ?? UNKNOWN },
                     { head: "Deployed at", cell: ({ deployedAt }) => timestamp(Date.parse(deployedAt)) },
-                    { head: "Reason", class: "wrap", cell: ({ reason }) => reason ?? "" },
+                    { head: "Reason", class: "wrap", cell: "reason" },
                   ]}
                 />
               </Panel>

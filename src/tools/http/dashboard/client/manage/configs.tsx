@@ -140,7 +140,7 @@ export function ConfigTable({ owner }: { owner: Owner }) {
           <List
             label="Configs"
             rows={response.configs.toSorted((a, b) => rank(a) - rank(b))}
-            keyOf={({ name }) => name}
+            keyOf="name"
             columns={columns}
             isMain
           />

@@ -3,6 +3,7 @@
 
 import type { listConnections } from "../../../../admin/access/connections.ts";
 import type { OutputOf } from "../../../../admin/operation.ts";
+import { shortMetricName } from "../../../../../common/core/client_metric_names.ts";
 import { visible } from "../../../../../common/core/text/visible.ts";
 import { bytes, count, duration, plural, UNKNOWN } from "../format.ts";
 import { Loaded, Note, PageHead } from "../parts/basics.tsx";
@@ -10,18 +11,41 @@ import { TextField } from "../parts/fields.tsx";
 import { ListPanel, useLimit } from "../parts/table.tsx";
 import { useResponse } from "../state/response.ts";
 import { useAddress } from "../state/route.ts";
-import { ClientReport } from "./client_report.tsx";
 
 const FIRST_ROWS = 200;
 const MAX_ROWS = 100_000;
 
 type Listing = OutputOf<typeof listConnections>;
 
-const reports = {
-  head: "Reports",
-  class: "wrap",
-  cell: ({ metrics }: Listing["connections"][number]) => <ClientReport metrics={metrics} />,
-};
+/** The label, the unit and the names of each value of the summary. Of several series, the largest is shown. */
+const SUMMARY = [
+  ["latency", " ms", /\.(request|fetch)\.latency\.avg$/],
+  ["queue time", " ms", /\.record\.queue\.time\.avg$/],
+  ["errors", "", /\.(record\.error|failed\.rebalance)\.total$/],
+  ["rebalances", "", /\.coordinator\.rebalance\.total$/],
+  ["rebalance time", " ms", /\.rebalance\.latency\.max$/],
+] as const;
+
+const numberText = (value: number) =>
+  Math.abs(value) >= 100 ? count(Math.round(value)) : String(Number(value.toPrecision(3)));
+
+/** The metrics that a client reports about itself (KIP-714), as a summary that expands to all values. */
+function clientReport({ metrics = [] }: Listing["connections"][number]) {
+  if (metrics.length === 0) return null;
+  const summary = SUMMARY.flatMap(([label, unit, names]) => {
+    const values = metrics.filter(({ name }) => names.test(name)).map(({ value }) => value);
+    return values.length === 0 ? [] : `${label} ${numberText(Math.max(...values))}${unit}`;
+  });
+  const lines = metrics.map(({ name, attributes, value }) =>
+    `${visible(`${shortMetricName(name)} ${attributes}`.trim())}: ${numberText(value)}`
+  );
+  return (
+    <details>
+      <summary>{summary.join(", ") || `${count(metrics.length)} values`}</summary>
+      {lines.sort().map((line) => <div key={line} class="small">{line}</div>)}
+    </details>
+  );
+}
 
 function ConnectionTable({ connections, total }: Listing) {
   return (
@@ -44,7 +68,9 @@ function ConnectionTable({ connections, total }: Listing) {
             </>
           ),
         },
-        ...connections.some(({ metrics }) => metrics?.length) ? [reports] : [],
+        ...connections.some(({ metrics }) => metrics?.length)
+          ? [{ head: "Reports", class: "wrap", cell: clientReport }]
+          : [],
         {
           head: "User",
           class: "wrap",
@@ -55,12 +81,12 @@ function ConnectionTable({ connections, total }: Listing) {
             </>
           ),
         },
-        { head: "Broker", number: ({ broker }) => broker, format: String },
+        { head: "Broker", number: "broker", format: String },
         { head: "Last request", cell: ({ lastApi }) => lastApi ?? UNKNOWN },
-        { head: "Open", number: ({ openMs }) => openMs, format: duration },
-        { head: "Idle", number: ({ idleMs }) => idleMs, format: duration },
-        { head: "Received", number: ({ receivedBytes }) => receivedBytes, format: bytes },
-        { head: "Sent", number: ({ sentBytes }) => sentBytes, format: bytes },
+        { head: "Open", number: "openMs", format: duration },
+        { head: "Idle", number: "idleMs", format: duration },
+        { head: "Received", number: "receivedBytes", format: bytes },
+        { head: "Sent", number: "sentBytes", format: bytes },
       ]}
     />
   );

@@ -22,10 +22,10 @@ function Mirror({ name, source, state, lag, progress, topics, problems }: Mirror
         keyOf={(topic) => topic.name}
         columns={[
           { head: "Topic", cell: (topic) => topicLink(topic.name) },
-          { head: "State", cell: (topic) => topic.state },
-          { head: "Partitions", number: (topic) => topic.partitionCount },
-          { head: "Lag", number: (topic) => topic.lag },
-          { head: "Time behind", number: ({ lagMs }) => lagMs, format: duration },
+          { head: "State", cell: "state" },
+          { head: "Partitions", number: "partitionCount" },
+          { head: "Lag", number: "lag" },
+          { head: "Time behind", number: "lagMs", format: duration },
         ]}
       />
       {problems.map((problem) => <Note key={problem}>{problem}</Note>)}

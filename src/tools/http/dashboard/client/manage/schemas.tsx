@@ -114,7 +114,7 @@ export function Schemas() {
             <List
               label="Subjects"
               rows={rows}
-              keyOf={({ subject }) => subject}
+              keyOf="subject"
               order="Subject"
               empty="No subjects"
               isMain
@@ -124,8 +124,8 @@ export function Schemas() {
                   cell: ({ subject }) => <a href={hrefOf(["schemas", subject])}>{nameText(subject)}</a>,
                 },
                 { head: "Type", cell: typeOf },
-                { head: "Version", number: ({ version }) => version, format: String },
-                { head: "Id", number: ({ id }) => id, format: String },
+                { head: "Version", number: "version", format: String },
+                { head: "Id", number: "id", format: String },
               ]}
             />
           </Panel>

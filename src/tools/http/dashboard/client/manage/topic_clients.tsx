@@ -33,12 +33,12 @@ function Readers({ topic }: { topic: string }) {
       )}
       empty="No group reads this topic"
       rows={rows}
-      keyOf={({ groupId }) => groupId}
+      keyOf="groupId"
       columns={[
         { head: "Group", cell: ({ groupId }) => groupLink(groupId) },
         LAG_COLUMN,
         { head: "State", cell: GroupState },
-        { head: "Members", number: ({ reading }) => reading },
+        { head: "Members", number: "reading" },
         { head: "Consumes", number: ({ groupId }) => latestRate(`out:${topic}>${groupId}`), format: rate },
       ]}
     />
@@ -58,11 +58,11 @@ function Writers({ producers }: OutputOf<typeof listProducers>) {
       aside="brokers track only idempotent and transactional producers"
       empty="No known producer has written to this topic"
       rows={rows}
-      keyOf={({ id }) => id}
+      keyOf="id"
       columns={[
-        { head: "Producer id", cell: ({ id }) => id },
+        { head: "Producer id", cell: "id" },
         { head: "Last record", cell: ({ lastMs }) => timestamp(lastMs) },
-        { head: "Partitions", class: "wrap", cell: ({ partitions }) => partitions },
+        { head: "Partitions", class: "wrap", cell: "partitions" },
         { head: "Transaction", cell: ({ isOpen }) => isOpen ? "open" : "" },
       ]}
     />

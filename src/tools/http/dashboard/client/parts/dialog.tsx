@@ -139,8 +139,10 @@ export function FormDialog(
   // Closing would not take back a request that has been sent, but would hide its result.
   const mustStay = busy.value && !isStoppable;
   const onCancel = (event: Event) => {
-    if (mustStay || edit.value === "unsaved") event.preventDefault();
-    if (!mustStay && edit.value === "unsaved") edit.value = "warned";
+    if (mustStay) return event.preventDefault();
+    if (edit.value !== "unsaved") return;
+    event.preventDefault();
+    edit.value = "warned";
   };
   const onInput = ({ target }: Event) => target instanceof HTMLTextAreaElement && (edit.value = "unsaved");
   return (

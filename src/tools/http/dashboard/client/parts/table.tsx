@@ -42,14 +42,20 @@ interface Head {
 
 type Value = string | number | null | undefined;
 
+/** A function of a row, or the name of one of its fields. */
+type Getter<T, V> = ((row: T) => V) | { [Name in keyof T]-?: T[Name] extends V ? Name : never }[keyof T];
+
+const get = <T, V>(getter: Getter<T, V>, row: T) =>
+  typeof getter === "function" ? getter(row) : row[getter] as V;
+
 interface CellColumn<T> extends Head {
-  cell(row: T): ComponentChildren;
+  readonly cell: Getter<T, ComponentChildren>;
   /** The value to sort and filter by; by default the text of the cell. */
-  value?(row: T): Value;
+  readonly value?: Getter<T, Value>;
 }
 
 interface NumberColumn<T> extends Head {
-  number(row: T): number | null | undefined;
+  readonly number: Getter<T, number | null | undefined>;
   /** By default, the number is shown as a count. */
   format?(value: number | null | undefined): string;
 }
@@ -59,7 +65,8 @@ export type Column<T> = CellColumn<T> | NumberColumn<T>;
 function withCell<T>(column: Column<T>): CellColumn<T> {
   if ("cell" in column) return column;
   const { head, number, format = count } = column;
-  return { head, class: "number", value: number, cell: (row) => format(number(row)) };
+  const value = (row: T) => get<T, number | null | undefined>(number, row);
+  return { head, class: "number", value, cell: (row) => format(value(row)) };
 }
 
 export function HeadCell({ head, class: look, isHeadHidden }: Head) {
@@ -70,7 +77,8 @@ function textOf(content: ComponentChildren): string {
   return toChildArray(content).map((one) => isValidElement(one) ? textOf(one.props.children) : one).join("");
 }
 
-const valueOf = <T,>({ value, cell }: CellColumn<T>, row: T) => value ? value(row) : textOf(cell(row));
+const valueOf = <T,>({ value, cell }: CellColumn<T>, row: T) =>
+  value ? get<T, Value>(value, row) : textOf(get(cell, row));
 
 /** Of the numbers, only a partition is searched, and it must match as a whole. */
 function matches<T>(column: CellColumn<T>, row: T, wanted: string): boolean {
@@ -99,7 +107,7 @@ interface ListProps<T> {
   readonly rows: readonly T[];
   readonly columns: readonly Column<NoInfer<T>>[];
   /** The key that identifies a row. */
-  readonly keyOf: (row: NoInfer<T>) => string | number;
+  readonly keyOf: Getter<NoInfer<T>, string | number>;
   /** The head of the column that is sorted at first, after a minus for descending order. */
   readonly order?: string;
   /** The message for a list without rows. */
@@ -156,7 +164,9 @@ export function List<T>(
         : (
           <Table label={label} class={look} heads={heads}>
             {shown.map(({ row }) => (
-              <tr key={keyOf(row)}>{columns.map((one) => <Cell key={one.head} column={one} row={row} />)}</tr>
+              <tr key={get(keyOf, row)}>
+                {columns.map((one) => <Cell key={one.head} column={one} row={row} />)}
+              </tr>
             ))}
           </Table>
         )}
@@ -194,7 +204,7 @@ export function ListPanel<T>(
 }
 
 function Cell<T>({ column, row }: { column: CellColumn<T>; row: T }) {
-  const content = column.cell(row);
+  const content = get(column.cell, row);
   const look = column.class ?? (`${valueOf(column, row)}`.length > SHORT_TEXT ? "wrap" : undefined);
   // Names from the cluster may contain control characters.
   return <td class={look}>{typeof content === "string" ? visible(content) : content}</td>;

@@ -255,6 +255,7 @@ export class RecordSearch {
   /** Follows the topic, and reconnects after any failure but a refusal. */
   async #follow(stop: AbortSignal): Promise<void> {
     const cursor = this.#cursor!;
+    // Once the cursor has any offset, it follows its other partitions from their start too.
     if (this.#followsAll) cursor.ends.set(0, 0);
     const follower = {
       onArrivals: (arrivals: Arrivals, unreadable: UnreadableRecords | undefined) => {

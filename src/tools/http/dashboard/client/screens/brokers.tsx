@@ -142,7 +142,7 @@ function Reassignments({ moves }: { moves: readonly Reassignment[] }) {
         {
           head: "Progress",
           class: "number",
-          value: ({ progress }) => progress,
+          value: "progress",
           cell: ({ progress }) => progress === null ? "unknown" : `${Math.floor(progress * 100)}%`,
         },
         { head: "Actions", isHeadHidden: true, cell: cancelButton },

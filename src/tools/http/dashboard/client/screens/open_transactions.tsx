@@ -54,14 +54,14 @@ export function OpenTransactions({ topic }: { topic?: string }) {
       label="Open transactions"
       aside={plural(open.length, "transaction")}
       rows={open}
-      keyOf={({ producerId }) => producerId}
+      keyOf="producerId"
       columns={[
         { head: "Transaction", cell: (transaction) => Name({ transaction }) },
         { head: "Open for", number: ({ startMs }) => Math.max(0, nowMs - startMs), format: duration },
         {
           head: "Aborted after",
           class: "number",
-          value: ({ timeoutMs }) => timeoutMs,
+          value: "timeoutMs",
           cell: ({ timeoutMs, isUnknown }) =>
             isUnknown ? "unknown" : timeoutMs < 0 ? "never" : duration(timeoutMs),
         },

@@ -2,9 +2,21 @@
 /** The state of the cluster at a glance. */
 
 import { Chart, type ChartProps, SpanChoice } from "../parts/chart.tsx";
-import { Chip, Empty, Figures, groupLink, PageHead, Panel } from "../parts/basics.tsx";
-import { List } from "../parts/table.tsx";
-import { byteRate, compact, count, duration, lagText, plural, rate, totalBytes, UNKNOWN } from "../format.ts";
+import { Bar, Chip, Empty, Figures, groupLink, PageHead, Panel, topicLink } from "../parts/basics.tsx";
+import { List, ListPanel } from "../parts/table.tsx";
+import {
+  byteRate,
+  bytes,
+  compact,
+  count,
+  duration,
+  lagText,
+  plural,
+  rate,
+  totalBytes,
+  UNKNOWN,
+} from "../format.ts";
+import { findings } from "../state/findings.ts";
 import { groups, latestRate, layout, mayHideGroups, pulse } from "../state/live.ts";
 import {
   brokerViews,
@@ -19,12 +31,12 @@ import {
   troubles,
   withInternal,
 } from "../state/view.ts";
-import { Findings } from "./findings.tsx";
 import { FirstRecord } from "./first_record.tsx";
-import { BusyTopics } from "./topics/busy_topics.tsx";
 import { LAG_COLUMN } from "./groups/groups.tsx";
-import { NodePanel } from "./node_panel.tsx";
 import { OpenTransactions } from "./open_transactions.tsx";
+
+/** The length of the lists of topics and groups. */
+const TOP_ROWS = 6;
 
 function Headline() {
   const list = troubles.value;
@@ -88,9 +100,67 @@ function Totals() {
   );
 }
 
+/** The problems and notes that `sluice doctor` would print. */
+function Findings() {
+  return (
+    <ListPanel
+      aside="as in sluice doctor"
+      label="Findings"
+      rows={findings.value ?? []}
+      keyOf={({ check, detail }) => check + detail}
+      columns={[
+        {
+          head: "Status",
+          cell: ({ status }) => status === "wrong" ? <Chip tone="bad">Problem</Chip> : <Chip>Note</Chip>,
+        },
+        { head: "Check", class: "wrap", cell: "check" },
+        { head: "Detail", class: "wrap", cell: "detail" },
+      ]}
+    />
+  );
+}
+
+/** The topics that currently receive the most records. */
+function BusyTopics() {
+  const topics = topicViews.value
+    .filter(({ isInternal }) => !isInternal)
+    .map((topic) => ({ ...topic, now: latestRate(`in:${topic.name}`) }))
+    .sort((a, b) => (b.now ?? 0) - (a.now ?? 0) || b.sizeBytes - a.sizeBytes)
+    .slice(0, TOP_ROWS);
+  if (topics.length === 0) {
+    return (
+      <Empty title={isUnknown.value ? "The topics are unknown" : "No topics yet"}>
+        <p class="quiet">A topic appears when it is created or a client produces to it.</p>
+      </Empty>
+    );
+  }
+  const most = Math.max(1, ...topics.map(({ now }) => now ?? 0));
+  return (
+    <List
+      label="Busiest topics"
+      rows={topics}
+      keyOf="name"
+      columns={[
+        { head: "Topic", class: "wrap", cell: ({ name }) => topicLink(name) },
+        { head: "Records in", number: "now", format: rate },
+        {
+          head: "Share of the busiest",
+          class: "bar-cell",
+          isHeadHidden: true,
+          cell: ({ now }) =>
+            now !== null && (
+              <Bar share={now / most} label={`${Math.round(now / most * 100)} % of the busiest`} />
+            ),
+        },
+        { head: "Size", number: "sizeBytes", format: bytes },
+      ]}
+    />
+  );
+}
+
 function Lagging() {
   if (groups.value === null && !mayMissGroups.value) return <Empty title="Loading" />;
-  const lagging = groupViews.value.toSorted((a, b) => b.lag - a.lag).slice(0, 6);
+  const lagging = groupViews.value.toSorted((a, b) => b.lag - a.lag).slice(0, TOP_ROWS);
   if (lagging.length === 0) {
     return (
       <Empty
@@ -108,12 +178,39 @@ function Lagging() {
     <List
       label="Groups by lag"
       rows={lagging}
-      keyOf={({ groupId }) => groupId}
+      keyOf="groupId"
       columns={[
         { head: "Group", class: "wrap", cell: ({ groupId }) => groupLink(groupId) },
         LAG_COLUMN,
-        { head: "State", cell: ({ state }) => state },
+        { head: "State", cell: "state" },
         { head: "Members", number: ({ members }) => members.length },
+      ]}
+    />
+  );
+}
+
+/** The request rates and resource use of the node that serves the page. */
+function NodePanel() {
+  const load = pulse.value?.load ?? null;
+  if (load === null) return null;
+  const nodeId = layout.value?.nodeId;
+  const cost = `up ${duration(load.uptimeMs)}, ${Math.round(load.cpuPercent)} % of a core, ` +
+    `${bytes(load.residentBytes)} of memory, maximum event loop delay ${duration(load.maxLoopDelayMs)}`;
+  return (
+    <ListPanel
+      aside={cost}
+      label={`Requests to broker ${nodeId}`}
+      rows={load.apis}
+      order="-Requests"
+      empty="No recent requests"
+      keyOf="name"
+      columns={[
+        { head: "API", cell: "name" },
+        { head: "Requests", number: "requestsPerSecond", format: rate },
+        { head: "Errors", number: "errorsPerSecond", format: rate },
+        { head: "p50", number: "p50Ms", format: duration },
+        { head: "p95", number: "p95Ms", format: duration },
+        { head: "p99", number: "p99Ms", format: duration },
       ]}
     />
   );

@@ -71,7 +71,7 @@ export function PartitionMap() {
             label="Partitions on brokers"
             class="map"
             rows={topics}
-            keyOf={({ name }) => name}
+            keyOf="name"
             columns={[
               { head: "Topic", cell: ({ name }) => topicLink(name) },
               ...brokers.map(({ id, isFenced }) => ({

@@ -37,7 +37,7 @@ function QuorumTable() {
     <List
       label="Voters and observers"
       rows={quorum.replicas}
-      keyOf={({ id }) => id}
+      keyOf="id"
       columns={[
         { head: "Node", cell: ({ id }) => `Node ${id}` },
         {
@@ -47,12 +47,12 @@ function QuorumTable() {
               ? <Chip tone="accent">Leader</Chip>
               : <Chip>{isVoter ? "Voter" : "Observer"}</Chip>,
         },
-        { head: "Log end offset", number: ({ logEndOffset }) => logEndOffset },
-        { head: "Behind", number: ({ lag }) => lag },
-        { head: "Last fetch", value: (one) => one.lastFetchMs, cell: (one) => ago(one, one.lastFetchMs) },
+        { head: "Log end offset", number: "logEndOffset" },
+        { head: "Behind", number: "lag" },
+        { head: "Last fetch", value: "lastFetchMs", cell: (one) => ago(one, one.lastFetchMs) },
         {
           head: "Last caught up",
-          value: (one) => one.lastCaughtUpMs,
+          value: "lastCaughtUpMs",
           cell: (one) => ago(one, one.lastCaughtUpMs),
         },
       ]}
@@ -96,18 +96,18 @@ function Followers() {
       title="Followers"
       label="Followers by broker"
       rows={rows}
-      keyOf={({ id }) => id}
+      keyOf="id"
       columns={[
         { head: "Broker", cell: ({ id }) => `Broker ${id}` },
-        { head: "Follows", number: ({ follows }) => follows },
+        { head: "Follows", number: "follows" },
         { head: "Not in sync", number: ({ behind }) => isStale.value ? null : behind },
         {
           head: "Left to copy",
           class: "number",
-          value: ({ missing }) => missing,
+          value: "missing",
           cell: ({ missing }) => missing < 0 ? "unknown" : bytes(missing),
         },
-        { head: "Logs", number: ({ dataBytes }) => dataBytes, format: bytes },
+        { head: "Logs", number: "dataBytes", format: bytes },
       ]}
     />
   );
@@ -134,7 +134,7 @@ function Troubled() {
           ),
         },
         { head: "Replicas", cell: (partition) => Replicas({ partition }) },
-        { head: "Leader epoch", number: ({ leaderEpoch }) => leaderEpoch },
+        { head: "Leader epoch", number: "leaderEpoch" },
       ]}
     />
   );
@@ -172,7 +172,7 @@ export function Quorum() {
           <Panel title="Lag in the metadata log, in records" aside={<SpanChoice />}>
             <Chart
               title="Lag in the metadata log, in records"
-              format={(value) => count(value)}
+              format={count}
               height={110}
               steps="whole"
               filled={false}

@@ -9,10 +9,12 @@ import type { OutputOf } from "../../../../../admin/operation.ts";
 import { totalLag } from "../../../../../../common/core/lag.ts";
 import { inWords } from "../../../../../../common/core/text/durations.ts";
 import { plainNumber } from "../../../../../../common/core/text/exact_json.ts";
+import { eventDetails } from "../../../../../../common/core/text/group_events.ts";
 import { visible } from "../../../../../../common/core/text/visible.ts";
+import { applicationOf } from "../../../../../../common/core/topic_names.ts";
 import { groupRateSeries } from "../../../history/series_names.ts";
 import { path } from "../../api.ts";
-import { compact, duration, lagText, plural, rate, UNKNOWN } from "../../format.ts";
+import { bytes, compact, duration, lagText, plural, rate, UNKNOWN } from "../../format.ts";
 import { Applications } from "../../manage/applications.tsx";
 import { Chip, Empty, Figures, Loaded, Note, PageHead, Panel, topicLink } from "../../parts/basics.tsx";
 import { Chart, SpanChoice } from "../../parts/chart.tsx";
@@ -20,11 +22,9 @@ import { DeleteButton, OperationButton } from "../../parts/operation.tsx";
 import { type Column, List, ListPanel } from "../../parts/table.tsx";
 import { groups as known, latestRate } from "../../state/live.ts";
 import { useResponse } from "../../state/response.ts";
-import { route } from "../../state/route.ts";
-import { type GroupView, groupViews, whyGroupsAreMissing } from "../../state/view.ts";
-import { GroupEvents } from "./group_events.tsx";
+import { hrefOf, route } from "../../state/route.ts";
+import { type GroupView, groupViews, topicViews, whyGroupsAreMissing } from "../../state/view.ts";
 import { DeadJobs, GroupJobs, RedriveButton } from "./group_jobs.tsx";
-import { GroupStores } from "./group_stores.tsx";
 import { GroupState, LAG_COLUMN } from "./groups.tsx";
 
 /** How often a small group is described, in milliseconds. Each partition with a lag costs a fetch. */
@@ -33,12 +33,13 @@ const REFRESH = { everyMs: 3_000, perPartitionMs: 20 };
 type Described = OutputOf<typeof describeGroup>;
 type Member = Described["members"][number];
 
-const BEHIND_COLUMN: Column<{ readonly lag: number | null; readonly lagMs?: number | null | undefined }> = {
+const BEHIND_COLUMN = {
   head: "Behind by",
   class: "number",
-  value: ({ lagMs }) => lagMs,
-  cell: ({ lag, lagMs = null }) => lag === 0 ? "" : lagMs === null ? "unknown" : duration(lagMs),
-};
+  value: "lagMs",
+  cell: ({ lag, lagMs = null }: { lag: number | null; lagMs?: number | null | undefined }) =>
+    lag === 0 ? "" : lagMs === null ? "unknown" : duration(lagMs),
+} as const;
 
 /** Many clients keep their library's default id, so the end of the member id tells them apart. */
 function nameOf({ clientId, groupInstanceId, memberId }: Member, members: readonly Member[]): string {
@@ -67,10 +68,10 @@ function TopicSums({ group }: { group: Described }) {
       label="Lag by topic"
       title="Topics"
       rows={rows}
-      keyOf={({ topic }) => topic}
+      keyOf="topic"
       columns={[
         { head: "Topic", cell: ({ topic }) => topicLink(topic) },
-        { head: "Partitions", number: ({ partitions }) => partitions },
+        { head: "Partitions", number: "partitions" },
         LAG_COLUMN,
         BEHIND_COLUMN,
         {
@@ -105,11 +106,11 @@ function Offsets({ group: { partitions, members, protocolType } }: { group: Desc
       empty="No committed offsets yet"
       columns={[
         { head: "Topic", cell: ({ topic }) => topicLink(topic) },
-        { head: "Partition", number: ({ partition }) => partition, format: String },
+        { head: "Partition", number: "partition", format: String },
         {
           head: "Lag",
           class: "number",
-          value: ({ lag }) => lag,
+          value: "lag",
           cell: (row) => lagText({ ...row, isLagComplete: true, type: protocolType }),
         },
         BEHIND_COLUMN,
@@ -117,7 +118,7 @@ function Offsets({ group: { partitions, members, protocolType } }: { group: Desc
           head: protocolType === "share" ? "Start offset" : "Committed offset",
           number: ({ committedOffset }) => Number(plainNumber(committedOffset ?? -1)),
         },
-        { head: "End", number: ({ endOffset }) => endOffset },
+        { head: "End", number: "endOffset" },
         { head: "Member", cell: ownerOf },
       ]}
     />
@@ -142,13 +143,13 @@ function Members({ group: { members } }: { group: Described }) {
     <List
       label="Members"
       rows={members}
-      keyOf={({ memberId }) => memberId}
+      keyOf="memberId"
       columns={[
         { head: "Client", cell: (member) => nameOf(member, members) },
-        { head: "Host", cell: ({ host }) => host },
+        { head: "Host", cell: "host" },
         {
           head: "Last heartbeat",
-          value: ({ heartbeatAgeMs }) => heartbeatAgeMs,
+          value: "heartbeatAgeMs",
           cell: ({ heartbeatAgeMs }) =>
             heartbeatAgeMs === undefined ? UNKNOWN : `${inWords(heartbeatAgeMs)} ago`,
         },
@@ -169,6 +170,44 @@ function Members({ group: { members } }: { group: Described }) {
           class: "wrap",
           cell: ({ memberId }) => <code class="small">{visible(memberId)}</code>,
         },
+      ]}
+    />
+  );
+}
+
+/** The recent rebalances, membership changes and refusals, newest first. */
+function GroupEvents({ events = [] }: { events: Described["events"] }) {
+  return (
+    <ListPanel
+      label="Recent events"
+      rows={events.map((event, index) => ({ ...event, index })).reverse()}
+      keyOf={({ index }) => String(index)}
+      columns={[
+        { head: "When", value: "ageMs", cell: ({ ageMs }) => `${inWords(ageMs)} ago` },
+        { head: "Event", cell: "kind" },
+        { head: "Details", class: "wrap", cell: (event) => visible(eventDetails(event)) },
+      ]}
+    />
+  );
+}
+
+/** The state stores of a stream application, found by their changelog topics. Shows nothing for other groups. */
+function GroupStores({ groupId }: { groupId: string }) {
+  const ids = groupViews.value.map((one) => one.groupId).sort((a, b) => b.length - a.length);
+  const stores = topicViews.value.flatMap((topic) => {
+    const store = /^-(.+)-changelog$/.exec(topic.name.slice(groupId.length))?.[1];
+    return store !== undefined && applicationOf(topic.name, ids) === groupId ? { ...topic, store } : [];
+  });
+  return (
+    <ListPanel
+      label="Stores"
+      rows={stores}
+      keyOf="store"
+      columns={[
+        { head: "Store", cell: ({ name, store }) => <a href={hrefOf(["topics", name])}>{store}</a> },
+        { head: "Changes", number: ({ name }) => latestRate(`in:${name}`), format: rate },
+        { head: "Changelog", number: "sizeBytes", format: bytes },
+        { head: "Partitions", number: ({ partitions }) => partitions.length },
       ]}
     />
   );
@@ -209,7 +248,7 @@ function GroupBody({ group, listed }: { group: Described; listed: GroupView }) {
         >
           <Chart
             title={`Lag of ${groupId}`}
-            format={(value) => compact(value)}
+            format={compact}
             steps="whole"
             lines={[{
               series: `lag:${groupId}`,

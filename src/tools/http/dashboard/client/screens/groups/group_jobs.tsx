@@ -186,26 +186,24 @@ export function GroupJobs({ groupId }: { groupId: string }) {
                 { head: "Job", cell: (job) => <a href={recordHref(job.deadLetter ?? job)}>{nameOf(job)}</a> },
                 {
                   head: "State",
-                  cell: ({ state }) =>
-                    state,
+                  cell: "state",
                 },
                 {
                   head: "Key",
-                  cell: ({ key }) =>
-                    key ?? "",
+                  cell: "key",
                 },
                 { head: "Value", class: "wrap", cell: (job) => <JobValue job={job} list={jobs} /> },
                 {
                   head: "Deliveries",
-                  number: ({ deliveries }) =>
-                    deliveries,
+                  number: "deliveries",
                 },
                 {
                   head: "Due or failed",
                   value: timeOf,
-                  cell: (job) => timeOf(job) === null ? "" : timestamp(timeOf(job)).replace(/\.\d+/, ""),
+                  cell: (job) =>
+                    timeOf(job) === null ? "" : timestamp(timeOf(job)).replace(/\.\d+/, ""),
                 },
-                { head: "Reason", cell: ({ reason }) => reason ?? "" },
+                { head: "Reason", cell: "reason" },
                 { head: "Actions", isHeadHidden: true, cell: actionsOf },
               ]}
             />

@@ -17,19 +17,19 @@ export function GroupState({ state }: { state: string }) {
   return <Chip tone={tones[state] ?? "warn"}>{state.replace(/(?<=[a-z])(?=[A-Z])/g, " ")}</Chip>;
 }
 
-export const LAG_COLUMN: Column<Parameters<typeof lagText>[0]> = {
+export const LAG_COLUMN = {
   head: "Lag",
   class: "number",
-  value: ({ lag }) => lag,
-  cell: (row) => lagText(row),
-};
+  value: "lag",
+  cell: (row: Parameters<typeof lagText>[0]) => lagText(row),
+} as const;
 
 const columns: readonly Column<GroupView>[] = [
   { head: "Group", cell: ({ groupId }) => groupLink(groupId) },
   LAG_COLUMN,
   {
     head: "State",
-    value: ({ state }) => state,
+    value: "state",
     cell: (group) => (
       <span class="row">
         {GroupState(group)}
@@ -37,7 +37,7 @@ const columns: readonly Column<GroupView>[] = [
       </span>
     ),
   },
-  { head: "Type", cell: ({ type }) => type },
+  { head: "Type", cell: "type" },
   { head: "Members", number: ({ members }) => members.length },
   // The offsets of the group may not have been read yet.
   {
@@ -45,7 +45,7 @@ const columns: readonly Column<GroupView>[] = [
     number: ({ topics, isLagComplete }) => topics.length > 0 || isLagComplete ? topics.length : null,
   },
   { head: "Consumes", number: ({ groupId }) => latestRate(groupRateSeries(groupId)), format: rate },
-  { head: "Coordinator", number: ({ coordinator }) => coordinator, format: String },
+  { head: "Coordinator", number: "coordinator", format: String },
 ];
 
 export function Groups() {
@@ -87,7 +87,7 @@ export function Groups() {
               <List
                 label="Groups"
                 rows={all}
-                keyOf={({ groupId }) => groupId}
+                keyOf="groupId"
                 columns={columns}
                 order="-Lag"
                 isMain

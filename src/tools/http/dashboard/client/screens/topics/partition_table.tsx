@@ -45,9 +45,9 @@ const columns: readonly Column<PartitionView>[] = [
   },
   { head: "Leader", cell: ({ leader }) => leader < 0 ? "none" : `Broker ${leader}` },
   { head: "Replicas", cell: (partition) => Replicas({ partition }) },
-  { head: "Epoch", number: ({ leaderEpoch }) => leaderEpoch },
-  { head: "First offset", number: ({ start }) => start },
-  { head: "High watermark", number: ({ end }) => end },
+  { head: "Epoch", number: "leaderEpoch" },
+  { head: "First offset", number: "start" },
+  { head: "High watermark", number: "end" },
   { head: "In", number: ({ topic, index }) => latestRate(`in:${topic}/${index}`), format: rate },
 ];
 const sizeOf = ({ sizeBytes }: PartitionView) => sizeBytes;
@@ -65,7 +65,7 @@ export function PartitionTable({ topic: { name, partitions } }: { topic: TopicVi
       title="Partitions"
       label={`Partitions of ${name}`}
       rows={partitions}
-      keyOf={({ index }) => index}
+      keyOf="index"
       columns={[...columns, ...sizes]}
     />
   );

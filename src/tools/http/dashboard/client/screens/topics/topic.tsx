@@ -40,7 +40,7 @@ function Partitions({ topic }: { topic: TopicView }) {
       <Panel title="Records per second" aside={<SpanChoice />}>
         <Chart
           title={`Records per second of ${topic.name}`}
-          format={(value) => rate(value)}
+          format={rate}
           height={130}
           lines={[
             { series: `in:${topic.name}`, label: "Produced", colour: "--water" },

@@ -53,9 +53,9 @@ function keptMs({ retention }: Row): number {
 const columns: readonly Column<Row>[] = [
   { head: "Topic", cell: ({ name }) => topicLink(name) },
   { head: "Partitions", number: ({ partitions }) => partitions.length },
-  { head: "Replicas", number: ({ replication }) => replication },
-  { head: "Records, at most", number: ({ records }) => records, format: compact },
-  { head: "Size", number: ({ sizeBytes }) => sizeBytes, format: bytes },
+  { head: "Replicas", number: "replication" },
+  { head: "Records, at most", number: "records", format: compact },
+  { head: "Size", number: "sizeBytes", format: bytes },
   { head: "In", number: ({ name }) => latestRate(`in:${name}`), format: rate },
   {
     head: "Retention",
@@ -93,7 +93,7 @@ function TopicTable({ label, rows }: { label: string; rows: readonly Row[] }) {
     <List
       label={label}
       rows={rows}
-      keyOf={({ name }) => name}
+      keyOf="name"
       columns={columns}
       order="Topic"
       isMain
@@ -130,7 +130,7 @@ function ApplicationTopics({ id, rows, isOpen }: { id: string; rows: readonly Ro
 }
 
 function DeletedActions(
-  { name, topicId, onChanged }: { name: string; topicId: string; onChanged: () => void },
+  { name, topicId }: { name: string; topicId: string },
 ) {
   const given = { topic: name, topicId };
   return (
@@ -141,7 +141,6 @@ function DeletedActions(
         operation="undeleteTopic"
         given={given}
         main={["as"]}
-        onDone={onChanged}
       />
       <OperationButton
         label="Purge"
@@ -150,7 +149,6 @@ function DeletedActions(
         operation="purgeDeletedTopic"
         given={given}
         confirms={name}
-        onDone={onChanged}
         danger
       />
     </div>
@@ -158,24 +156,21 @@ function DeletedActions(
 }
 
 function DeletedTopics({ filter }: { filter: string }) {
-  const changes = useSignal(0);
-  const { response } = useResponse<OutputOf<typeof listDeletedTopics>>("/deleted-topics", {
-    after: changes.value,
-  });
+  const { response } = useResponse<OutputOf<typeof listDeletedTopics>>("/deleted-topics");
   const rows = response?.topics.filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase())) ?? [];
   return (
     <ListPanel
       label="Deleted topics"
       rows={rows}
-      keyOf={({ topicId }) => topicId}
+      keyOf="topicId"
       isFiltered
       columns={[
-        { head: "Topic", cell: ({ name }) => name },
-        { head: "Deleted", number: ({ deletedMs }) => deletedMs, format: timestamp },
-        { head: "Kept until", number: ({ expiresMs }) => expiresMs, format: timestamp },
+        { head: "Topic", cell: "name" },
+        { head: "Deleted", number: "deletedMs", format: timestamp },
+        { head: "Kept until", number: "expiresMs", format: timestamp },
         { head: "Partitions kept", cell: (one) => `${one.keptPartitions} of ${one.partitions}` },
-        { head: "Size", number: ({ sizeBytes }) => sizeBytes, format: bytes },
-        { head: "Actions", cell: (one) => <DeletedActions {...one} onChanged={() => changes.value++} /> },
+        { head: "Size", number: "sizeBytes", format: bytes },
+        { head: "Actions", cell: (one) => <DeletedActions {...one} /> },
       ]}
     />
   );
