@@ -1513,7 +1513,7 @@ complete -c sluice -n '__sluice_in cluster drain' -l throttle -x -d 'Bytes per s
 complete -c sluice -n '__sluice_in cluster drain' -l force -d 'Continue even if a broker with a shorter retention or a smaller disk would delete records'
 complete -c sluice -n '__sluice_in cluster drain' -l plan -l dry-run -d 'Only show what would be moved'
 complete -c sluice -n '__sluice_in cluster drain' -l cancel -d 'Cancel the running reassignments of the drain'
-complete -c sluice -n '__sluice_in cluster drain' -l undo -d 'Like --cancel'
+complete -c sluice -n '__sluice_in cluster drain' -l undo -d 'Cancel the drain and move replicas back'
 complete -c sluice -n '__sluice_in cluster drain' -l context -x -a '(__sluice_names context)' -d 'Use a saved context for this command'
 complete -c sluice -n '__sluice_in cluster drain' -s b -l bootstrap -x -d 'Bootstrap brokers'
 complete -c sluice -n '__sluice_in cluster drain' -l timeout -x -d 'Timeout for reaching a broker'

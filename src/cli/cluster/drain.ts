@@ -29,7 +29,7 @@ export const drainCommand = defineCommand({
     ),
     undo: toggle(
       "--undo",
-      message`Like --cancel, but also move the broker's share of replicas and leaders back, and wait for that.`,
+      message`Cancel the drain and move replicas back. Waits until the broker has its share of replicas and leaders.`,
     ),
   },
   sharedOptions: resultFlags,
@@ -60,7 +60,7 @@ export const drainCommand = defineCommand({
           throw new CommandError(`the drain of broker ${broker} was cancelled`);
         }
         const plan = shown.pop() ?? await makePlan();
-        // Until a move that takes a replica off the broker has ended, the broker is not empty.
+        // Until a reassignment that takes a replica off the broker has ended, the broker is not empty.
         const { reassignments } = await listReassignments.run(cluster, {});
         return {
           ...plan,
