@@ -89,13 +89,14 @@ export function parseRate(text: string): number {
   throw new UsageError(`invalid rate "${text}"; expected bytes per second, such as 50MiB`);
 }
 
-const TIMES = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1_000], ["ms", 1]] as const;
-const SIZES = [["TiB", 2 ** 40], ["GiB", 2 ** 30], ["MiB", 2 ** 20], ["KiB", 2 ** 10], ["B", 1]] as const;
-
 /** The value of a config in the largest unit that keeps it exact, as it may also be typed: `30d`, `10MiB`. */
 export function withUnit(config: string, value: string): string {
-  const units = config.endsWith(".ms") ? TIMES : config.endsWith(".bytes") ? SIZES : [];
   const amount = /^[1-9]\d*$/.test(value) ? Number(value) : NaN;
-  const unit = Number.isSafeInteger(amount) ? units.find(([, size]) => amount % size === 0) : undefined;
-  return unit === undefined ? value : `${amount / unit[1]}${unit[0]}`;
+  const inLargest = (units: readonly string[], factors: Readonly<Record<string, number>>) => {
+    const unit = units.find((one) => amount % factors[one]! === 0)!;
+    return `${amount / factors[unit]!}${unit}`;
+  };
+  if (!Number.isSafeInteger(amount)) return value;
+  if (config.endsWith(".ms")) return inLargest(["d", "h", "m", "s", "ms"], msPer);
+  return config.endsWith(".bytes") ? inLargest(["TiB", "GiB", "MiB", "KiB", "B"], bytesPer) : value;
 }

@@ -251,8 +251,8 @@ async function growingPartitions(cluster: Cluster, broker: number, factor: numbe
 }
 
 /**
- * The moves of a rebalance that give `broker` a replica or a leader, once the `cancelled` moves are undone and the
- * `growing` partitions have their replica on it.
+ * The reassignments of a rebalance that give `broker` a replica or a leader, once the `cancelled` ones are undone and
+ * the `growing` partitions have their replica on it.
  */
 async function returningMoves(
   cluster: Cluster,
@@ -267,13 +267,11 @@ async function returningMoves(
   const steps = balanceSteps({
     brokers: facts.brokers.map((one) => one.id === broker ? { ...one, isAlive: true } : one),
     // Sizes and traffic would make the planner swap partitions, and only half of a swap leads to the broker.
-    partitions: facts.partitions.map(({ sizeBytes: _, bytesPerSecond: __, ...one }) =>
-      growing.has(nameOf(one))
-        ? { ...one, replicas: [...one.replicas, broker], isFixed: true }
-        : former.has(nameOf(one))
-        ? { ...one, replicas: former.get(nameOf(one))!, isFixed: false }
-        : one
-    ),
+    partitions: facts.partitions.map(({ sizeBytes: _, bytesPerSecond: __, ...one }) => {
+      if (growing.has(nameOf(one))) return { ...one, replicas: [...one.replicas, broker], isFixed: true };
+      const replicas = former.get(nameOf(one));
+      return replicas === undefined ? one : { ...one, replicas, isFixed: false };
+    }),
   });
   const moves = await runSteps(steps, { loop: cluster.options, what: "planning a rebalance" });
   const sizes = new Map(facts.partitions.map((one) => [nameOf(one), one.sizeBytes ?? null]));

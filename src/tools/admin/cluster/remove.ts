@@ -122,7 +122,7 @@ async function planReplicas(
   }
   const givenUp = new Set(offlineAmong(lost).map(keyOf));
   const moves = drainMoves(facts, node, { fewerReplicas, givenUp });
-  // Until a move that takes a replica off the node has ended, the node may have the only replica of that partition.
+  // Until its reassignment has ended, a partition may have its only replica on the node.
   const running = all.filter((move) => move.removing.includes(node) && !givenUp.has(keyOf(move)));
   const targets = new Map([
     ...running.map((one) => [keyOf(one), one.replicas.filter((id) => !one.removing.includes(id))] as const),
@@ -163,7 +163,7 @@ function lossOf(lost: readonly LostPartition[]): Pick<Change, "risk" | "warning"
   };
 }
 
-/** Changes nothing. It shows the loss and the warning of a plan whose moves must end before the node is removed. */
+/** Changes nothing. It shows the loss and the warning of a plan whose reassignments must end before the removal. */
 function laterRemovalSteps(
   node: number,
   { lost, warning }: { readonly lost: readonly LostPartition[]; readonly warning: string | null },

@@ -45,7 +45,7 @@ export interface Letter extends TopicPartition {
 export interface LetterRange extends TopicPartition {
   readonly begin: number;
   readonly end: number;
-  /** How many offsets before `begin` were deleted before the position of redrives had passed them. */
+  /** How many offsets before `begin` were deleted before a redrive had committed an offset beyond them. */
   readonly deleted?: number;
   /** How many of those had been redriven on their own. */
   readonly deletedRedriven?: number;

@@ -17,7 +17,7 @@ interface Move {
   readonly isQueue: boolean;
   /** False if the move is known to pass only markers and aborted records. */
   readonly passesRecords: boolean;
-  /** The offsets of all unfinished jobs, if they are known. The lag alone does not tell which of them a move passes. */
+  /** The offsets of all unfinished jobs, if they are known. The lag alone does not tell which of them are skipped. */
   readonly unfinished?: readonly number[] | undefined;
 }
 

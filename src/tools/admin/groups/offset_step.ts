@@ -370,7 +370,7 @@ async function skipsNoRecord({ cluster, committedAt, boundsAt }: Context, wanted
 const MAX_LISTED_JOBS = 1_000;
 
 /**
- * Lists the offsets of the unfinished jobs, if a move ends among them and some jobs there are finished. Returns undefined
+ * Lists the offsets of the unfinished jobs, if the target is among them and some jobs there are finished. Returns undefined
  * if the lag says enough, or if the list would be incomplete.
  */
 async function unfinishedJobs({ cluster, group, committedAt, boundsAt }: Context, wanted: OffsetToCommit) {

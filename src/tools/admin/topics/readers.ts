@@ -17,6 +17,7 @@ import { APPLICATION_ENTRY, readEntries } from "../../../client/stream_applicati
 import type { RetentionLimits } from "../../../common/config/changes/losses.ts";
 import { firstOf } from "../../../common/core/text/amounts.ts";
 import { APPLICATION_TOPIC, applicationOf, applicationsAmong } from "../../../common/core/topic_names.ts";
+import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import { letterRanges, letterTopicOf } from "../groups/letters.ts";
 import { listUserGroups } from "../groups/redrive_position.ts";
 import type { Extent } from "./deletion_preview.ts";
@@ -198,9 +199,11 @@ export async function unreadPartitions(cluster: Cluster, topics: ReadonlySet<str
       (lags ?? []).filter(({ topic, lag }) => lag !== 0 && topics.has(topic))
         .map((one) => ({ ...one, groupId: groups[at]!.groupId }))
     );
-    const unredriven = groups.filter(({ protocolType }) => protocolType === SHARE_PROTOCOL)
-      .map(({ groupId }) => unredrivenPartitions(cluster, groupId, topics).catch(emptyIfUnavailable));
-    return [...unread, ...(await Promise.all(unredriven)).flat()];
+    const unredriven = await mapConcurrently(
+      groups.filter(({ protocolType }) => protocolType === SHARE_PROTOCOL),
+      ({ groupId }) => unredrivenPartitions(cluster, groupId, topics).catch(emptyIfUnavailable),
+    );
+    return [...unread, ...unredriven.flat()];
   };
   return await find().catch(emptyIfUnavailable);
 }
