@@ -212,6 +212,18 @@ Deno.test("a purge names a broker that is down and still has the records", async
   assert.equal(await output("topic list --deleted"), "");
 });
 
+Deno.test("a purge does not wait for a broker that was removed after the deletion", async () => {
+  await using cluster = await startCluster({ configs: KEPT });
+  const { succeed, run, output } = commands(cluster.node(1));
+  await succeed("topic create t --replication-factor 3");
+  await succeed("topic delete t");
+  await succeed("cluster remove 3 --fewer-replicas --force");
+  await cluster.stop(3);
+  await becomes(async () => (await run("topic list --deleted")).code, 0);
+  await succeed("topic delete t --purge");
+  assert.equal(await output("topic list --deleted"), "");
+});
+
 Deno.test("an undeleted queue has each job in its former state, also after a restart", async () => {
   await using broker = await startBroker({ configs: { ...KEPT, ...SHARE_CONFIGS } });
   const { succeed, output } = commands(broker);

@@ -5,6 +5,7 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { Change } from "../change.ts";
+import { otherBrokers } from "../cluster/brokers.ts";
 import { effect } from "../effects.ts";
 import { OperationError } from "../errors.ts";
 import { topicName } from "../fields.ts";
@@ -74,7 +75,10 @@ export function purgeStep(
       topicIds.includes(topicId)
     );
     for (const topic of topics) await client.forgetDeletedTopic(cluster, topic, "purge");
-    const down = [...new Set(topics.flatMap(({ downBrokerIds }) => downBrokerIds))];
+    const unreached = new Set(topics.flatMap(({ downBrokerIds }) => downBrokerIds));
+    if (unreached.size === 0) return;
+    // A broker that has been removed from the cluster will not return.
+    const down = (await otherBrokers(cluster, [])).filter((id) => unreached.has(id));
     if (down.length === 0) return;
     throw new OperationError(
       "unmet",
