@@ -10,12 +10,11 @@ import { ExitCode, sayOnTerminal } from "../context.ts";
 import { message, toggle } from "../shared/values/options.ts";
 import { printMoves, tellPlan } from "../shared/moves/moves.ts";
 import { drain, drainFlags } from "../shared/moves/drain.ts";
-import { CommandError } from "../../common/core/command_error.ts";
 import { changesIn } from "../../tools/admin/plan.ts";
 import type { GivenInput } from "../../tools/admin/operation.ts";
 import { endLeftoverThrottles } from "../shared/moves/waiting.ts";
 import { type Running, runPlan } from "../shared/change.ts";
-import { cancelDrain, drainBroker, isUncordoned } from "../../tools/admin/cluster/drain.ts";
+import { cancelDrain, drainBroker } from "../../tools/admin/cluster/drain.ts";
 import { listReassignments } from "../../tools/admin/cluster/reassign.ts";
 import { movePartitions, previewMoves } from "../shared/moves/move_partitions.ts";
 
@@ -49,16 +48,12 @@ export const drainCommand = defineCommand({
       }
       const makePlan = () => drainBroker.plan(cluster, { broker, fewerReplicas, throttle, force });
       const shown = [await makePlan()];
-      const cordons = changesIn(shown[0]!).some(({ kind }) => kind === "broker");
       await printMoves(shown[0]!.facts, context);
       if (options.plan) {
         await previewMoves(shown[0]!, { cluster, context, wait: true });
         return await tellPlan(shown[0]!.facts, context);
       }
       const code = await drain(broker, async () => {
-        if (shown.length === 0 && cordons && await isUncordoned(cluster, broker)) {
-          throw new CommandError(`the drain of broker ${broker} was cancelled`);
-        }
         const plan = shown.pop() ?? await makePlan();
         // Until a reassignment that takes a replica off the broker has ended, the broker is not empty.
         const { reassignments } = await listReassignments.run(cluster, {});

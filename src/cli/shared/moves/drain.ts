@@ -10,9 +10,10 @@ import { argument, integer, message, toggle } from "../values/options.ts";
 import { forceFlag, moveFlags } from "./flags.ts";
 import { movePartitions, type Moving } from "./move_partitions.ts";
 import { runPlan } from "../change.ts";
+import { isUncordoned } from "../../../tools/admin/cluster/drain.ts";
 import { removeNode } from "../../../tools/admin/cluster/remove.ts";
 import { type GivenInput } from "../../../tools/admin/operation.ts";
-import { type Plan } from "../../../tools/admin/plan.ts";
+import { changesIn, type Plan } from "../../../tools/admin/plan.ts";
 
 /**
  * The maximum number of rounds in a drain. New replicas may be assigned to the broker during a round, and the next
@@ -24,7 +25,7 @@ type DrainPlan = Plan<unknown> & { readonly facts: readonly TopicPartition[] };
 
 /**
  * Carries out plans that empty a broker, and waits for their moves, until a plan has no partition to wait for. Resolves
- * with the exit code.
+ * with the exit code. Throws if someone cancels the drain meanwhile, which ends the cordon of the broker.
  */
 export async function drain(
   node: number,
@@ -35,6 +36,10 @@ export async function drain(
     const plan = await makePlan();
     const code = await movePartitions(plan, { ...moving, wait: true, plansAgain: true });
     if (code !== ExitCode.DONE || plan.facts.length === 0) return code;
+    const hasCordoned = changesIn(plan).some(({ kind }) => kind === "broker");
+    if (hasCordoned && await isUncordoned(moving.cluster, node)) {
+      throw new CommandError(`the drain of broker ${node} was cancelled`);
+    }
   }
   throw new CommandError(
     `cannot drain broker ${node}: the broker keeps getting new replicas during the drain`,
