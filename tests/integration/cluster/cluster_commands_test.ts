@@ -1,6 +1,7 @@
 /** The commands that look after a cluster, against one: what they do, what they say, how they end. */
 
 import assert from "node:assert/strict";
+import { rebalance } from "../../../src/tools/admin/cluster/rebalance.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import { listGroups } from "../../../src/tools/admin/groups/describe.ts";
 import { describeConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
@@ -516,18 +517,36 @@ cluster(
   },
 );
 
-cluster("cluster drain stops when its drain is cancelled elsewhere", async () => {
+for (const command of ["drain", "remove"]) {
+  cluster(`cluster ${command} stops when its drain is cancelled elsewhere`, async () => {
+    await using nodes = await startCluster({ configs: STILL });
+    await done(nodes, "topic create orders -p 1 -r 1");
+    await done(nodes, "cluster reassign -p orders:0=3 --execute --wait");
+    for (let count = 0; count < 10; count++) await fill(nodes, "orders", 400);
+    const draining = commands(nodes).run(`cluster ${command} 3 --throttle 1KiB`);
+    await eventually(async () => assert.equal((await listReassignments(nodes.client())).length, 1));
+    await done(nodes, "cluster drain 3 --cancel");
+    const { code, stderr } = await draining;
+    assert.equal(code, 1);
+    assert.match(stderr, /the drain of broker 3 was cancelled/);
+    assert.deepEqual([await replicasOf(nodes, "orders"), await throttlesOf(nodes, "orders")], ["3", []]);
+  });
+}
+
+cluster("a rebalance to the replicas that a partition has is no change, and sets no throttle", async () => {
   await using nodes = await startCluster({ configs: STILL });
-  await done(nodes, "topic create orders -p 1 -r 1");
-  await done(nodes, "cluster reassign -p orders:0=3 --execute --wait");
-  for (let count = 0; count < 10; count++) await fill(nodes, "orders", 400);
-  const draining = commands(nodes).run("cluster drain 3 --throttle 1KiB");
-  await eventually(async () => assert.equal((await listReassignments(nodes.client())).length, 1));
-  await done(nodes, "cluster drain 3 --cancel");
-  const { code, stderr } = await draining;
-  assert.equal(code, 1);
-  assert.match(stderr, /the drain of broker 3 was cancelled/);
-  assert.deepEqual([await replicasOf(nodes, "orders"), await throttlesOf(nodes, "orders")], ["3", []]);
+  await done(nodes, "topic create orders -p 2 -r 1");
+  await done(nodes, "cluster reassign -p orders:0=3 -p orders:1=3 --execute --wait");
+  const moveTo = (broker: number, partition: number) => ({ topic: "orders", partition, to: [broker] });
+  const same = { moves: [moveTo(3, 0)], throttle: 1_000 };
+  assert.deepEqual((await rebalance.preview(nodes.client(), same)).changes, []);
+  assert.deepEqual((await rebalance.run(nodes.client(), same)).moves, same.moves);
+  assert.deepEqual(await throttlesOf(nodes, "orders"), []);
+  const mixed = await rebalance.run(nodes.client(), { moves: [moveTo(9, 1), moveTo(3, 0)] });
+  assert.deepEqual(mixed.moves.map(({ problem }) => problem?.error), [
+    "INVALID_REPLICA_ASSIGNMENT",
+    undefined,
+  ]);
 });
 
 cluster("a new reassignment can keep a replica that the reassignment in progress would remove", async () => {

@@ -123,18 +123,20 @@ export const rebalance = changeOperation({
   reportsRefusals: true,
   async plan(cluster, { moves: requested, maxMoves, throttle, force, dryRun }) {
     if (requested !== undefined) checkRequested(requested, maxMoves);
-    const planned: readonly WantedMove[] = requested === undefined
-      ? await balancingMoves(cluster, maxMoves)
-      : (await movesTo(cluster, requested.map(({ to, ...place }) => ({ ...place, replicas: to })))).all;
-    const moves = planned.map(({ topic, partition, to }) => ({ topic, partition, to }));
-    const steps = await moveSteps(cluster, planned, { throttle, force });
+    const { all, needed }: Record<"all" | "needed", readonly WantedMove[]> = requested === undefined
+      ? await balancingMoves(cluster, maxMoves).then((all) => ({ all, needed: all }))
+      : await movesTo(cluster, requested.map(({ to, ...place }) => ({ ...place, replicas: to })));
+    const moves = all.map(({ topic, partition, to }) => ({ topic, partition, to }));
+    const steps = await moveSteps(cluster, needed, { throttle, force });
     return {
       steps,
-      facts: planned,
+      facts: needed,
       ...moves.length > 0 && moves.length <= MAX_MOVES &&
         { pinnedInput: { moves, throttle, ...force && { force } } },
       output(results) {
-        const errors = results.slice(results.length - moves.length).map(({ error }) => error);
+        const sent = results.slice(results.length - needed.length);
+        const errorsByMove = new Map(sent.map(({ error }, at) => [needed[at], error]));
+        const errors = all.map((one) => errorsByMove.get(one) ?? null);
         if (errors.length > 0 && !errors.includes(null)) throw errors[0];
         return {
           dryRun,
