@@ -5,11 +5,16 @@
  */
 
 import { Problem } from "../admin/problem.ts";
+import { BoundedMap } from "../../common/core/collections/bounded_map.ts";
+import { getOrCreate } from "../../common/core/collections/maps.ts";
 import type { Permission } from "../../common/security/acl/permissions.ts";
 import { pathOf } from "./origin/url.ts";
 import { anybody, type Sender, type SentHandler } from "./sender.ts";
 import type { HttpRequestInfo } from "../../common/platform/http.ts";
 import type { HttpRequest, HttpResponse } from "../../common/platform/http_messages.ts";
+
+/** The routes of this many paths are cached, because clients repeat their paths. */
+const RECENT_PATHS = 500;
 
 /** A request that matched an endpoint. */
 export interface Call {
@@ -88,24 +93,24 @@ export function matcherOf<Entry extends Routed>(
   entries: readonly Entry[],
 ): (method: string, path: string) => Match<Entry> | null {
   const patterns = entries.map((entry) => ({ entry, segments: entry.path.split("/") }));
-  const endingIn = (last: string) => patterns.filter(({ segments }) => fits(segments.at(-1)!, last));
-  // The last segment rules out most routes.
-  const byLast = new Map(patterns.map(({ segments }) => [segments.at(-1), endingIn(segments.at(-1)!)]));
-  const endingInParameter = endingIn("{}");
+  const routesOf = (path: string) => {
+    const given = path.split("/").map(decodeURIComponent);
+    return patterns
+      .filter(({ segments }) =>
+        segments.length === given.length && segments.every((one, at) => fits(one, given[at]!))
+      )
+      .map(({ entry, segments }) => {
+        const params = segments.flatMap((one, at) => one[0] === "{" ? [[one.slice(1, -1), given[at]!]] : []);
+        return { entry, params: Object.fromEntries(params) };
+      });
+  };
+  const recent = new BoundedMap<string, ReturnType<typeof routesOf>>(RECENT_PATHS);
   return (method, path) => {
-    const given = path.includes("%") ? path.split("/").map(decodeURIComponent) : path.split("/");
+    const routes = getOrCreate(recent, path, routesOf);
+    if (routes.length === 0) return null;
     const wanted = method === "HEAD" ? "GET" : method;
-    const methods: string[] = [];
-    const params: Record<string, string> = {};
-    let found: Entry | null = null;
-    for (const { entry, segments } of byLast.get(given.at(-1)) ?? endingInParameter) {
-      if (segments.length !== given.length || !segments.every((one, at) => fits(one, given[at]!))) continue;
-      methods.push(entry.method);
-      if (found !== null || entry.method !== wanted) continue;
-      found = entry;
-      segments.forEach((one, at) => one[0] === "{" && (params[one.slice(1, -1)] = given[at]!));
-    }
-    return methods.length === 0 ? null : { entry: found, params, methods };
+    const { entry = null, params = {} } = routes.find((one) => one.entry.method === wanted) ?? {};
+    return { entry, params, methods: routes.map((one) => one.entry.method) };
   };
 }
 
