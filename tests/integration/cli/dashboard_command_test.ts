@@ -109,6 +109,11 @@ Deno.test("the dashboard command decodes records with the cluster's schema regis
   }]);
   const missing = await rest.ask("GET", "/subjects/none/versions");
   assert.deepEqual([missing.status, missing.body.error_code], [404, 40401]);
+  const malformed = await rest.ask("POST", "/subjects/none/versions", {
+    text: "{",
+    headers: { "content-type": "application/json" },
+  });
+  assert.deepEqual([malformed.status, malformed.body.error_code], [400, 400]);
   await rest.refused(422, "POST", "/topics/orders/produce", {
     body: { value: 1, valueSchema: { subject: "none" } },
   });

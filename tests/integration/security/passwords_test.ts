@@ -61,7 +61,8 @@ acls: [{ user: guest, operations: read, resources: "topic:mine" }]`;
       "/config",
     ]] as const
   ) {
-    assert.equal((await guest.ask(method, path, method === "PUT" ? { body: {} } : {})).status, 403, path);
+    const { status, body } = await guest.ask(method, path, method === "PUT" ? { body: {} } : {});
+    assert.deepEqual([status, body.error_code], [403, 40301], path);
   }
   await new Rest(dashboard.url, "admin:a").done("DELETE", "/subjects/mine-value");
   assert.deepEqual(registry.asked, ["GET /subjects", "DELETE /subjects/mine-value"]);

@@ -6,6 +6,7 @@
 import { isHidden } from "../../admin/topics/partitions.ts";
 import { Cluster, type ClusterOptions } from "../../../client/cluster.ts";
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { messageOf } from "../../../common/core/errors.ts";
 import { isFields } from "../../../common/core/text/exact_json.ts";
 import { lazily } from "../../../common/core/work/lazily.ts";
 import type { SchemaFinder } from "../../registry/schema_finder.ts";
@@ -20,10 +21,10 @@ import { pathOf } from "../origin/url.ts";
 import { isRegistryPath } from "../registry/paths.ts";
 import { BodyReader, contentTypeOf, parseJson } from "../rest/body/body.ts";
 import { openRest } from "../rest/index.ts";
-import { Problem } from "../../admin/problem.ts";
+import { Problem, problemOf } from "../../admin/problem.ts";
 import { notFound } from "../rest/serve.ts";
 import { routerOf } from "../router.ts";
-import type { SentHandler, SentInfo } from "../sender.ts";
+import type { Sender, SentHandler, SentInfo } from "../sender.ts";
 import { guardedRegistry, guardedSchemas, isRegistryChange } from "./guarded_registry.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { asksForPlan, handlePlanned } from "../registry/plans.ts";
@@ -95,23 +96,20 @@ export class Site {
     this.#registry = isVisitor ? guardedRegistry(registry, cluster) : registry;
     this.#cluster = cluster;
     const endpoints = [...openRest(context), ...openDashboard(context, { demo: false })];
-    this.#router = routerOf(endpoints, async (request, sender) => {
-      if (!isRegistryPath(pathOf(request.url))) return notFound(request);
-      const hasBody = request.method === "POST" || request.method === "PUT";
+    const bodyOf = async (request: HttpRequest) => {
+      if (request.method !== "POST" && request.method !== "PUT") return undefined;
       // Requires a JSON content type, to block cross-site requests. A page of another origin cannot send JSON without a
       // CORS preflight request.
-      if (hasBody && !contentTypeOf(request).endsWith("json")) {
+      if (!contentTypeOf(request).endsWith("json")) {
         throw new Problem(415, "unsupported content type; expected JSON");
       }
-      const response = await this.#forward(
-        request,
-        hasBody ? parseJson(await bodies.read(request, config.get("http.max.body.bytes"))) : undefined,
+      return parseJson(await bodies.read(request, config.get("http.max.body.bytes")));
+    };
+    this.#router = routerOf(endpoints, async (request, sender) => {
+      if (!isRegistryPath(pathOf(request.url))) return notFound(request);
+      return await bodyOf(request).then((body) => this.#forward(request, body, sender)).catch(
+        registryRefusal,
       );
-      if (
-        response.status < 300 && !new URL(request.url).searchParams.has("plan") &&
-        isRegistryChange(request.method, pathOf(request.url))
-      ) sender.onChange?.();
-      return response;
     });
   }
 
@@ -148,22 +146,32 @@ export class Site {
     }
   }
 
-  async #forward({ method, url }: HttpRequest, body: unknown): Promise<HttpResponse> {
-    const { pathname, search, searchParams } = new URL(url);
-    try {
-      if (asksForPlan(searchParams)) {
-        return jsonResponse(await handlePlanned(this.#registry, { method, url: new URL(url), body }));
-      }
-      return jsonResponse(await this.#registry.ask(method, pathname + search, body));
-    } catch (error) {
-      const code = isFields(error) ? error["code"] : undefined;
-      if (typeof code !== "number" || error instanceof BrokerError) throw error;
-      // Confluent's error codes begin with the HTTP status: 40401 has the status 404.
-      const status = Number(String(code).slice(0, 3));
-      return jsonResponse(
-        { error_code: code, message: (error as Error).message },
-        status >= 400 && status < 600 ? status : 502,
-      );
-    }
+  async #forward(
+    { method, url: address }: HttpRequest,
+    body: unknown,
+    sender: Sender,
+  ): Promise<HttpResponse> {
+    const url = new URL(address);
+    const result = asksForPlan(url.searchParams)
+      ? await handlePlanned(this.#registry, { method, url, body })
+      : await this.#registry.ask(method, url.pathname + url.search, body);
+    if (!url.searchParams.has("plan") && isRegistryChange(method, url.pathname)) sender.onChange?.();
+    return jsonResponse(result);
   }
+}
+
+/** Responds with a refusal in Confluent's format, as a node does. Throws a failure that is not the registry's. */
+function registryRefusal(error: unknown): HttpResponse {
+  const code = isFields(error) && !(error instanceof BrokerError) ? error["code"] : undefined;
+  if (typeof code === "number") {
+    // Confluent's error codes begin with the HTTP status: 40401 has the status 404.
+    const status = Number(String(code).slice(0, 3));
+    return jsonResponse(
+      { error_code: code, message: messageOf(error) },
+      status >= 400 && status < 600 ? status : 502,
+    );
+  }
+  const { status, message } = problemOf(error);
+  if (status >= 500) throw error;
+  return jsonResponse({ error_code: status === 403 ? 40301 : status, message }, status);
 }
