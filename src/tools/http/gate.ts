@@ -11,7 +11,7 @@ import type { Logger } from "../../common/core/logger.ts";
 import { FairSlots } from "../../common/core/work/fair_slots.ts";
 import { lazily } from "../../common/core/work/lazily.ts";
 import { REQUEST_ID_HEADER } from "./dashboard/snapshot.ts";
-import { pathOf } from "./origin/url.ts";
+import { pathOf, probeOf } from "./origin/url.ts";
 import type { HttpLoad } from "./load.ts";
 import { Problem } from "../admin/problem.ts";
 import { loggedProblem, problemResponse } from "./problem_response.ts";
@@ -47,11 +47,6 @@ function headerBytes(headers: HttpHeaders): number {
   return total;
 }
 
-/** Whether the request is for health or metrics. */
-function isProbe({ url }: HttpRequest): boolean {
-  return /^\/(metrics|health)(\/|$)/.test(pathOf(url));
-}
-
 /** The request and response counters of the HTTP server. */
 export class HttpCounters {
   /** Requests whose handler is running. A response that is still streaming no longer counts. */
@@ -81,14 +76,14 @@ export function gateOf(apps: Apps, { limits, logger, counters, load }: GateParts
     const isFull = !slots.admits(user, load.awaitedBodies.taken);
     // Health and metrics requests bypass the concurrency limit. An overloaded node is still healthy, and an
     // orchestrator must not restart it.
-    if (isFull && !isProbe(request)) response = refuse(tooBusy(limits), request);
+    if (isFull && !probeOf(request.url)) response = refuse(tooBusy(limits), request);
     else {
       counters.active++;
       slots.take(user);
       try {
         checkSize(request, limits);
         checkFirstArrival(request, requestIds, user);
-        const app = loaded ?? (isProbe(request) ? await probes() : loaded = await all());
+        const app = loaded ?? (probeOf(request.url) ? await probes() : loaded = await all());
         response = request.method === "HEAD"
           ? await withoutBody(await app(asGetRequest(request), info))
           : await app(request, info);

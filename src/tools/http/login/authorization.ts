@@ -24,7 +24,7 @@ import { refusalPage } from "./page.ts";
 import type { DigestOf } from "./sessions.ts";
 import { Problem } from "../../admin/problem.ts";
 import type { Sender, SentHandler } from "../sender.ts";
-import { pathOf } from "../origin/url.ts";
+import { pathOf, probeOf } from "../origin/url.ts";
 import { matchRoute } from "../rest/routes.ts";
 
 const USER_DELETED = "The user was deleted during the request.";
@@ -75,7 +75,7 @@ export class Authorization {
   before(handler: SentHandler, identify: Identify): HttpHandler {
     return async (request, info) => {
       const pathname = pathOf(request.url);
-      const part = /^\/(health|metrics)(\/|$)/.exec(pathname)?.[1];
+      const part = probeOf(pathname);
       const isOpen = part !== undefined && this.#parts.open.includes(part);
       if (isOpen && part === "metrics") return await handler(request, info);
       // Lets CORS preflight requests pass, because browsers never send credentials with them.

@@ -17,7 +17,7 @@ import {
 } from "../../../common/platform/http_messages.ts";
 import { Problem } from "../../admin/problem.ts";
 import { problemResponse } from "../problem_response.ts";
-import { normalizedUrl, pathOf, withUrl } from "./url.ts";
+import { normalizedUrl, pathOf, probeOf, withUrl } from "./url.ts";
 import { isHost, isOurHost, isPrivateHost } from "./host_names.ts";
 
 /** The hosts and origins that are accepted. */
@@ -84,8 +84,11 @@ export class OriginCheck {
     if (url === null) {
       throw new Problem(400, `invalid path "${pathOf(sent)}": its percent-encoding is not UTF-8`);
     }
-    if (!isHealth(url)) {
-      const isKnown = host === null || host === this.#lastHost || (isMetrics(url) && isPrivateHost(host));
+    // Health checks may use any host name, and their response is not confidential.
+    if (probeOf(url) !== "health") {
+      // Scrapers use whatever name the network gives the node.
+      const isKnown = host === null || host === this.#lastHost ||
+        (pathOf(url) === "/metrics" && isPrivateHost(host));
       if (!isKnown) this.#checkHost(host);
       this.#checkOrigin(request, host ?? "");
     }
@@ -135,22 +138,6 @@ function isOurOrigin(origin: string, headers: HttpHeaders, host: string): boolea
  */
 function isLink(headers: HttpHeaders): boolean {
   return headers.get("sec-fetch-mode") === "navigate" && headers.get("sec-fetch-dest") === "document";
-}
-
-/**
- * Returns whether the URL is a health check. These skip the host and origin checks, because probes may use any host
- * name and the response is not confidential.
- */
-function isHealth(url: string): boolean {
-  return /^\/health(\/|$)/.test(pathOf(url));
-}
-
-/**
- * Returns whether the URL is `/metrics`. That path also accepts any private host name, because scrapers use whatever
- * name the network gives the node.
- */
-function isMetrics(url: string): boolean {
-  return pathOf(url) === "/metrics";
 }
 
 /** Adds the headers that let a page of another origin read the response (CORS), and handles preflight requests. */

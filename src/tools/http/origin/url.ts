@@ -41,3 +41,8 @@ export function pathOf(url: string): string {
   const path = url.slice(from);
   return path.includes("?") || path.includes("#") ? path.replace(/[?#].*$/s, "") : path;
 }
+
+/** Returns "health" or "metrics" for the URL of such an endpoint. */
+export function probeOf(url: string): string | undefined {
+  return /^\/(health|metrics)(\/|$)/.exec(pathOf(url))?.[1];
+}

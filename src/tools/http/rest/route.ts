@@ -2,22 +2,18 @@
 
 import type { Permission } from "../../../common/security/acl/permissions.ts";
 import type { Call } from "../router.ts";
-import type { Sender } from "../sender.ts";
 import type { ProblemStatus } from "../../admin/problem.ts";
 import type { RestContext } from "./context.ts";
 import type { Schema, Shape, ShapeOf } from "../../admin/schema.ts";
-import type { HttpRequest, HttpResponse } from "../../../common/platform/http_messages.ts";
+import type { HttpResponse } from "../../../common/platform/http_messages.ts";
 
 export type Method = "GET" | "POST" | "PATCH" | "DELETE";
 
 /** The validated input of a handler. */
-export interface RouteInput<P extends Shape, Q extends Shape, B> {
+export interface RouteInput<P extends Shape, Q extends Shape, B> extends Omit<Call, "params"> {
   readonly params: ShapeOf<P>;
   readonly query: ShapeOf<Q>;
   readonly body: B;
-  readonly request: HttpRequest;
-  readonly sender: Sender;
-  readonly onDisconnect?: Call["onDisconnect"];
 }
 
 /** The handler's result: a value for the response schema, or a complete response. */
