@@ -185,6 +185,27 @@ test("a reset covers whole topics, and a group's offsets can be sorted", async (
   );
 });
 
+test("a missing offset makes the lag of only its own topic unknown", async (rest, open) => {
+  await rest.done("POST", "/topics/half-read", { partitions: 2 });
+  await rest.done("POST", "/topics/all-read", { partitions: 1 });
+  await produce(rest, "half-read", 10, (n) => ({ value: "v", partition: n % 2 }));
+  await produce(rest, "all-read", 7, () => ({ value: "v" }));
+  for (const topic of ["half-read", "all-read"]) {
+    await reset(rest, "halves", { to: "1", topics: [{ topic, partitions: [0] }] });
+  }
+  const page = await open("#/groups/halves");
+  await becomes(
+    async () => (await rowsOf(page, "Lag by topic", ["Topic", "Lag"])).sort(),
+    [["all-read", "6"], ["half-read", "unknown"]],
+  );
+  for (const [topic, lag] of [["all-read", "6"], ["half-read", "unknown"]]) {
+    await open(`#/topics/${topic}/clients`);
+    await becomes(() => rowsOf(page, "Consumer groups", ["Group", "Lag"]), [["halves", lag]]);
+  }
+  await open(`#/topics?find=${encodeURIComponent(" ALL-read ")}`);
+  await becomes(() => rowsOf(page, "Topics", ["Topic"]), [["all-read"]]);
+});
+
 test("deleting the group of an application with stores is refused until it is forced", async (rest, open) => {
   for (const topic of ["counted", "counter-sluice-application", "counter-counts-changelog"]) {
     await rest.done("POST", `/topics/${topic}`, { partitions: 1 });

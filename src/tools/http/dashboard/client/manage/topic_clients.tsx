@@ -13,18 +13,18 @@ import { GroupState, LAG_COLUMN } from "../screens/groups/groups.tsx";
 import { useResponse } from "../state/response.ts";
 import { latestRate } from "../state/live.ts";
 import { hrefOf } from "../state/route.ts";
-import { groupViews, isClusterHidden } from "../state/view.ts";
+import { groupViews, isClusterHidden, lacksOffsetsIn } from "../state/view.ts";
 
 function Readers({ topic }: { topic: string }) {
-  const rows = groupViews.value.flatMap(
-    ({ groupId, state, type, members, committed, lags, lacksOffsets = false }) => {
-      const own = lags.filter((_, index) => committed[index]!.topic === topic);
-      const reading = members.filter(({ assigned }) => assigned.some((one) => one.topic === topic)).length;
-      return own.length + reading === 0
-        ? []
-        : [{ groupId, state, type, reading, lacksOffsets, ...totalLag({ lags: own, lacksOffsets }) }];
-    },
-  );
+  const rows = groupViews.value.flatMap(({ members, committed, ...group }) => {
+    const lags = group.lags.filter((_, index) => committed[index]!.topic === topic);
+    const reading = members.filter(({ assigned }) => assigned.some((one) => one.topic === topic)).length;
+    const { length } = committed.filter((one) => one.topic === topic && one.offset >= 0);
+    const lacksOffsets = group.lacksOffsets === true && lacksOffsetsIn(topic, length);
+    return lags.length + reading === 0
+      ? []
+      : { ...group, reading, lacksOffsets, ...totalLag({ lags, lacksOffsets }) };
+  });
   return (
     <ListPanel
       label="Consumer groups"

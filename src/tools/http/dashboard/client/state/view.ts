@@ -207,6 +207,11 @@ function groupViewOf(group: GroupSnapshot): GroupView {
   return { ...group, lag: lag ?? 0, isLagComplete, topics };
 }
 
+/** Whether a group that lacks offsets somewhere lacks any in `topic`, where it has `committed` of them. */
+export function lacksOffsetsIn(topic: string, committed: number): boolean {
+  return committed !== topicShapes.value.find(({ name }) => name === topic)?.partitions.length;
+}
+
 /**
  * Formats a count such as `3 topics and 1 internal`. Topics that users created and Kafka's internal topics are counted
  * separately.

@@ -23,7 +23,13 @@ import { type Column, List, ListPanel } from "../../parts/table.tsx";
 import { groups as known, latestRate } from "../../state/live.ts";
 import { useResponse } from "../../state/response.ts";
 import { hrefOf, route } from "../../state/route.ts";
-import { type GroupView, groupViews, topicViews, whyGroupsAreMissing } from "../../state/view.ts";
+import {
+  type GroupView,
+  groupViews,
+  lacksOffsetsIn,
+  topicViews,
+  whyGroupsAreMissing,
+} from "../../state/view.ts";
 import { DeadJobs, GroupJobs, RedriveButton } from "./group_jobs.tsx";
 import { GroupState, LAG_COLUMN } from "./groups.tsx";
 
@@ -52,15 +58,15 @@ const lacksOffsets = ({ findings }: Described) => findings.some(({ kind }) => ki
 function TopicSums({ group }: { group: Described }) {
   const rows = [...Map.groupBy(group.partitions, ({ topic }) => topic)].map(([topic, partitions]) => {
     const ages = partitions.flatMap(({ lagMs }) => lagMs ?? []);
+    const committed = partitions.filter(({ committedOffset }) => committedOffset !== null);
+    const lacksAny = lacksOffsets(group) && lacksOffsetsIn(topic, committed.length);
     return {
       topic,
       type: group.protocolType,
       partitions: partitions.length,
-      lacksOffsets: lacksOffsets(group),
-      ...totalLag({ lags: partitions.map(({ lag }) => lag), lacksOffsets: lacksOffsets(group) }),
-      lagMs: ages.length === 0 || lacksOffsets(group)
-        ? null
-        : ages.reduce((most, one) => Math.max(most, one)),
+      lacksOffsets: lacksAny,
+      ...totalLag({ lags: partitions.map(({ lag }) => lag), lacksOffsets: lacksAny }),
+      lagMs: ages.length === 0 || lacksAny ? null : ages.reduce((most, one) => Math.max(most, one)),
     };
   });
   return (

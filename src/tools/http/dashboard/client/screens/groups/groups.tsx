@@ -20,9 +20,9 @@ export function GroupState({ state }: { state: string }) {
 export const LAG_COLUMN = {
   head: "Lag",
   class: "number",
-  value: "lag",
-  cell: (row: Parameters<typeof lagText>[0]) => lagText(row),
-} as const;
+  value: ({ lag, lacksOffsets }: Parameters<typeof lagText>[0]) => lacksOffsets ? null : lag,
+  cell: lagText,
+};
 
 const columns: readonly Column<GroupView>[] = [
   { head: "Group", cell: ({ groupId }) => groupLink(groupId) },

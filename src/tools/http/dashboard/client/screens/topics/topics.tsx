@@ -155,9 +155,9 @@ function DeletedActions(
   );
 }
 
-function DeletedTopics({ filter }: { filter: string }) {
+function DeletedTopics({ wanted }: { wanted: string }) {
   const { response } = useResponse<OutputOf<typeof listDeletedTopics>>("/deleted-topics");
-  const rows = response?.topics.filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase())) ?? [];
+  const rows = response?.topics.filter(({ name }) => name.toLowerCase().includes(wanted)) ?? [];
   return (
     <ListPanel
       label="Deleted topics"
@@ -179,9 +179,10 @@ function DeletedTopics({ filter }: { filter: string }) {
 export function Topics() {
   const filter = useAddress("find");
   const internal = useAddressFlag("internal");
+  const wanted = filter.value.trim().toLowerCase();
   const all = topicViews.value;
   const shown = all.filter(({ name, isInternal }) =>
-    (internal.value || !isInternal) && name.toLowerCase().includes(filter.value.toLowerCase())
+    (internal.value || !isInternal) && name.toLowerCase().includes(wanted)
   );
   const retentions = useRetentions();
   const applications = applicationsAmong(all.map(({ name }) => name));
@@ -225,9 +226,9 @@ export function Topics() {
           </Panel>
         )}
         {applications.toSorted().filter((id) => byApplication.has(id)).map((id) => (
-          <ApplicationTopics key={id} id={id} rows={byApplication.get(id)!} isOpen={filter.value !== ""} />
+          <ApplicationTopics key={id} id={id} rows={byApplication.get(id)!} isOpen={wanted !== ""} />
         ))}
-        <DeletedTopics filter={filter.value} />
+        <DeletedTopics wanted={wanted} />
       </div>
     </>
   );
