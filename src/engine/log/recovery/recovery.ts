@@ -113,6 +113,8 @@ function* recoverSegments(
       isComplete,
       stop: found.fault === null ? "none" : STOPS[found.fault] ?? "invalid header",
       wasWritten: found.nextOffset < corruptionBelow,
+      isTrimmed: found.fault === "crc mismatch" && following.length === 0 &&
+        (yield* endsBelowStart(segment, found, options.logStartOffset)),
       mayBeTorn: following.length === 0 && !shutdown.isClean,
       hasUnsyncedGap: !isComplete && found.fault === null && hasUnsyncedGap(found, following, options),
       mayBeCompacted: !found.isDense && !options.expected.recordsAllChanges,
@@ -200,6 +202,22 @@ function* removeFollowing(
   }
   if (segments.length > 0) yield options.context.disk.syncDirectory(options.directory);
   return bytes;
+}
+
+/**
+ * Whether the corrupt batches at the end of a segment have only records below the start offset. The corruption may be
+ * in a header, so its number of records must agree with its last offset.
+ */
+function* endsBelowStart(segment: Segment, found: RecoveredSegment, startOffset: number): Steps<boolean> {
+  let { nextOffset } = found;
+  const { end } = yield* scanBatches(segment, {
+    from: found.end,
+    checkCrc: false,
+    onMisplaced: () => false,
+    onBatch: ({ recordsCount, lastOffsetDelta }) =>
+      recordsCount === lastOffsetDelta + 1 && (nextOffset += recordsCount) <= startOffset,
+  });
+  return end === segment.sizeBytes && nextOffset > found.nextOffset;
 }
 
 /** Whether offsets are missing before the next segment that a power cut may have taken. */

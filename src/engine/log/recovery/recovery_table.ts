@@ -218,6 +218,8 @@ export interface ScanFacts {
   readonly stop: "none" | "incomplete batch" | "wrong checksum" | "invalid header";
   /** No crash can have corrupted the batch at which the scan stopped. */
   readonly wasWritten: boolean;
+  /** The log has no record from that batch on, except below the start offset. */
+  readonly isTrimmed: boolean;
   /** This is the last segment, and the shutdown was unclean. */
   readonly mayBeTorn: boolean;
   /** Offsets are missing before the next segment, and nothing proves that this segment was synced. */
@@ -265,6 +267,13 @@ export const SCAN_CASES: readonly RecoveryCase<
     found: "after an unclean shutdown, the last segment ends inside a batch whose start is valid",
     when: { stop: "incomplete batch", mayBeTorn: true },
     action: "truncate torn write",
+  },
+  {
+    name: "corrupt trimmed batch",
+    fault: "flipped bits",
+    found: "the last batch has a wrong checksum, and both counts in its header end below the start offset",
+    when: { stop: "wrong checksum", isTrimmed: true },
+    action: "truncate",
   },
   {
     name: "corrupt last batch",

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { encodeUtf8 } from "../../../../../src/common/core/bytes/bytes.ts";
+import { setBaseOffset } from "../../../../../src/common/records/batch.ts";
 import {
   INVENTORY,
   LEADER_EPOCH_CHECKPOINT,
@@ -15,7 +16,7 @@ import {
   START_CASES,
 } from "../../../../../src/engine/log/recovery/recovery_table.ts";
 import { CrashDisk } from "../../../../harness/crash_disk.ts";
-import { appended, batchAt, openTinyLog } from "../../../../harness/log_world.ts";
+import { appended, batchAt, batchOf, openTinyLog } from "../../../../harness/log_world.ts";
 
 const DIRECTORY = "/data/t-0";
 const BATCH_BYTES = batchAt([0, 0]).length;
@@ -145,6 +146,12 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     options: KILLED,
     result: "0-9",
   },
+  // Simulator seed 54 reported the loss of an offset that had never been written.
+  "corrupt trimmed batch": {
+    change: (files) => files.unsync().flipLastByte(6),
+    options: { ...KILLED, logStartOffset: 9 },
+    result: "9-9, loss",
+  },
   "corrupt last batch": {
     change: (files) => files.unsync().flipLastByte(6),
     options: KILLED,
@@ -187,3 +194,16 @@ for (const row of [START_CASES, SEGMENT_CASES, END_CASES, SCAN_CASES].flat()) {
     assert.match(events.map((event) => event.message).join("\n"), message);
   });
 }
+
+Deno.test("a corrupt last batch that reaches beyond the start offset leaves the log short", async () => {
+  const last = batchOf(["a", "b", "c"]);
+  setBaseOffset(last, 0, 9);
+  // A flip lowers either count in the header by two, so that the batch seems to end at the start offset.
+  const flips = { lastOffsetDelta: 26, recordsCount: 60, value: last.length - 2 };
+  for (const [field, at] of Object.entries(flips)) {
+    const directory = (await Directory.create()).unsync();
+    await directory.write(6, Uint8Array.from([...batches(6, 7, 8), ...last.with(at, last[at]! ^ 2)]));
+    const { log } = await openTinyLog(directory.disk, { ...CLEAN, ...KILLED, logStartOffset: 10 });
+    assert.deepEqual([log.logEndOffset, log.isShort], [10, true], field);
+  }
+});
