@@ -5,16 +5,11 @@
  */
 
 import { Problem } from "../admin/problem.ts";
-import { BoundedMap } from "../../common/core/collections/bounded_map.ts";
-import { getOrCreate } from "../../common/core/collections/maps.ts";
 import type { Permission } from "../../common/security/acl/permissions.ts";
 import { pathOf } from "./origin/url.ts";
 import { anybody, type Sender, type SentHandler } from "./sender.ts";
 import type { HttpRequestInfo } from "../../common/platform/http.ts";
 import type { HttpRequest, HttpResponse } from "../../common/platform/http_messages.ts";
-
-/** The routes of this many paths are cached, because clients repeat their paths. */
-const RECENT_PATHS = 500;
 
 /** A request that matched an endpoint. */
 export interface Call {
@@ -81,7 +76,7 @@ interface Match<Entry> {
   readonly entry: Entry | null;
   /** The decoded parameters of the entry's path. */
   readonly params: Readonly<Record<string, string>>;
-  /** The methods that the path supports. */
+  /** Without an entry, the methods that the path supports. */
   readonly methods: readonly string[];
 }
 
@@ -92,29 +87,28 @@ interface Match<Entry> {
 export function matcherOf<Entry extends Routed>(
   entries: readonly Entry[],
 ): (method: string, path: string) => Match<Entry> | null {
-  const patterns = entries.map((entry) => ({ entry, segments: entry.path.split("/") }));
-  const routesOf = (path: string) => {
-    const given = path.split("/").map(decodeURIComponent);
-    return patterns
-      .filter(({ segments }) =>
-        segments.length === given.length && segments.every((one, at) => fits(one, given[at]!))
-      )
-      .map(({ entry, segments }) => {
-        const params = segments.flatMap((one, at) => one[0] === "{" ? [[one.slice(1, -1), given[at]!]] : []);
-        return { entry, params: Object.fromEntries(params) };
-      });
+  const patterns = entries.map((entry) => {
+    const source = entry.path.replaceAll(".", "\\.").replaceAll(/\{(\w+)\}/g, "(?<$1>[^/]+)");
+    return { entry, pattern: new RegExp(`^${source}$`) };
+  });
+  // No path begins with a parameter, so its first segment rules out most routes.
+  const keyOf = (method: string, path: string) =>
+    method + path.slice(0, path.indexOf("/", 1) + 1 || Infinity);
+  const byStart = Map.groupBy(patterns, ({ entry }) => keyOf(entry.method, entry.path));
+  return (method, sent) => {
+    // One path has many spellings, and an escaped slash must not end a segment.
+    const isEscaped = sent.includes("%");
+    const path = isEscaped
+      ? sent.replaceAll(/[^/]+/g, (one) => encodeURIComponent(decodeURIComponent(one)))
+      : sent;
+    for (const { entry, pattern } of byStart.get(keyOf(method === "HEAD" ? "GET" : method, path)) ?? []) {
+      const match = pattern.exec(path);
+      if (match === null) continue;
+      const params = match.groups ?? {};
+      if (isEscaped) { for (const name in params) params[name] = decodeURIComponent(params[name]!); }
+      return { entry, params, methods: [] };
+    }
+    const methods = patterns.filter(({ pattern }) => pattern.test(path)).map(({ entry }) => entry.method);
+    return methods.length === 0 ? null : { entry: null, params: {}, methods };
   };
-  const recent = new BoundedMap<string, ReturnType<typeof routesOf>>(RECENT_PATHS);
-  return (method, path) => {
-    const routes = getOrCreate(recent, path, routesOf);
-    if (routes.length === 0) return null;
-    const wanted = method === "HEAD" ? "GET" : method;
-    const { entry = null, params = {} } = routes.find((one) => one.entry.method === wanted) ?? {};
-    return { entry, params, methods: routes.map((one) => one.entry.method) };
-  };
-}
-
-/** Whether a segment of a path pattern, which is a literal or a parameter in braces, accepts `text`. */
-function fits(segment: string, text: string): boolean {
-  return segment[0] === "{" ? text !== "" : segment === text;
 }
