@@ -96,6 +96,8 @@ requires(BROWSER).test(
       await tab.goto(`${team.httpUrl}/#/topics/payroll`);
       await tab.locator("tr.record .expand").click();
     }
+    // A frozen tab sends no requests. A refusal before the next login would take it to the login page.
+    await deaf.route("**/*", (route) => route.abort());
     await press(editing, "Send again");
     // The page closes its stream at this event, as it does after it has been hidden for 20 seconds.
     for (const tab of [hidden, deaf]) await tab.evaluate(() => dispatchEvent(new Event("pagehide")));
@@ -105,6 +107,8 @@ requires(BROWSER).test(
     await shows(editing, "dialog", "Your session has ended");
     assert.doesNotMatch(await editing.content(), /secret|payroll|admin/);
     await logIn(first, "shop", "shop");
+    await shows(first, "button", "Log out shop");
+    await deaf.unrouteAll();
     await deaf.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
     for (const tab of [editing, deaf]) {
       await shows(tab, "main", /Log out shop.*There is no such topic/s);
