@@ -7,7 +7,7 @@ interface Directory {
 }
 
 const libraries = ["common", "client", "manual"];
-const allButEntryPoints = [...libraries, "engine", "tools", "stream", "node"];
+const allButEntryPoints = [...libraries, "engine", "tools", "stream", "features", "node"];
 
 /** The directories of src. No layer may import more than its directory may. */
 export const directories: Readonly<Record<string, Directory>> = {
@@ -46,10 +46,11 @@ export const directories: Readonly<Record<string, Directory>> = {
   },
   tools: { holds: ["admin", "registry", "http", "access"], mayImport: libraries },
   stream: { holds: ["stream"], mayImport: [...libraries, "tools"] },
-  node: {
-    holds: ["node", "mirror", "backup", "restore", "tier_recovery", "local_cluster"],
+  features: {
+    holds: ["importing", "mirror", "backup", "restore", "tier_recovery"],
     mayImport: [...libraries, "engine", "tools"],
   },
+  node: { holds: ["node", "local_cluster"], mayImport: [...libraries, "engine", "tools", "features"] },
   cli: { holds: ["cli"], mayImport: allButEntryPoints },
   package: { holds: ["package"], mayImport: allButEntryPoints },
 };
@@ -98,7 +99,17 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "admin",
     "manual",
   ],
-  mirror: [...foundation, ...storage, "platform/adapters", "client/msk", "broker", "admin", "registry"],
+  importing: [...foundation, ...storage, "broker"],
+  mirror: [
+    ...foundation,
+    ...storage,
+    "platform/adapters",
+    "client/msk",
+    "broker",
+    "admin",
+    "registry",
+    "importing",
+  ],
   data_dir: [...foundation, ...storage, "raft", "quorum", "broker"],
   restore: [...foundation, ...storage, "raft", "coordinator", "quorum", "broker", "data_dir"],
   "tier_recovery": [
@@ -120,7 +131,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "restore",
     "controller",
     "admin",
-    "mirror",
+    "importing",
     "registry",
   ],
   node: [
@@ -227,7 +238,7 @@ export const recordRequests =
 /** A single fetch may be empty for many reasons, so only these files interpret one. */
 export const singleFetch = {
   path: "src/client/consumer/fetch_once.ts",
-  users: ["src/client/consumer/range_reader.ts", "src/node/mirror/records/record_copier.ts"],
+  users: ["src/client/consumer/range_reader.ts", "src/features/mirror/records/record_copier.ts"],
 };
 
 /** The code behind the operations on records, which HTTP reaches through `admin/records/operations.ts`. */

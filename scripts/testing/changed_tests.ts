@@ -59,7 +59,7 @@ const testPath = (name: string) => `tests/${name}_test.ts`;
 /** The paths of the tests that judge the area of a file. */
 function judgesOf(path: string): readonly string[] {
   if (!path.startsWith("src/")) return [];
-  const inLayer = path.replace(/^src\/(common\/|engine\/|tools\/|node\/(?=local_cluster))?/, "");
+  const inLayer = path.replace(/^src\/(common\/|engine\/|tools\/|features\/|node\/(?=local_cluster))?/, "");
   return JUDGES.find(([area]) => area.test(inLayer))?.[1].map(testPath) ?? [];
 }
 

@@ -14,7 +14,7 @@ import { LogManager } from "../engine/log/log_manager.ts";
 import type { HandlerTable } from "../engine/server/handlers.ts";
 import type { Server } from "../engine/server/server.ts";
 import { handlerTable } from "../engine/server/shared_apis/api_versions.ts";
-import { storeSettings } from "./tier_recovery/store_settings.ts";
+import { storeSettings } from "../features/tier_recovery/store_settings.ts";
 import { StoreNote } from "../engine/tier/store/store_note.ts";
 import { APIS } from "./apis.ts";
 import type { ClientListeners } from "./listeners/client_listeners.ts";
@@ -67,7 +67,8 @@ async function loadMirroring(
   { options, clients, schemas }: NodeContext,
   broker: MirrorBroker,
 ): Promise<Mirroring> {
-  const Service = options.mirrorService ?? (await import("./mirror/mirror_service.ts")).MirrorService;
+  const Service = options.mirrorService ??
+    (await import("../features/mirror/mirror_service.ts")).MirrorService;
   return new Service(broker, {
     openClient: (clientId) => clients.open(clientId),
     async openRegistry(precondition) {

@@ -140,7 +140,7 @@ export class Node {
     const configuredId = options.config.statics.has("node.id") ? options.config.get("node.id") : undefined;
     await restoreMetas(directories, platform, { logger, nodeId: configuredId });
     if (options.config.get("remote.storage.read.only")) {
-      const { beginFollowing } = await import("./tier_recovery/rebuild/first_following.ts");
+      const { beginFollowing } = await import("../features/tier_recovery/rebuild/first_following.ts");
       await beginFollowing(options.config, directories, platform);
     }
     const http = await NodeHttp.bind(context);

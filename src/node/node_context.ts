@@ -41,7 +41,7 @@ import { OwnClients } from "./own_clients.ts";
 import { NodeSchemaRegistry } from "./schema_registry.ts";
 import type { RemoteStorage, RemoteStorageParts } from "./remote_storage.ts";
 import type { Controller } from "../engine/controller/controller.ts";
-import type { MirrorService } from "./mirror/mirror_service.ts";
+import type { MirrorService } from "../features/mirror/mirror_service.ts";
 import type { Uuid } from "../common/core/ids.ts";
 
 /** The options of a node. */

@@ -7,7 +7,7 @@ import type { ObjectStore } from "../engine/tier/store/object_store.ts";
 import { ReadOnlyStore } from "../engine/tier/store/store_layer.ts";
 import type { StoreNote } from "../engine/tier/store/store_note.ts";
 import type { TierTimes } from "../engine/tier/tier_times.ts";
-import { StoreBackup, type StoreBackupParts } from "./tier_recovery/backup/store_backup.ts";
+import { StoreBackup, type StoreBackupParts } from "../features/tier_recovery/backup/store_backup.ts";
 
 export interface RemoteStorageParts {
   readonly store: ObjectStore;

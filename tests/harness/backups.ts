@@ -1,7 +1,7 @@
 /** What the tests of `sluice backup` share. */
 
 import assert from "node:assert/strict";
-import { Repository } from "../../src/node/backup/repository.ts";
+import { Repository } from "../../src/features/backup/repository.ts";
 import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
 import { KeyRing } from "../../src/engine/tier/encoding/key_ring.ts";
 import { FolderStore } from "../../src/engine/tier/store/folder_store.ts";

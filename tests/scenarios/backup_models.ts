@@ -18,7 +18,7 @@ import { InvariantError } from "../../src/common/core/assert.ts";
 import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { StoreError } from "../../src/engine/tier/store/object_store.ts";
-import { type Point, stalePartitionsOf } from "../../src/node/backup/point.ts";
+import { type Point, stalePartitionsOf } from "../../src/features/backup/point.ts";
 import { undeleteTopic } from "../../src/tools/admin/topics/undelete.ts";
 import type { Prng } from "../simulator/prng.ts";
 

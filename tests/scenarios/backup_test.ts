@@ -14,13 +14,13 @@
  */
 
 import assert from "node:assert/strict";
-import { createPoint } from "../../src/node/backup/create.ts";
-import type { Point } from "../../src/node/backup/point.ts";
-import { prune } from "../../src/node/backup/pruning.ts";
-import { Repository } from "../../src/node/backup/repository.ts";
-import { pointSnapshot } from "../../src/node/backup/point_snapshot.ts";
-import { writeDirectory } from "../../src/node/restore/data_directory.ts";
-import { verify } from "../../src/node/backup/verify.ts";
+import { createPoint } from "../../src/features/backup/create.ts";
+import type { Point } from "../../src/features/backup/point.ts";
+import { prune } from "../../src/features/backup/pruning.ts";
+import { Repository } from "../../src/features/backup/repository.ts";
+import { pointSnapshot } from "../../src/features/backup/point_snapshot.ts";
+import { writeDirectory } from "../../src/features/restore/data_directory.ts";
+import { verify } from "../../src/features/backup/verify.ts";
 import { ResourceType } from "../../src/client/admin/configs.ts";
 import { createMissingTopics } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";

@@ -8,9 +8,9 @@
 import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { sum } from "../../../src/common/core/collections/lists.ts";
-import type { Point } from "../../../src/node/backup/point.ts";
-import { checksumOf } from "../../../src/node/backup/repository.ts";
-import { UPKEEP_INTERVAL_MS } from "../../../src/node/backup/upkeep.ts";
+import type { Point } from "../../../src/features/backup/point.ts";
+import { checksumOf } from "../../../src/features/backup/repository.ts";
+import { UPKEEP_INTERVAL_MS } from "../../../src/features/backup/upkeep.ts";
 import { batch } from "../../../tests/harness/batches.ts";
 import { createTopic, produceTo } from "../../../tests/harness/requests.ts";
 import { WireClient } from "../../../tests/harness/wire.ts";

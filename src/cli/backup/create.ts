@@ -1,8 +1,8 @@
 /** `sluice backup create`. */
 
-import { type Created, createPoint, pruneBeside, reportPoint } from "../../node/backup/create.ts";
-import { type Part, PARTS } from "../../node/backup/point.ts";
-import type { Repository } from "../../node/backup/repository.ts";
+import { type Created, createPoint, pruneBeside, reportPoint } from "../../features/backup/create.ts";
+import { type Part, PARTS } from "../../features/backup/point.ts";
+import type { Repository } from "../../features/backup/repository.ts";
 import { warn } from "../../tools/access/caller.ts";
 import { withCluster } from "../../tools/access/connect.ts";
 import type { Cluster } from "../../client/cluster.ts";

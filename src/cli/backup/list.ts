@@ -3,7 +3,7 @@
 import { warn } from "../../tools/access/caller.ts";
 import { holdsOwnState } from "../../tools/admin/topics/own_state.ts";
 import { millisecondsOf } from "../../tools/admin/positions.ts";
-import type { Chains } from "../../node/backup/chains.ts";
+import type { Chains } from "../../features/backup/chains.ts";
 import {
   logsOf,
   omittedParts,
@@ -11,11 +11,11 @@ import {
   recordCountOf,
   type SavedTopic,
   stalePartitionsOf,
-} from "../../node/backup/point.ts";
-import { intactOf } from "../../node/backup/repository.ts";
-import { choosePoint } from "../../node/backup/restore.ts";
-import { sizeOf } from "../../node/backup/saved_batches.ts";
-import { verify } from "../../node/backup/verify.ts";
+} from "../../features/backup/point.ts";
+import { intactOf } from "../../features/backup/repository.ts";
+import { choosePoint } from "../../features/backup/restore.ts";
+import { sizeOf } from "../../features/backup/saved_batches.ts";
+import { verify } from "../../features/backup/verify.ts";
 import { compareTexts } from "../../common/core/collections/lists.ts";
 import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
 import { StoreError } from "../../engine/tier/store/object_store.ts";
@@ -166,7 +166,7 @@ export const showCommand = defineCommand({
     const point = await choosePoint(repository, {
       atMs: millisecondsOf(options.at, platform.clock.wallMs()),
     });
-    const { readSavedGroups } = await import("../../node/backup/restore_groups.ts");
+    const { readSavedGroups } = await import("../../features/backup/restore_groups.ts");
     const offsets = (await readSavedGroups({ repository, platform }, point.topics)).flatMap((
       { group, type, offsets },
     ) =>

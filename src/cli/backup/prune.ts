@@ -1,6 +1,6 @@
 /** `sluice backup prune`. */
 
-import { prune } from "../../node/backup/pruning.ts";
+import { prune } from "../../features/backup/pruning.ts";
 import { counted, firstOf, humanBytes } from "../../common/core/text/amounts.ts";
 import { StoreError } from "../../engine/tier/store/object_store.ts";
 import { warn } from "../../tools/access/caller.ts";

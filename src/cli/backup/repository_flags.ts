@@ -1,10 +1,10 @@
 /** The argument and flags that locate a backup. */
 
 import { pathToFileURL } from "node:url";
-import { Repository } from "../../node/backup/repository.ts";
+import { Repository } from "../../features/backup/repository.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { absolutePathOn } from "../../common/platform/disk.ts";
-import { storeSettings } from "../../node/tier_recovery/store_settings.ts";
+import { storeSettings } from "../../features/tier_recovery/store_settings.ts";
 import { parseTime } from "../../tools/admin/positions.ts";
 import type { ValuesOf } from "../command.ts";
 import type { CliContext } from "../context.ts";

@@ -10,10 +10,10 @@ import {
   type Point,
   recordCountOf,
   type SavedTopic,
-} from "../../node/backup/point.ts";
-import type { Repository } from "../../node/backup/repository.ts";
-import { choosePoint, findNamesakes, type Namesake } from "../../node/backup/restore.ts";
-import { sizeOf, type Source } from "../../node/backup/saved_batches.ts";
+} from "../../features/backup/point.ts";
+import type { Repository } from "../../features/backup/repository.ts";
+import { choosePoint, findNamesakes, type Namesake } from "../../features/backup/restore.ts";
+import { sizeOf, type Source } from "../../features/backup/saved_batches.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { StoreError } from "../../engine/tier/store/object_store.ts";
 import { UsageError } from "../../common/core/errors.ts";
@@ -120,8 +120,8 @@ async function restoreCluster(
   { directory, nodeId = 1, dryRun }: Options & { readonly directory: string },
   context: CliContext,
 ): Promise<void> {
-  const { pointSnapshot } = await import("../../node/backup/point_snapshot.ts");
-  const { writeDirectory } = await import("../../node/restore/data_directory.ts");
+  const { pointSnapshot } = await import("../../features/backup/point_snapshot.ts");
+  const { writeDirectory } = await import("../../features/restore/data_directory.ts");
   const namesakes = () => findNamesakes(repository, { point, topics: userTopicsOf(point) });
   const clusterId = await reading(
     { repository, topics: point.topics },
@@ -181,10 +181,10 @@ async function restoreOneTopic(
   }
   const alone = aloneOf(point, topic);
   const [saved] = alone;
-  const { restoreTopic } = await import("../../node/backup/restore_topic.ts");
-  const { checkSchemas } = await import("../../node/backup/restore_schemas.ts");
-  const { NO_GROUPS_ADVICE, readSavedGroups } = await import("../../node/backup/restore_groups.ts");
-  const { snapshotTopic } = await import("../../node/backup/point_snapshot.ts");
+  const { restoreTopic } = await import("../../features/backup/restore_topic.ts");
+  const { checkSchemas } = await import("../../features/backup/restore_schemas.ts");
+  const { NO_GROUPS_ADVICE, readSavedGroups } = await import("../../features/backup/restore_groups.ts");
+  const { snapshotTopic } = await import("../../features/backup/point_snapshot.ts");
   const readGroups = (source: Source) =>
     readSavedGroups(source, alone).catch((error) => {
       throw error instanceof StoreError && !error.isTransient

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
-import { createPoint } from "../../../src/node/backup/create.ts";
+import { createPoint } from "../../../src/features/backup/create.ts";
 import {
   filesIn,
   flipLastBit,

@@ -2,12 +2,12 @@
 
 import assert from "node:assert/strict";
 import { Cluster } from "../../../src/client/cluster.ts";
-import { createPoint } from "../../../src/node/backup/create.ts";
+import { createPoint } from "../../../src/features/backup/create.ts";
 import { StoreError } from "../../../src/engine/tier/store/object_store.ts";
-import type { Point } from "../../../src/node/backup/point.ts";
-import { prune } from "../../../src/node/backup/pruning.ts";
-import { restoredLog } from "../../../src/node/backup/saved_batches.ts";
-import { verify } from "../../../src/node/backup/verify.ts";
+import type { Point } from "../../../src/features/backup/point.ts";
+import { prune } from "../../../src/features/backup/pruning.ts";
+import { restoredLog } from "../../../src/features/backup/saved_batches.ts";
+import { verify } from "../../../src/features/backup/verify.ts";
 import { valuesIn } from "../../harness/batches.ts";
 import { filesIn, flipLastBit, numbers, offline, recordsOf, repositoryAt } from "../../harness/backups.ts";
 import { startBroker, temporaryDirectory } from "../../harness/broker.ts";

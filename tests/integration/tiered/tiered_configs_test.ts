@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import { loadConfig } from "../../../src/common/config/sources/load.ts";
-import { storeSettings } from "../../../src/node/tier_recovery/store_settings.ts";
+import { storeSettings } from "../../../src/features/tier_recovery/store_settings.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";

@@ -8,7 +8,7 @@ import type { LogFields } from "../../../src/common/core/logger.ts";
 import { formatDirectory, hasMetadata } from "../../../src/engine/data_dir/format_mark.ts";
 import { parsePartitionDirectoryName } from "../../../src/engine/log/files/file_names.ts";
 import { type MetadataImage, topicConfigs } from "../../../src/common/metadata/image.ts";
-import { MirrorService } from "../../../src/node/mirror/mirror_service.ts";
+import { MirrorService } from "../../../src/features/mirror/mirror_service.ts";
 import { Node, type NodeOptions, type WatchedParts } from "../../../src/node/node.ts";
 import { RemoteStorage } from "../../../src/node/remote_storage.ts";
 import { type Disk, DiskError } from "../../../src/common/platform/disk.ts";

@@ -3,8 +3,8 @@
 import type { MirrorBroker } from "../../../src/engine/broker/mirror_host.ts";
 import { ByteReader, ByteWriter, concatenate } from "../../../src/common/core/bytes/bytes.ts";
 import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
-import type { MirrorNode } from "../../../src/node/mirror/context.ts";
-import { MirrorService } from "../../../src/node/mirror/mirror_service.ts";
+import type { MirrorNode } from "../../../src/features/mirror/context.ts";
+import { MirrorService } from "../../../src/features/mirror/mirror_service.ts";
 import { type Connection, type Network, NetworkError } from "../../../src/common/platform/network/network.ts";
 import type { Timers } from "../../../src/common/platform/platform.ts";
 import { codecOf } from "../../../src/common/protocol/codec.ts";

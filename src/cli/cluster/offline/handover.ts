@@ -1,6 +1,6 @@
 /** `sluice cluster handover`. */
 
-import { handOver } from "../../../node/tier_recovery/handover/hand_over.ts";
+import { handOver } from "../../../features/tier_recovery/handover/hand_over.ts";
 import { defineCommand } from "../../command.ts";
 import { ExitCode, print } from "../../context.ts";
 import { message, option, someArguments, string } from "../../shared/values/options.ts";

@@ -8,14 +8,14 @@ import { humanBytes, withCommas } from "../../../common/core/text/amounts.ts";
 import { applicationTopic, SCHEMAS_TOPIC, SHARE_STATE_TOPIC } from "../../../common/core/topic_names.ts";
 import type { TopicImage } from "../../../common/metadata/image.ts";
 import { baseOffsetOf } from "../../../engine/tier/catalogue/object_keys.ts";
-import { writeDirectory } from "../../../node/restore/data_directory.ts";
-import type { RestoredGroups } from "../../../node/restore/groups.ts";
-import { storedSnapshot } from "../../../node/tier_recovery/rebuild/stored_snapshot.ts";
+import { writeDirectory } from "../../../features/restore/data_directory.ts";
+import type { RestoredGroups } from "../../../features/restore/groups.ts";
+import { storedSnapshot } from "../../../features/tier_recovery/rebuild/stored_snapshot.ts";
 import {
   findCluster,
   partitionKey,
   type StoredCluster,
-} from "../../../node/tier_recovery/rebuild/stored_cluster.ts";
+} from "../../../features/tier_recovery/rebuild/stored_cluster.ts";
 import { CLUSTERS } from "../../../engine/tier/store/marked_store.ts";
 import { hasObject } from "../../../engine/tier/store/object_store.ts";
 import { StoreNote } from "../../../engine/tier/store/store_note.ts";

@@ -1,6 +1,6 @@
 /** Access to a cluster's remote storage, for commands that read the storage directly and not through the brokers. */
 
-import { storeSettings } from "../../../node/tier_recovery/store_settings.ts";
+import { storeSettings } from "../../../features/tier_recovery/store_settings.ts";
 import type { ObjectStore } from "../../../engine/tier/store/object_store.ts";
 import { openStore } from "../../../engine/tier/store/open_store.ts";
 import { loadFlags } from "../node/settings.ts";

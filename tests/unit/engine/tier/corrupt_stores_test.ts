@@ -24,7 +24,7 @@ import {
   time,
   work,
 } from "../../../harness/tier_world.ts";
-import { recoverPartition } from "../../../../src/node/tier_recovery/rebuild/stored_cluster.ts";
+import { recoverPartition } from "../../../../src/features/tier_recovery/rebuild/stored_cluster.ts";
 import { History } from "../../../../src/engine/tier/history/history.ts";
 import { FolderStore } from "../../../../src/engine/tier/store/folder_store.ts";
 import { readStoredTopic } from "../../../../src/engine/tier/stored_partition.ts";

@@ -1,7 +1,7 @@
 /** The copy of the log with the schemas. */
 
 import assert from "node:assert/strict";
-import { readWholeLog } from "../../../../../../src/node/tier_recovery/backup/store_backup.ts";
+import { readWholeLog } from "../../../../../../src/features/tier_recovery/backup/store_backup.ts";
 import { StoreError } from "../../../../../../src/engine/tier/store/object_store.ts";
 import { CrashDisk } from "../../../../../harness/crash_disk.ts";
 import { manualPlatform, ManualTime } from "../../../../../harness/log_world.ts";

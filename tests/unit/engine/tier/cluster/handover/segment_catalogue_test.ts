@@ -1,7 +1,7 @@
 /** What Kafka's catalogue of segments is told. That Kafka understands it is tested in tests/interop/tiered. */
 
 import assert from "node:assert/strict";
-import { SegmentCatalogue } from "../../../../../../src/node/tier_recovery/handover/hand_over.ts";
+import { SegmentCatalogue } from "../../../../../../src/features/tier_recovery/handover/hand_over.ts";
 import type { TieredSegment } from "../../../../../../src/engine/tier/catalogue/segment_manifest.ts";
 import type { StoredPartition } from "../../../../../../src/engine/tier/stored_partition.ts";
 import { ByteReader } from "../../../../../../src/common/core/bytes/bytes.ts";

@@ -1,17 +1,17 @@
 /**
- * Compares the batches that a mirror has fetched from its source cluster with the end of the local log, and prepares
- * them for the append.
+ * Compares the batches that an importer has read from its source with the end of the local log, and prepares them for
+ * the append.
  */
 
-import { isUncleanMark } from "../../../engine/broker/replica/unclean_election.ts";
-import type { Work } from "../../../common/core/work/runner.ts";
-import { outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
-import { MAX_RELATIVE_OFFSET } from "../../../engine/log/segments/offset_index.ts";
-import { batches, BatchView, NO_SEQUENCE } from "../../../common/records/batch.ts";
-import { BatchBuilder, emptyBatchOf, headerOf } from "../../../common/records/batch_builder.ts";
-import { compressPayload } from "../../../common/records/compression/in_slices.ts";
-import { payloadOf } from "../../../common/records/payload.ts";
-import { compressionOf, isSameRecord, RecordCursor } from "../../../common/records/record.ts";
+import { isUncleanMark } from "../../engine/broker/replica/unclean_election.ts";
+import type { Work } from "../../common/core/work/runner.ts";
+import { outcomeOf, type Steps } from "../../common/core/work/steps.ts";
+import { MAX_RELATIVE_OFFSET } from "../../engine/log/segments/offset_index.ts";
+import { batches, BatchView, NO_SEQUENCE } from "../../common/records/batch.ts";
+import { BatchBuilder, emptyBatchOf, headerOf } from "../../common/records/batch_builder.ts";
+import { compressPayload } from "../../common/records/compression/in_slices.ts";
+import { payloadOf } from "../../common/records/payload.ts";
+import { compressionOf, isSameRecord, RecordCursor } from "../../common/records/record.ts";
 
 /** Producer sequences wrap around at this number. */
 const SEQUENCE_LIMIT = 2 ** 31;

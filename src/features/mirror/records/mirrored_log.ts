@@ -25,8 +25,8 @@ import { within } from "../../../common/platform/time/within.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { BatchView } from "../../../common/records/batch.ts";
 import type { MirrorContext } from "../context.ts";
-import { type Abort, abortsOf, gapBatch, markerBatches, resetsOf } from "./local_batches.ts";
-import { appendableRanges, compareBatch, coverageOf } from "./source_batches.ts";
+import { type Abort, abortsOf, gapBatch, markerBatches, resetsOf } from "../../importing/local_batches.ts";
+import { appendableRanges, compareBatch, coverageOf } from "../../importing/source_batches.ts";
 
 /** How long all partitions of a mirror wait for the followers of one. After that, only this one backs off. */
 const FOLLOWER_WAIT_MS = 2_000;

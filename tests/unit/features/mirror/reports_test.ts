@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { startOffsetTexts } from "../../../../src/tools/admin/mirrors/completeness.ts";
 import { emptyImage } from "../../../../src/common/metadata/image.ts";
-import { MirroredPartition } from "../../../../src/node/mirror/records/mirrored_partition.ts";
+import { MirroredPartition } from "../../../../src/features/mirror/records/mirrored_partition.ts";
 
 Deno.test("the report of offsets that only the mirror still has excludes ranges that the mirror never copied", () => {
   const place = { topic: "t", partition: 0 };

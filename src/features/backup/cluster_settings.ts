@@ -18,7 +18,7 @@ import { topicDefaultsOf } from "../../common/config/changes/inherited.ts";
 import { RestoreConfig } from "../../common/core/backups.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { mapConcurrently } from "../../common/core/work/concurrently.ts";
-import { configsToCopy } from "../mirror/metadata/source_topics.ts";
+import { configsToCopy } from "../importing/topic_configs.ts";
 import { AUTOMATIC_REPLICAS, MIN_ISR } from "../../common/metadata/replication_marks.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { describeConfigs } from "../../common/protocol/messages/32_describe_configs.ts";

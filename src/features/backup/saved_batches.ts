@@ -3,8 +3,8 @@
 import { ResponseBuffer } from "../../client/connection/response_buffer.ts";
 import { sum } from "../../common/core/collections/lists.ts";
 import { runSteps } from "../../common/core/work/runner.ts";
-import { type Abort, gapBatch, markerBatches } from "../mirror/records/local_batches.ts";
-import { appendableRanges } from "../mirror/records/source_batches.ts";
+import { type Abort, gapBatch, markerBatches } from "../importing/local_batches.ts";
+import { appendableRanges } from "../importing/source_batches.ts";
 import type { Platform } from "../../common/platform/platform.ts";
 import { batches, type BatchView, verifyBatch, writeCrc } from "../../common/records/batch.ts";
 import { controlKey, readControlKey } from "../../common/records/control_record.ts";

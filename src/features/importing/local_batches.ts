@@ -1,17 +1,17 @@
 /**
- * Builds the only batches that a mirror writes itself: transaction markers, and empty batches for missing offsets.
+ * Builds the only batches that an importer writes itself: transaction markers, and empty batches for missing offsets.
  *
- * A mirror copies another cluster's batches with their offsets and producer ids. It needs these batches when the source
- * has deleted records, and when a topic is promoted to accept local producers.
+ * An importer copies batches with their offsets and producer ids. It needs batches of its own where the source has
+ * deleted records, and before the topic accepts local producers.
  */
 
-import { concatenate } from "../../../common/core/bytes/bytes.ts";
-import type { ProducerEntry } from "../../../engine/log/producers/producer_entry.ts";
-import { MAX_RELATIVE_OFFSET } from "../../../engine/log/segments/offset_index.ts";
-import type { Range } from "../../../common/metadata/mirrors.ts";
-import { NO_TIMESTAMP, setBaseOffset } from "../../../common/records/batch.ts";
-import { markedEmptyBatch } from "../../../common/records/batch_builder.ts";
-import { type TxnMarker, txnMarkerBatch } from "../../../common/records/txn_marker.ts";
+import { concatenate } from "../../common/core/bytes/bytes.ts";
+import type { ProducerEntry } from "../../engine/log/producers/producer_entry.ts";
+import { MAX_RELATIVE_OFFSET } from "../../engine/log/segments/offset_index.ts";
+import type { Range } from "../../common/metadata/mirrors.ts";
+import { NO_TIMESTAMP, setBaseOffset } from "../../common/records/batch.ts";
+import { markedEmptyBatch } from "../../common/records/batch_builder.ts";
+import { type TxnMarker, txnMarkerBatch } from "../../common/records/txn_marker.ts";
 
 export type Abort = Omit<TxnMarker, "committed" | "timestamp">;
 
