@@ -25,6 +25,13 @@ export type UpdateMode = "read-only" | "per-broker" | "cluster-wide" | "cluster-
 /** The unit of a number; it decides which readable forms (`7d`, `10MiB`) are allowed besides plain numbers. */
 export type Unit = "none" | "ms" | "seconds" | "minutes" | "hours" | "bytes";
 
+/**
+ * The ways in which a config's value is copied, from the farthest to the nearest. A mirror and a backup take it to other
+ * brokers, a clone or a cluster file to another topic, and an undelete back to the same topic.
+ */
+export const COPY_METHODS = ["mirror", "backup", "clone", "undelete"] as const;
+export type CopyMethod = typeof COPY_METHODS[number];
+
 /** The possible types of a parsed config value. */
 export type ConfigValue = boolean | number | string | readonly string[] | null;
 
@@ -75,6 +82,11 @@ export interface RowOptions {
   readonly differs?: string;
   /** Kafka's default, as text. Omitted if Kafka and Sluice have the same default. Null if Kafka has no default. */
   readonly kafkaDefault?: string | null;
+  /**
+   * The farthest of the {@link COPY_METHODS} that copies the value; all nearer ones copy it too. The default is "mirror".
+   * "none" is for the state of a running operation, which tools set and remove.
+   */
+  readonly copiedBy?: CopyMethod | "none";
   /** For a topic or group config: the name of the broker config whose value is used as the default. */
   readonly broker?: string;
 }

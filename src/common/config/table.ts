@@ -3,7 +3,7 @@
  * Sluice's own configs.
  */
 
-import type { Definition, ValueOf } from "./definition.ts";
+import { COPY_METHODS, type CopyMethod, type Definition, type ValueOf } from "./definition.ts";
 import { type BrokerConfigName, brokerTable } from "./table/broker.ts";
 import { clientMetricsConfigs } from "./table/client_metrics.ts";
 import { groupResourceConfigs } from "./table/group_resource.ts";
@@ -57,4 +57,10 @@ export function synonymsOf(name: BrokerConfigName): readonly BrokerConfigName[] 
 /** Returns the definition of a config in `table`; undefined if the name is unknown. */
 export function definitionIn(table: Table, name: string): Definition | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined;
+}
+
+/** Whether `method` copies the value of a topic or broker config. An unknown config is copied. */
+export function isCopiedBy(method: CopyMethod, name: string): boolean {
+  const { copiedBy = "mirror" } = definitionIn(topicTable, name) ?? definitionIn(brokerTable, name) ?? {};
+  return copiedBy !== "none" && COPY_METHODS.indexOf(copiedBy) <= COPY_METHODS.indexOf(method);
 }

@@ -17,11 +17,6 @@ export const isOverdue = (dueMs: number, nowMs: number): boolean => dueMs > 0 &&
 /** Topic configs. */
 export const RestoreConfig = { isRunning: "restore.running", timeMs: "restore.time.ms" } as const;
 
-/** Whether a config is such state, which exports, clones and mirrors leave out. */
-export function isBackupState(config: string): boolean {
-  return [...Object.values(BackupConfig), ...Object.values(RestoreConfig)].some((name) => name === config);
-}
-
 const MS_PER_LEADER_EPOCH = 2_000;
 
 /**

@@ -1,7 +1,8 @@
 /** Reads what a restore point has besides records: the configs of the cluster, topics and groups, ACLs, quotas and users. */
 
+import { isCopiedBy } from "../../common/config/table.ts";
 import { ANY_ACL } from "../../tools/admin/access/resource.ts";
-import { isSetByTools, ownConfigs } from "../../tools/admin/cluster_file/configs.ts";
+import { ownConfigs } from "../../tools/admin/cluster_file/configs.ts";
 import { listAcls } from "../../client/admin/access/acls.ts";
 import { listQuotas } from "../../client/admin/access/quotas.ts";
 import { listUsers } from "../../client/admin/access/users.ts";
@@ -26,12 +27,6 @@ import { exportCredentials } from "../../common/protocol/own/backups.ts";
 import type { Part, SavedClusterConfigs, SavedCredential, SavedSettings, SavedTopic } from "./point.ts";
 
 const TOPICS_PER_REQUEST = 100;
-/** A mirror leaves these to each cluster, but a restored topic gets them back. */
-const RESTORED_LOCAL_CONFIGS = [
-  "min.insync.replicas",
-  "unclean.leader.election.enable",
-  "retention.disk.percent",
-];
 
 export interface TopicSettings
   extends Pick<SavedTopic, "configs" | "inherited" | "hasAutomaticFactor" | "replicationFactor"> {
@@ -58,8 +53,9 @@ export async function readTopicSettings(
     for (const { name, partitions } of some) {
       const result = results.find(({ resourceName }) => resourceName === name)!;
       mustSucceed(`cannot read the configs of topic "${name}"`, result);
-      const local = result.configs.filter((one) =>
-        one.configSource === ConfigSource.topic && RESTORED_LOCAL_CONFIGS.includes(one.name)
+      // A mirror leaves these to each cluster, but a restored topic gets them back.
+      const local = result.configs.filter(({ name, configSource }) =>
+        configSource === ConfigSource.topic && isCopiedBy("backup", name) && !isCopiedBy("mirror", name)
       );
       const isSet = (config: string) =>
         result.configs.some(({ name, value }) => name === config && (value === "true" || Number(value) > 0));
@@ -117,7 +113,7 @@ export function unreadable(part: Part, reason: string): CommandError {
 
 async function readClusterConfigs(cluster: Cluster): Promise<SavedClusterConfigs> {
   const entries = (await ownConfigs(cluster, { type: ResourceType.BROKER, name: "" }))
-    .filter(({ name }) => !isSetByTools(name));
+    .filter(({ name }) => isCopiedBy("clone", name));
   const configs = Object.fromEntries(
     entries.flatMap(({ name, value }) => value === null ? [] : [[name, value]]),
   );

@@ -2,11 +2,7 @@
 
 import { ConfigSource } from "../../common/config/changes/describe.ts";
 import { INHERITED_CONFIGS } from "../../common/config/changes/inherited.ts";
-import { isBackupState } from "../../common/core/backups.ts";
-
-/** These configs depend on the brokers and disks of a cluster, so each side sets its own. */
-const LOCAL_CONFIG =
-  /^(min\.insync\.replicas|unclean\.leader\.election\.enable|retention\.disk\.percent|(remote|local)\..*|.*\.throttled\.replicas)$/;
+import { isCopiedBy } from "../../common/config/table.ts";
 
 /** Each with the configs that replace it (KIP-724, KIP-937). */
 const REMOVED_CONFIGS: ReadonlyMap<string, readonly string[]> = new Map([
@@ -42,6 +38,6 @@ export function configsToCopy(
     const value = name === "delete.retention.ms" && given === "-1" ? THOUSAND_YEARS_MS : given;
     const isSet = configSource === ConfigSource.topic ||
       (INHERITED_CONFIGS.has(name) && value !== defaults.get(name));
-    return value === null || !isSet || LOCAL_CONFIG.test(name) || isBackupState(name) ? [] : [[name, value]];
+    return value !== null && isSet && isCopiedBy("mirror", name) ? [[name, value]] : [];
   });
 }

@@ -69,7 +69,7 @@ export type BrokerConfigName = keyof typeof brokerTable;
  */
 export function follows<Name extends BrokerConfigName>(
   broker: Name,
-  differences: { readonly doc?: string } = {},
+  differences: Partial<Pick<Definition, "doc" | "copiedBy">> = {},
 ): (typeof brokerTable)[Name] {
   const { update: _update, ...row }: Definition = brokerTable[broker];
   return { ...row, broker, ...differences } as (typeof brokerTable)[Name];

@@ -65,7 +65,7 @@ export const operationsConfigs = {
     "The bytes per second that this broker sends to throttled followers; can only be set dynamically " +
       "(KIP-73).",
     null,
-    { min: 0, unit: "bytes", update: "cluster-wide", internal: true, acts: true },
+    { min: 0, unit: "bytes", update: "cluster-wide", internal: true, acts: true, copiedBy: "none" },
   ),
   "replication.throttle.restore": text(
     "Set by a throttled reassignment: its rate, and the leader and follower rates to restore afterwards.",
@@ -76,7 +76,7 @@ export const operationsConfigs = {
     "The bytes per second that this broker fetches for throttled replicas; can only be set dynamically " +
       "(KIP-73).",
     null,
-    { min: 0, unit: "bytes", update: "cluster-wide", internal: true, acts: true },
+    { min: 0, unit: "bytes", update: "cluster-wide", internal: true, acts: true, copiedBy: "none" },
   ),
   "replica.alter.log.dirs.io.max.bytes.per.second": long(
     "The bytes per second that moves between directories may copy; can only be set dynamically (KIP-113).",

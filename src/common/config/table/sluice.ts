@@ -41,12 +41,12 @@ export const sluiceConfigs = {
   "backup.last.time.ms": long(
     "The time of the last complete backup, in Unix milliseconds. sluice backup create sets it.",
     0,
-    { min: 0, update: "cluster-only", acts: true, own: true },
+    { min: 0, update: "cluster-only", acts: true, own: true, copiedBy: "none" },
   ),
   "backup.due.time.ms": long(
     "The time from which backups count as stopped, in Unix milliseconds; 0 for never. sluice backup create sets it.",
     0,
-    { min: 0, update: "cluster-only", acts: true, own: true },
+    { min: 0, update: "cluster-only", acts: true, own: true, copiedBy: "none" },
   ),
   "delete.topic.keep.ms": long(
     "How long a broker keeps the records of a deleted topic for sluice topic undelete. A test broker keeps nothing.",

@@ -31,7 +31,7 @@ export const topicConfigs = {
   "follower.replication.throttled.replicas": list(
     "The replicas whose fetching is throttled, as partition:broker pairs; * means all.",
     [],
-    { rule: throttledReplicas, acts: true },
+    { rule: throttledReplicas, acts: true, copiedBy: "none" },
   ),
   "index.interval.bytes": follows("log.index.interval.bytes"),
   "internal.segment.bytes": int("A segment size below the usual minimum, for tests.", null, {
@@ -46,10 +46,10 @@ export const topicConfigs = {
   "leader.replication.throttled.replicas": list(
     "The replicas that are throttled on the leader side, as partition:broker pairs; * means all.",
     [],
-    { rule: throttledReplicas, acts: true },
+    { rule: throttledReplicas, acts: true, copiedBy: "none" },
   ),
-  "local.retention.bytes": follows("log.local.retention.bytes"),
-  "local.retention.ms": follows("log.local.retention.ms"),
+  "local.retention.bytes": follows("log.local.retention.bytes", { copiedBy: "clone" }),
+  "local.retention.ms": follows("log.local.retention.ms", { copiedBy: "clone" }),
   "max.compaction.lag.ms": follows("log.cleaner.max.compaction.lag.ms"),
   "max.decompressed.message.bytes": follows("max.decompressed.message.bytes"),
   "max.message.bytes": follows("message.max.bytes"),
@@ -58,42 +58,43 @@ export const topicConfigs = {
   "message.timestamp.type": follows("log.message.timestamp.type"),
   "min.cleanable.dirty.ratio": follows("log.cleaner.min.cleanable.ratio"),
   "min.compaction.lag.ms": follows("log.cleaner.min.compaction.lag.ms"),
-  "min.insync.replicas": follows("min.insync.replicas"),
+  "min.insync.replicas": follows("min.insync.replicas", { copiedBy: "backup" }),
   "preallocate": follows("log.preallocate"),
-  "remote.copy.lag.bytes": follows("log.remote.copy.lag.bytes"),
-  "remote.copy.lag.ms": follows("log.remote.copy.lag.ms"),
+  "remote.copy.lag.bytes": follows("log.remote.copy.lag.bytes", { copiedBy: "clone" }),
+  "remote.copy.lag.ms": follows("log.remote.copy.lag.ms", { copiedBy: "clone" }),
   "remote.log.copy.disable": boolean(
     "Whether copying to tiered storage is disabled. Existing remote segments stay readable.",
     false,
-    { acts: true },
+    { acts: true, copiedBy: "clone" },
   ),
   "remote.log.delete.on.disable": boolean(
     "Whether disabling tiered storage deletes the remote segments. It must be true to disable tiered " +
       "storage.",
     false,
-    { acts: true },
+    { acts: true, copiedBy: "clone" },
   ),
   "remote.storage.enable": boolean(
     "Whether closed segments of the topic are copied to tiered storage, so that the disk need not keep them.",
     false,
-    { acts: true },
+    { acts: true, copiedBy: "clone" },
   ),
   "restore.running": boolean(
     "Whether a backup is being restored into the topic, which then refuses producers. sluice backup restore sets it.",
     false,
-    { acts: true, own: true },
+    { acts: true, own: true, copiedBy: "none" },
   ),
   "restore.time.ms": long(
     "When the topic was restored, in Unix milliseconds. retention.ms counts from then, and retention.bytes applies " +
       "from an hour later. sluice backup restore sets it.",
     0,
-    { min: 0, acts: true, own: true },
+    { min: 0, acts: true, own: true, copiedBy: "undelete" },
   ),
   "retention.bytes": follows("log.retention.bytes"),
   "max.decompressed.batch.bytes": follows("log.max.decompressed.batch.bytes"),
   "retention.disk.percent": follows("log.retention.disk.percent", {
     doc: "The percentage of a broker's disk that the partitions of this topic may use together; -1 sets no " +
       "limit.",
+    copiedBy: "backup",
   }),
   "retention.ms": long("How long records are kept; -1 keeps them forever.", 604_800_000, {
     min: -1,
@@ -116,5 +117,5 @@ export const topicConfigs = {
       acts: true,
     },
   ),
-  "unclean.leader.election.enable": follows("unclean.leader.election.enable"),
+  "unclean.leader.election.enable": follows("unclean.leader.election.enable", { copiedBy: "backup" }),
 } as const;

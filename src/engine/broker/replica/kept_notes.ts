@@ -3,7 +3,7 @@
  * has the topic's configs and last state, the broker's replicas, and the committed offsets and jobs that it coordinates.
  */
 
-import { BackupConfig, RestoreConfig } from "../../../common/core/backups.ts";
+import { isCopiedBy } from "../../../common/config/table.ts";
 import { hexOfUuid, ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
 import { NO_NODE } from "../../../common/core/ids.ts";
@@ -55,8 +55,6 @@ export function noteOfDeletion(
 ): DeletedTopicNote {
   const topic = change.before!;
   const [first] = change.last ?? topic.partitions;
-  const isCarriedOver = ([name]: readonly [string, string]) =>
-    !name.endsWith(".throttled.replicas") && !Object.values<string>(BackupConfig).includes(name);
   return {
     format: DELETED_TOPIC_FORMAT,
     name: topic.name,
@@ -66,7 +64,9 @@ export function noteOfDeletion(
     undeletedEpoch: lastUndeleteOf(image, topic.id).leaderEpoch,
     replicationFactor: first!.replicas.length - first!.addingReplicas.length,
     hasAutomaticFactor: hasMark(image, ["automaticFactor", topic.id]),
-    configs: Object.fromEntries([...namedTopicConfigs(image, topic.name)].filter(isCarriedOver)),
+    configs: Object.fromEntries(
+      [...namedTopicConfigs(image, topic.name)].filter(([name]) => isCopiedBy("undelete", name)),
+    ),
     partitions: change.last?.map(describePartition) ??
       topic.partitions.map((one) => ({
         ...describePartition(one),
@@ -198,7 +198,7 @@ function withAllFields(note: DeletedTopicNote): DeletedTopicNote {
   return {
     ...note,
     // Those notes leave out when a topic was restored, from which time the retention of its older records counts.
-    configs: { ...note.configs, [RestoreConfig.timeMs]: String(note.deletedMs) },
+    configs: { ...note.configs, "restore.time.ms": String(note.deletedMs) },
     bootId: null,
     undeletedEpoch: 0,
     undecidedGroups: [],

@@ -13,8 +13,7 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, isConnectionError } from "../../../client/errors.ts";
 import { baseName, policyPrefixOf } from "../../../common/config/listeners/listener_prefix.ts";
 import { misspelling, plainValue } from "../../../common/config/sources/human_values.ts";
-import { brokerTable, definitionIn, type Table } from "../../../common/config/table.ts";
-import { isBackupState } from "../../../common/core/backups.ts";
+import { brokerTable, definitionIn, isCopiedBy, type Table } from "../../../common/config/table.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
@@ -29,9 +28,6 @@ import type { Field } from "./field.ts";
 import { readSecret, type Sources, type Variables } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 
-/** Matches the replication throttle configs, which the tools set and remove during a partition reassignment. */
-const THROTTLE = /^(leader|follower)\.replication\.throttled\./;
-export const isSetByTools = (name: string) => THROTTLE.test(name) || isBackupState(name);
 const ALL_BROKERS: ConfigResource = { type: ResourceType.BROKER, name: "" };
 /** The controller sets this config as the default for all brokers, and does not allow its removal (KIP-966). */
 const ALWAYS_SET = "min.insync.replicas";
@@ -55,7 +51,9 @@ export function exportedConfigs(entries: readonly ConfigEntry[], variables: Vari
     if (/^(0|-?[1-9]\d*)$/.test(value)) return BigInt(value);
     return value === "true" || (value !== "false" && value);
   };
-  return new Map(entries.filter(({ name }) => !isSetByTools(name)).map((one) => [one.name, valueOf(one)]));
+  return new Map(
+    entries.filter(({ name }) => isCopiedBy("clone", name)).map((one) => [one.name, valueOf(one)]),
+  );
 }
 
 /** The config values that a cluster file specifies for one resource. */
@@ -95,7 +93,7 @@ export class WantedConfigs {
    */
   unnamed(own: readonly ConfigEntry[]): string[] {
     return own.filter(({ name, source }) =>
-      !this.#values.has(name) && !isSetByTools(name) && name !== PARTITIONER_CONFIG &&
+      !this.#values.has(name) && isCopiedBy("clone", name) && name !== PARTITIONER_CONFIG &&
       !(source === "cluster" && name === ALWAYS_SET)
     ).map(({ name }) => name);
   }

@@ -7,8 +7,7 @@ import { balanceFacts } from "../../../client/admin/moves/balance_input.ts";
 import { alterReassignments, replicationFactors } from "../../../client/admin/moves/reassignments.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { mustSucceed } from "../../../client/errors.ts";
-import { topicTable } from "../../../common/config/table.ts";
-import { isBackupState } from "../../../common/core/backups.ts";
+import { isCopiedBy, topicTable } from "../../../common/config/table.ts";
 import { counted } from "../../../common/core/text/amounts.ts";
 import { planReplicaCounts } from "../../../common/placement/balance_plan.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
@@ -202,11 +201,7 @@ export const cloneTopic = changeOperation({
     const original = await freshTopic(cluster, topic);
     const { factors, warning } = await replicationFactors(cluster, [original]);
     const own = (await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }))
-      // The clone does not get the lists of throttled replicas, because they belong to reassignments of the original
-      // topic, nor the state of its restore.
-      .filter(({ source, name }) =>
-        source === "topic" && !name.endsWith(".throttled.replicas") && !isBackupState(name)
-      );
+      .filter(({ source, name }) => source === "topic" && isCopiedBy("clone", name));
     const configs = Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""]));
     const isAutomatic = (await topicsWithAutomaticFactor(cluster, [topic])).has(topic);
     const replicationFactor = isAutomatic ? undefined : factors.get(topic)!.at(-1);
