@@ -35,7 +35,7 @@ const CHECK = new RegExp(
   ].map(({ source }) => source).join("|"),
   "g",
 );
-const RULES_FILE = "src/engine/server/access/local_rules.ts";
+const RULES_FILE = "src/node/http/local_authorization/local_rules.ts";
 
 /** Returns each check as `FILE:LINE:COLUMN`. */
 function findChecks(): string[] {

@@ -5,18 +5,26 @@
 
 import type { RequestError } from "../../common/protocol/error_codes.ts";
 import type { Api, Decoded, Encodable } from "../../common/protocol/schema.ts";
+import type { Permission } from "../../common/security/acl/permissions.ts";
 import type { Audit } from "./access/audit_log.ts";
-import type { LocalRule } from "./access/local_rules.ts";
 import { type Guard, type Handle, type Handler, handler, type HandlerOptions } from "./handlers.ts";
 import { refusalOf } from "./refusals.ts";
+
+/** The permission that a request needs on each resource that it names or returns, by the type of the resource. */
+export type ApiPermissions = Readonly<
+  Partial<Record<"transactionalId" | "group" | "topic" | "cluster", Permission>>
+>;
 
 /** What is known about an API without a running broker or controller. */
 export interface ApiFacts<A extends Api = Api> extends Omit<HandlerOptions<A>, "needs" | "isOffered"> {
   readonly api: A;
   /** Describes an administrative change for the audit log. Other requests are not logged. */
   readonly audit?: Audit<A>;
-  /** Needed for a request that REST sends to one particular broker. */
-  readonly localRule?: LocalRule<A>;
+  /**
+   * The permissions that the handler checks, for code that must reach the same verdict without it: a node that sends an
+   * HTTP user's request to a Kafka broker, and an interceptor.
+   */
+  readonly permissions?: ApiPermissions;
 }
 
 /** `Host` is the context of the broker or the controller. */

@@ -32,10 +32,8 @@ export interface Injection {
 
 /** How fault rules apply to an API. */
 export interface Faults<A extends Api = Api> extends Omit<FaultApi, "key"> {
-  /** A request that goes to another broker, or lacks the access to its resources, keeps its real error. */
+  /** A request that goes to another broker, or lacks a permission, keeps its real error. */
   readonly servedBy: "leader" | "replica" | "group coordinator" | "transaction coordinator" | "any broker";
-  /** "write" and "read" differ only for topics. */
-  readonly access: "describe" | "read" | "write";
   /** Serves a request of which some topics or partitions must fail. Needed with `partitionErrors`. */
   inject?(request: Decoded<A["request"]>, injection: Injection): unknown;
 }

@@ -3,20 +3,17 @@
  * its real error. A rule must not replace that error, or count a hit for a fault that has not happened.
  */
 
+import { present } from "../../../common/core/assert.ts";
 import type { Subject } from "../../../common/protocol/message_subjects.ts";
-import {
-  GroupPermission,
-  type Permission,
-  TopicPermission,
-  TransactionPermission,
-} from "../../../common/security/acl/permissions.ts";
 import type { Access } from "../../server/access/access.ts";
+import type { ApiCatalog } from "../../server/declaration.ts";
 import type { GroupCoordinator } from "../groups/group_coordinator.ts";
 import type { TransactionCoordinator } from "../transactions/transaction_coordinator.ts";
 import type { FaultedRequest, MatchingParts } from "./matching.ts";
 
 export interface ResponsibilityParts extends MatchingParts {
   readonly access: Access;
+  readonly apis: ApiCatalog;
   readonly groups: GroupCoordinator;
   readonly transactions: TransactionCoordinator;
 }
@@ -30,19 +27,15 @@ export function isResponsible(
 }
 
 function isAuthorized(
-  { access }: ResponsibilityParts,
-  { faults, context }: FaultedRequest,
-  { topic, group, transactionalId }: Subject,
+  { access, apis }: ResponsibilityParts,
+  { api, context }: FaultedRequest,
+  subject: Subject,
 ): boolean {
-  const may = (name: string | undefined, usual: Permission, describe: Permission) =>
-    name === undefined || access.has(context, faults.access === "describe" ? describe : usual, name);
-  return may(
-    topic,
-    faults.access === "write" ? TopicPermission.WRITE : TopicPermission.READ,
-    TopicPermission.DESCRIBE,
-  ) &&
-    may(group, GroupPermission.READ, GroupPermission.DESCRIBE) &&
-    may(transactionalId, TransactionPermission.WRITE, TransactionPermission.DESCRIBE);
+  const permissions = present(apis.get(api).permissions, "the permissions of an API with fault rules");
+  return (["topic", "group", "transactionalId"] as const).every((type) =>
+    subject[type] === undefined || permissions[type] === undefined ||
+    access.has(context, permissions[type], subject[type])
+  );
 }
 
 function isForOtherBroker(

@@ -20,6 +20,9 @@ import type { Partition } from "../replica/partition.ts";
 import { countSent } from "../replication/replication_quota.ts";
 import type { FetchPlace } from "./waiting_fetches.ts";
 
+/** What a consumer needs. A follower needs CLUSTER_ACTION instead. */
+export const CONSUMER_PERMISSIONS = { topic: TopicPermission.READ };
+
 export interface ReaderParts {
   readonly config: BrokerConfig;
   readonly access: Access;
@@ -208,7 +211,7 @@ class ConsumerReader extends Sender implements FetchReader {
   onRequest(): void {}
 
   mayRead(topic: string): boolean {
-    return this.broker.access.allows(this.context, TopicPermission.READ, topic);
+    return this.broker.access.allows(this.context, CONSUMER_PERMISSIONS.topic, topic);
   }
 
   endOf(partition: Partition): number {

@@ -17,6 +17,9 @@ interface MemberRequestParts {
   readonly groups: GroupCoordinator;
 }
 
+/** What a member of a classic group needs. */
+export const MEMBER_PERMISSIONS = { group: GroupPermission.READ };
+
 type MemberApi = "joinGroup" | "syncGroup" | "heartbeat" | "leaveGroup";
 type WithoutContext<Request> = Request extends unknown ? Omit<Request, "context"> : never;
 
@@ -31,7 +34,7 @@ export function askForMember<T extends GroupResponse>(
   refuse: (errorCode: number) => T,
 ): T | Later<T> {
   const { groupId } = asked.request;
-  if (!broker.access.allows(context, GroupPermission.READ, groupId)) {
+  if (!broker.access.allows(context, MEMBER_PERMISSIONS.group, groupId)) {
     return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
   if (groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);

@@ -6,7 +6,7 @@ import type { Uuid } from "../../../common/core/ids.ts";
 import { isStaleMirrorWrite } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../../common/protocol/messages/08_offset_commit.ts";
-import { TopicPermission } from "../../../common/security/acl/permissions.ts";
+import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { Access } from "../../server/access/access.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
@@ -22,6 +22,9 @@ export interface RequestedTopic {
   readonly topicId: Uuid;
   readonly partitions: readonly { readonly partitionIndex: number }[];
 }
+
+/** What a commit of offsets needs. */
+export const COMMIT_PERMISSIONS = { group: GroupPermission.READ, topic: TopicPermission.READ };
 
 type TopicResponse = OffsetCommitResponse["topics"][number];
 
@@ -39,7 +42,9 @@ export function splitTopics<Topic extends RequestedTopic>(
   for (const topic of request.topics) {
     const image = byTopicId ? broker.metadata.topicById(topic.topicId) : broker.metadata.topic(topic.name);
     const name = image?.name ?? topic.name;
-    if ((image !== undefined || !byTopicId) && !broker.access.allows(context, TopicPermission.READ, name)) {
+    if (
+      (image !== undefined || !byTopicId) && !broker.access.allows(context, COMMIT_PERMISSIONS.topic, name)
+    ) {
       refused.push(refuseTopic(topic, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
       continue;
     }

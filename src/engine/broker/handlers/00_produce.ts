@@ -31,16 +31,12 @@ import {
   type ProduceRequest,
   type ProduceResponse,
 } from "../../../common/protocol/messages/00_produce.ts";
-import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
 import { BatchCursor } from "../../../common/records/batch.ts";
-import { TopicPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { inTransaction } from "../../server/access/local_rules.ts";
 import { NO_RESPONSE, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
 import { inHandler, LEADER_ERRORS } from "../faults/injected_errors.ts";
-import { ACKS_ALL, type Admissions } from "../produce/admission.ts";
-import { applicationChanges, mayWriteApplications } from "../produce/application_records.ts";
+import { ACKS_ALL, type Admissions, PRODUCE_PERMISSIONS } from "../produce/admission.ts";
 import { LongBatches } from "../produce/long_batches.ts";
 import { type Attempt, type PartitionResult, ProducedBatch } from "../produce/produced_batch.ts";
 import { RefusedBatches } from "../produce/refused_batches.ts";
@@ -70,22 +66,9 @@ export const produceApi = brokerApi(produce, {
   advertisedMin: 0,
   overlap: "same",
   refusal,
-  localRule: {
-    check(request, user) {
-      const isRefused = request.topicData.some((topic) => user.nameOf(topic) === APPLICATIONS_TOPIC) &&
-        !mayWriteApplications(user.access, user.asker);
-      if (isRefused) return ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-      return inTransaction(request, user) || user.needsOnTopics(TopicPermission.WRITE, request.topicData);
-    },
-    audit({ topicData }, response, { user, note }) {
-      const index = topicData.findIndex((topic) => user.nameOf(topic) === APPLICATIONS_TOPIC);
-      if (index < 0 || response.responses[index]?.partitionResponses[0]?.errorCode !== ErrorCode.NONE) return;
-      note(applicationChanges(topicData[index]!.partitionData[0]!.records!));
-    },
-  },
+  permissions: PRODUCE_PERMISSIONS,
   faults: {
     servedBy: "leader",
-    access: "write",
     selectors: ["topic", "partition", "transactionalId"],
     requestErrors: ["TRANSACTIONAL_ID_AUTHORIZATION_FAILED"],
     partitionErrors: [
@@ -272,7 +255,8 @@ function mayTransact(broker: BrokerContext, request: ProduceRequest, context: Re
   );
   const { transactionalId } = request;
   return !isTransactional ||
-    (transactionalId !== null && broker.access.allows(context, TransactionPermission.WRITE, transactionalId));
+    (transactionalId !== null &&
+      broker.access.allows(context, PRODUCE_PERMISSIONS.transactionalId, transactionalId));
 }
 
 function isTransactionalBatch(records: Uint8Array): boolean {

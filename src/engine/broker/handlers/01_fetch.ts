@@ -26,8 +26,6 @@ import {
   type FetchRequest,
   type FetchResponse,
 } from "../../../common/protocol/messages/01_fetch.ts";
-import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { onTopics } from "../../server/access/local_rules.ts";
 import { isSluiceClient } from "../../server/connection/connection_activity.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import { refuseFetch } from "../../server/refusals.ts";
@@ -36,7 +34,7 @@ import { type CurrentLeader, CurrentLeaders } from "../current_leaders.ts";
 import { inHandler, type Injection, LEADER_EPOCH_ERRORS, LEADER_ERRORS } from "../faults/injected_errors.ts";
 import type { PartitionRead } from "../fetch/partition_reads.ts";
 import { type Fetch, planFetch } from "../fetch/plan.ts";
-import type { FetchReader } from "../fetch/readers.ts";
+import { CONSUMER_PERMISSIONS, type FetchReader } from "../fetch/readers.ts";
 import { hasMovedOn, hasNews, readRound, type Round } from "../fetch/round.ts";
 import type { FetchedPartition, FetchSession } from "../fetch/session.ts";
 import type { FetchPlace, FetchWaiter } from "../fetch/waiting_fetches.ts";
@@ -62,15 +60,9 @@ const NO_PLACES: readonly FetchPlace[] = [];
 export const fetchApi = brokerApi(api, {
   overlap: "same",
   refusal: refuseFetch,
-  localRule: {
-    applies: ({ replicaId, replicaState }) => replicaId < 0 && replicaState.replicaId < 0,
-    check: onTopics(TopicPermission.READ),
-    // A request of a fetch session does not repeat its topics, so only the response names them all.
-    checkResponse: ({ responses }, user) => user.needsOnTopics(TopicPermission.READ, responses),
-  },
+  permissions: CONSUMER_PERMISSIONS,
   faults: {
     servedBy: "replica",
-    access: "read",
     selectors: ["topic", "partition"],
     requestErrors: ["FETCH_SESSION_ID_NOT_FOUND", "INVALID_FETCH_SESSION_EPOCH"],
     partitionErrors: [

@@ -25,7 +25,6 @@ import {
   type ListOffsetsResponse,
 } from "../../../common/protocol/messages/02_list_offsets.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { onTopics } from "../../server/access/local_rules.ts";
 import { isSluiceClient } from "../../server/connection/connection_activity.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import { eachPartition } from "../../server/refusals.ts";
@@ -63,12 +62,13 @@ type Position = Required<Pick<PartitionResponse, "timestamp" | "offset" | "leade
 type Scheduled = { readonly scheduled: Promise<PartitionResponse> };
 const NOT_FOUND: Position = { timestamp: -1, offset: -1, leaderEpoch: -1 };
 
+const PERMISSIONS = { topic: TopicPermission.DESCRIBE };
+
 export const listOffsetsApi = brokerApi(listOffsets, {
   refusal: ({ topics }, error) => ({ topics: eachPartition(topics, error) }),
-  localRule: { check: onTopics(TopicPermission.DESCRIBE) },
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "leader",
-    access: "describe",
     selectors: ["topic", "partition"],
     requestErrors: [],
     partitionErrors: [
@@ -140,7 +140,7 @@ function handlePartition(
 ): PartitionResponse | Promise<PartitionResponse> | Scheduled {
   const { partitionIndex, timestamp } = requested;
   const refuse = (errorCode: number): PartitionResponse => ({ partitionIndex, errorCode });
-  if (!broker.access.allows(asked.context, TopicPermission.DESCRIBE, asked.topic)) {
+  if (!broker.access.allows(asked.context, PERMISSIONS.topic, asked.topic)) {
     return refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
   if (asked.duplicates.size > 0 && asked.duplicates.has(`${asked.topic}-${partitionIndex}`)) {

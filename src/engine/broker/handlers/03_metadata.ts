@@ -44,16 +44,16 @@ const UNAUTHORIZED = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 
 type RequestedTopic = NonNullable<MetadataRequest["topics"]>[number];
 
+const PERMISSIONS = { topic: TopicPermission.DESCRIBE };
+
 export const metadataApi = brokerApi(metadata, {
   refusal: ({ topics }, error) => ({
     ...error,
     topics: topics?.map(({ name, topicId }) => ({ name: name ?? "", topicId, ...error })),
   }),
-  // This request tells a client whether a broker is alive.
-  localRule: { applies: ({ topics }) => topics?.length === 0 },
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "any broker",
-    access: "describe",
     selectors: ["topic"],
     requestErrors: [],
     partitionErrors: [
@@ -147,7 +147,7 @@ function missingTopics(broker: BrokerContext, request: MetadataRequest, context:
       name === null || topicId !== ZERO_UUID || !isValidTopicName(name) ||
       broker.metadata.topic(name) !== undefined
     ) continue;
-    if (!isInternalTopic(name) && broker.access.has(context, TopicPermission.DESCRIBE, name)) names.add(name);
+    if (!isInternalTopic(name) && broker.access.has(context, PERMISSIONS.topic, name)) names.add(name);
     if (names.size === MAX_TOPICS_PER_REQUEST) break;
   }
   return [...names];
@@ -162,8 +162,7 @@ function* describeTopics(
 ): Steps<Topic[]> {
   const { image } = broker.metadata;
   const everything = request.topics === null || (context.apiVersion === 0 && request.topics.length === 0);
-  const isSeen = ({ name }: Pick<TopicImage, "name">) =>
-    broker.access.has(context, TopicPermission.DESCRIBE, name);
+  const isSeen = ({ name }: Pick<TopicImage, "name">) => broker.access.has(context, PERMISSIONS.topic, name);
   const withPermissions = (topic: Topic) =>
     request.includeTopicAuthorizedOperations ? withOperations(broker, topic, context) : topic;
   // A client that asks what it may see expects some topics to be hidden, so these are not logged as denials.
@@ -218,7 +217,7 @@ function respondWith(
 /** A client that may not read the ACLs learns nothing about them here. */
 function visibleTopics({ access }: BrokerContext, context: RequestContext): "all" | "some" {
   const seesAll = access.has(context, ClusterPermission.DESCRIBE) &&
-    access.hasAll(context, TopicPermission.DESCRIBE);
+    access.hasAll(context, PERMISSIONS.topic);
   return seesAll ? "all" : "some";
 }
 
@@ -253,14 +252,14 @@ function describeRequested(
   // If a client sends both an id and a name, the id is used, because the name may now belong to another topic.
   if (name === null || topicId !== ZERO_UUID) {
     const topic = broker.metadata.topicById(topicId);
-    if (topic !== undefined && !broker.access.allows(context, TopicPermission.DESCRIBE, topic.name)) {
+    if (topic !== undefined && !broker.access.allows(context, PERMISSIONS.topic, topic.name)) {
       return refuse(UNAUTHORIZED, { name: null, topicId });
     }
     return topic === undefined
       ? refuse(ErrorCode.UNKNOWN_TOPIC_ID, { name: null, topicId })
       : broker.descriptions.of(topic, context.apiVersion);
   }
-  if (!broker.access.allows(context, TopicPermission.DESCRIBE, name)) return refuse(UNAUTHORIZED, { name });
+  if (!broker.access.allows(context, PERMISSIONS.topic, name)) return refuse(UNAUTHORIZED, { name });
   const topic = broker.metadata.topic(name);
   if (topic !== undefined) return broker.descriptions.of(topic, context.apiVersion);
   const created = creations.get(name);

@@ -9,9 +9,7 @@ import {
   type OffsetCommitRequest,
   type OffsetCommitResponse,
 } from "../../../common/protocol/messages/08_offset_commit.ts";
-import { GroupPermission } from "../../../common/security/acl/permissions.ts";
 import { succeededOffsets } from "../../server/access/audit_log.ts";
-import { onOffsets } from "../../server/access/local_rules.ts";
 import { eachPartition } from "../../server/refusals.ts";
 import {
   CLASSIC_MEMBER_ERRORS,
@@ -19,7 +17,7 @@ import {
   withoutFailedPartitions,
 } from "../faults/injected_errors.ts";
 import { groupRequestContext } from "../groups/member_request.ts";
-import { merge, refuseTopic, splitTopics } from "../groups/requested_topics.ts";
+import { COMMIT_PERMISSIONS, merge, refuseTopic, splitTopics } from "../groups/requested_topics.ts";
 import { brokerApi } from "./declaration.ts";
 
 type RequestedTopic = OffsetCommitRequest["topics"][number];
@@ -34,10 +32,9 @@ export const offsetCommitApi = brokerApi(offsetCommit, {
     isRoutineOfBrokers: true,
     resources: ({ groupId }, { topics }, before) => succeededOffsets(groupId, topics, before),
   },
-  localRule: { check: onOffsets(GroupPermission.READ) },
+  permissions: COMMIT_PERMISSIONS,
   faults: {
     servedBy: "group coordinator",
-    access: "read",
     selectors: ["group", "topic", "partition"],
     requestErrors: [
       ...CLASSIC_MEMBER_ERRORS,
@@ -50,7 +47,7 @@ export const offsetCommitApi = brokerApi(offsetCommit, {
   serve: (broker) => (request, context) => {
     const refuseAll = (topics: readonly RequestedTopic[], errorCode: number) =>
       topics.map((topic) => refuseTopic(topic, errorCode));
-    if (!broker.access.allows(context, GroupPermission.READ, request.groupId)) {
+    if (!broker.access.allows(context, COMMIT_PERMISSIONS.group, request.groupId)) {
       return { topics: refuseAll(request.topics, ErrorCode.GROUP_AUTHORIZATION_FAILED) };
     }
     const { known, refused } = splitTopics(broker, request, {

@@ -16,7 +16,6 @@ import {
   type OffsetFetchResponse,
 } from "../../../common/protocol/messages/09_offset_fetch.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { readingOffsets, withVisibleTopics } from "../../server/access/local_rules.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { GROUP_ERRORS, type Injection } from "../faults/injected_errors.ts";
@@ -24,6 +23,8 @@ import { brokerApi } from "./declaration.ts";
 
 const FIRST_BATCHED_VERSION = 8;
 const FIRST_TOPIC_ID_VERSION = 10;
+
+const PERMISSIONS = { group: GroupPermission.DESCRIBE, topic: TopicPermission.DESCRIBE };
 
 export const offsetFetchApi = brokerApi(offsetFetch, {
   refusal: ({ topics, groups }, error) => ({
@@ -39,16 +40,9 @@ export const offsetFetchApi = brokerApi(offsetFetch, {
     })),
     groups: groups.map(({ groupId }) => ({ groupId, topics: [], ...error })),
   }),
-  localRule: {
-    check: (request, user) => readingOffsets(request.groups.length === 0 ? [request] : request.groups, user),
-    filter: ({ topics, groups }, user) => ({
-      topics: user.allowedTopics(TopicPermission.DESCRIBE, topics),
-      groups: withVisibleTopics(groups, user),
-    }),
-  },
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "group coordinator",
-    access: "describe",
     selectors: ["group"],
     requestErrors: [...GROUP_ERRORS, "UNKNOWN_MEMBER_ID", "STALE_MEMBER_EPOCH"],
     partitionErrors: ["UNSTABLE_OFFSET_COMMIT", "TOPIC_AUTHORIZATION_FAILED"],
@@ -103,15 +97,13 @@ async function fetchGroup(
 ): Promise<OffsetFetchGroupResult> {
   const { access } = broker;
   const refuse = (errorCode: number) => ({ groupId: group.groupId, topics: [], errorCode });
-  if (!access.allows(context, GroupPermission.DESCRIBE, group.groupId)) {
+  if (!access.allows(context, PERMISSIONS.group, group.groupId)) {
     return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
   const isAll = group.topics === null;
   // A request for all topics leaves out those that the client may not describe.
   const maySee = ({ name = "" }: { readonly name?: string | undefined }) =>
-    isAll
-      ? access.has(context, TopicPermission.DESCRIBE, name)
-      : access.allows(context, TopicPermission.DESCRIBE, name);
+    isAll ? access.has(context, PERMISSIONS.topic, name) : access.allows(context, PERMISSIONS.topic, name);
   const hidden = new Set(group.topics?.filter((topic) => !maySee(topic)));
   const topics = group.topics?.filter((topic) => !hidden.has(topic)) ?? null;
   const asked = { type: "offsetFetch", group: { ...group, topics }, requireStable } as const;

@@ -6,7 +6,6 @@ import { listConnections } from "../../../common/protocol/own/list_connections.t
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { impersonatorOf } from "../../../common/security/principal.ts";
 import { THROTTLED_FOR_MS } from "../../../common/security/quota/limits.ts";
-import { needsOnCluster } from "../../server/access/local_rules.ts";
 import { brokerApi } from "./declaration.ts";
 
 /** Longer names are cut to this length. Clients choose their own names, and long ones would make the response large. */
@@ -14,10 +13,12 @@ const MAX_NAME_LENGTH = 255;
 
 const shortened = (name: string | null) => name?.slice(0, MAX_NAME_LENGTH).toWellFormed() ?? null;
 
+const PERMISSIONS = { cluster: ClusterPermission.DESCRIBE };
+
 export const listConnectionsApi = brokerApi(listConnections, {
   isOwn: true,
-  needs: ({ access }) => access.onCluster(ClusterPermission.DESCRIBE),
-  localRule: { check: needsOnCluster(ClusterPermission.DESCRIBE) },
+  needs: ({ access }) => access.onCluster(PERMISSIONS.cluster),
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* ({ onlyThrottled, withMetrics }) {
       const reporting = Map.groupBy(

@@ -1,15 +1,14 @@
 /**
  * ShareJobs (1002, a Sluice extension): lists the unfinished records of a share group in one partition, cancels one, or
- * makes a delayed one available now. A change needs the permissions of a worker, which could finish the record too.
+ * makes a delayed one available now.
  */
 
 import { runSteps } from "../../../common/core/work/runner.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { shareJobs } from "../../../common/protocol/own/share_jobs.ts";
-import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { succeeded } from "../../server/access/audit_log.ts";
 import { changeJob, listJobs } from "../shares/job_requests.ts";
-import { checkOffsetsChange, checkPlace, failure } from "../shares/share_requests.ts";
+import { checkOffsetsChange, checkPlace, failure, jobPermissions } from "../shares/share_requests.ts";
 import { brokerApi } from "./declaration.ts";
 
 export const shareJobsApi = brokerApi(shareJobs, {
@@ -22,11 +21,6 @@ export const shareJobsApi = brokerApi(shareJobs, {
         () => `${action} ${before.topicName(topicId)}-${partition}@${offset} of ${groupId}`,
       ),
   },
-  localRule: {
-    check: ({ groupId, topicId, action }, user) =>
-      user.needs(action === "list" ? GroupPermission.DESCRIBE : GroupPermission.READ, [groupId]) ||
-      user.needsOnTopics(TopicPermission.READ, [{ topicId }]),
-  },
   serve: (broker) => async (request, context) => {
     const { groupId, topicId, partition: index, action, offset } = request;
     if (action !== "list" && action !== "cancel" && action !== "runNow") {
@@ -35,8 +29,11 @@ export const shareJobsApi = brokerApi(shareJobs, {
         jobs: [],
       };
     }
-    const permission = action === "list" ? GroupPermission.DESCRIBE : GroupPermission.READ;
-    const refusal = checkOffsetsChange(broker, { groupId, permission }, context);
+    const refusal = checkOffsetsChange(
+      broker,
+      { groupId, permission: jobPermissions(action).group },
+      context,
+    );
     if (refusal !== null) return { ...refusal, jobs: [] };
     const partition = checkPlace(broker, { topicId, index }, context) ||
       broker.replicas.leaderById(topicId, index);

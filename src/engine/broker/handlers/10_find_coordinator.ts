@@ -28,14 +28,16 @@ const FIRST_BATCHED_VERSION = 4;
 const FIRST_SHARE_VERSION = 6;
 const SHARE_KEY = /.:[\w-]{22}:\d{1,10}$/s;
 
+const PERMISSIONS = { group: GroupPermission.DESCRIBE, transactionalId: TransactionPermission.DESCRIBE };
+
 export const findCoordinatorApi = brokerApi(findCoordinator, {
   refusal({ coordinatorKeys }, error) {
     const nobody = { ...error, nodeId: -1, host: "", port: -1 };
     return { ...nobody, coordinators: coordinatorKeys.map((key) => ({ key, ...nobody })) };
   },
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "any broker",
-    access: "describe",
     selectors: ["group", "transactionalId"],
     requestErrors: [
       "COORDINATOR_NOT_AVAILABLE",
@@ -70,10 +72,10 @@ async function find(
     errorMessage,
   });
   const { access } = broker;
-  if (keyType === GROUP && !access.allows(context, GroupPermission.DESCRIBE, key)) {
+  if (keyType === GROUP && !access.allows(context, PERMISSIONS.group, key)) {
     return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED, "Group authorization failed.");
   }
-  if (keyType === TRANSACTION && !access.allows(context, TransactionPermission.DESCRIBE, key)) {
+  if (keyType === TRANSACTION && !access.allows(context, PERMISSIONS.transactionalId, key)) {
     return refuse(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "Transactional Id authorization failed.");
   }
   if (keyType === SHARE && !access.allows(context, ClusterPermission.CLUSTER_ACTION)) {

@@ -4,16 +4,14 @@
  */
 
 import { joinGroup, type JoinGroupResponse } from "../../../common/protocol/messages/11_join_group.ts";
-import { asMember } from "../../server/access/local_rules.ts";
 import { GROUP_ERRORS } from "../faults/injected_errors.ts";
-import { askForMember } from "../groups/member_request.ts";
+import { askForMember, MEMBER_PERMISSIONS } from "../groups/member_request.ts";
 import { brokerApi } from "./declaration.ts";
 
 export const joinGroupApi = brokerApi(joinGroup, {
-  localRule: { check: asMember },
+  permissions: MEMBER_PERMISSIONS,
   faults: {
     servedBy: "group coordinator",
-    access: "read",
     selectors: ["group"],
     requestErrors: [
       ...GROUP_ERRORS,

@@ -4,16 +4,14 @@
  */
 
 import { heartbeat, type HeartbeatResponse } from "../../../common/protocol/messages/12_heartbeat.ts";
-import { asMember } from "../../server/access/local_rules.ts";
 import { CLASSIC_MEMBER_ERRORS } from "../faults/injected_errors.ts";
-import { askForMember } from "../groups/member_request.ts";
+import { askForMember, MEMBER_PERMISSIONS } from "../groups/member_request.ts";
 import { brokerApi } from "./declaration.ts";
 
 export const heartbeatApi = brokerApi(heartbeat, {
-  localRule: { check: asMember },
+  permissions: MEMBER_PERMISSIONS,
   faults: {
     servedBy: "group coordinator",
-    access: "read",
     selectors: ["group"],
     // A coordinator that is loading responds to a heartbeat without an error.
     requestErrors: CLASSIC_MEMBER_ERRORS.filter((error) => error !== "COORDINATOR_LOAD_IN_PROGRESS"),

@@ -4,16 +4,14 @@
  */
 
 import { syncGroup, type SyncGroupResponse } from "../../../common/protocol/messages/14_sync_group.ts";
-import { asMember } from "../../server/access/local_rules.ts";
 import { CLASSIC_MEMBER_ERRORS } from "../faults/injected_errors.ts";
-import { askForMember } from "../groups/member_request.ts";
+import { askForMember, MEMBER_PERMISSIONS } from "../groups/member_request.ts";
 import { brokerApi } from "./declaration.ts";
 
 export const syncGroupApi = brokerApi(syncGroup, {
-  localRule: { check: asMember },
+  permissions: MEMBER_PERMISSIONS,
   faults: {
     servedBy: "group coordinator",
-    access: "read",
     selectors: ["group"],
     requestErrors: [...CLASSIC_MEMBER_ERRORS, "INCONSISTENT_GROUP_PROTOCOL"],
   },

@@ -16,21 +16,15 @@ import { brokerApi } from "./declaration.ts";
 
 const refusal = { groupState: "", protocolType: "", protocolData: "", members: [] };
 
+const PERMISSIONS = { group: GroupPermission.DESCRIBE };
+
 export const describeGroupsApi = brokerApi(describeGroups, {
   refusal: ({ groups }, error) => ({ groups: eachGroup(groups, error) }),
-  localRule: {
-    check: ({ groups }, user) => user.needs(GroupPermission.DESCRIBE, groups),
-    filter: ({ groups }, { access, asker }) => ({
-      groups: groups.map((group) => ({
-        ...group,
-        authorizedOperations: access.operations(asker, ResourceType.GROUP, group.groupId),
-      })),
-    }),
-  },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
       const describe = async (groupId: string): Promise<DescribedGroup> => {
-        if (!broker.access.allows(context, GroupPermission.DESCRIBE, groupId)) {
+        if (!broker.access.allows(context, PERMISSIONS.group, groupId)) {
           return { ...refusal, groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
         }
         const asked = {

@@ -6,17 +6,14 @@ import { listGroups } from "../../../common/protocol/messages/16_list_groups.ts"
 import { ClusterPermission, GroupPermission } from "../../../common/security/acl/permissions.ts";
 import { brokerApi } from "./declaration.ts";
 
+/** Either permission shows a group. */
+const PERMISSIONS = { group: GroupPermission.DESCRIBE, cluster: ClusterPermission.DESCRIBE };
+
 export const listGroupsApi = brokerApi(listGroups, {
-  localRule: {
-    filter: ({ groups }, user) => ({
-      groups: groups.filter(({ groupId }) =>
-        user.has(ClusterPermission.DESCRIBE) || user.has(GroupPermission.DESCRIBE, groupId)
-      ),
-    }),
-  },
+  permissions: PERMISSIONS,
   serve: (broker) => async ({ statesFilter, typesFilter }, context) => {
     const { access } = broker;
-    const maySeeAll = access.has(context, ClusterPermission.DESCRIBE);
+    const maySeeAll = access.has(context, PERMISSIONS.cluster);
     const groups: ListedGroup[] = [];
     if (broker.groups.shards.isIncomplete) {
       return { errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, groups };
@@ -27,7 +24,7 @@ export const listGroupsApi = brokerApi(listGroups, {
       if (response.errorCode !== ErrorCode.NONE) return { errorCode: response.errorCode, groups: [] };
       groups.push(
         ...response.groups.filter(({ groupId }) =>
-          maySeeAll || access.has(context, GroupPermission.DESCRIBE, groupId)
+          maySeeAll || access.has(context, PERMISSIONS.group, groupId)
         ),
       );
     }

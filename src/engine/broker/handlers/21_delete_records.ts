@@ -15,7 +15,6 @@ import {
 } from "../../../common/protocol/messages/21_delete_records.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { succeededPartitions } from "../../server/access/audit_log.ts";
-import { onTopics } from "../../server/access/local_rules.ts";
 import { eachPartition } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
 import { trimPartition } from "../replica/trim.ts";
@@ -25,6 +24,8 @@ type PartitionResponse = DeleteRecordsResponse["topics"][number]["partitions"][n
 
 const HIGH_WATERMARK = -1;
 
+const PERMISSIONS = { topic: TopicPermission.DELETE };
+
 export const deleteRecordsApi = brokerApi(deleteRecords, {
   refusal: ({ topics }, error) => ({ topics: eachPartition(topics, error) }),
   audit: {
@@ -32,12 +33,12 @@ export const deleteRecordsApi = brokerApi(deleteRecords, {
     isRoutineOfBrokers: true,
     resources: (_, { topics }, before) => succeededPartitions(topics, before),
   },
-  localRule: { check: onTopics(TopicPermission.DELETE) },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
       const { timeoutMs } = request;
       const places = request.topics.flatMap((topic) => {
-        const mayDelete = broker.access.allows(context, TopicPermission.DELETE, topic.name) &&
+        const mayDelete = broker.access.allows(context, PERMISSIONS.topic, topic.name) &&
           !isStaleMirrorWrite(broker.metadata.image, { clientId: context.clientId, topic: topic.name });
         // As in Kafka, the last entry for a partition wins.
         const asked = [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()];

@@ -18,7 +18,6 @@ import {
   TransactionPermission,
 } from "../../../common/security/acl/permissions.ts";
 import { succeeded } from "../../server/access/audit_log.ts";
-import { inTransaction } from "../../server/access/local_rules.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { COORDINATOR_ERRORS } from "../faults/injected_errors.ts";
@@ -28,6 +27,8 @@ import { brokerApi } from "./declaration.ts";
 /** The first version whose clients know PRODUCER_FENCED (KIP-588). */
 const FIRST_FENCED_VERSION = 4;
 
+const PERMISSIONS = { transactionalId: TransactionPermission.WRITE };
+
 export const initProducerIdApi = brokerApi(initProducerId, {
   versions: { min: 0, max: 5 },
   audit: {
@@ -36,10 +37,9 @@ export const initProducerIdApi = brokerApi(initProducerId, {
       !!transactionalId && producerId === -1 && !transactionalId.startsWith(REST_TRANSACTION_PREFIX),
     resources: ({ transactionalId }, response) => succeeded([response], () => transactionalId),
   },
-  localRule: { applies: ({ transactionalId }) => transactionalId !== null, check: inTransaction },
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "transaction coordinator",
-    access: "read",
     selectors: ["transactionalId"],
     requestErrors: [
       ...COORDINATOR_ERRORS,
@@ -87,7 +87,7 @@ function authorizationError(
   context: RequestContext,
 ): number | null {
   if (transactionalId !== null) {
-    const mayTransact = access.allows(context, TransactionPermission.WRITE, transactionalId);
+    const mayTransact = access.allows(context, PERMISSIONS.transactionalId, transactionalId);
     return mayTransact ? null : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   }
   const mayWrite = access.has(context, ClusterPermission.IDEMPOTENT_WRITE) ||

@@ -27,6 +27,8 @@ const FIRST_FENCED_VERSION = 2;
 /** At this `transaction.version` and above, brokers add partitions to a transaction on behalf of the client. */
 const ADDED_BY_BROKERS = 2;
 
+const PERMISSIONS = { transactionalId: TransactionPermission.WRITE, topic: TopicPermission.WRITE };
+
 export const addPartitionsToTxnApi = brokerApi(addPartitionsToTxn, {
   overlap: "same",
   needs({ access }) {
@@ -43,15 +45,9 @@ export const addPartitionsToTxnApi = brokerApi(addPartitionsToTxn, {
       })),
     })),
   }),
-  localRule: {
-    applies: ({ transactions }) => transactions.length === 0,
-    check: (request, user) =>
-      user.needs(TransactionPermission.WRITE, [request.v3AndBelowTransactionalId]) ||
-      user.needsOnTopics(TopicPermission.WRITE, request.v3AndBelowTopics),
-  },
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "transaction coordinator",
-    access: "write",
     selectors: ["transactionalId", "topic"],
     requestErrors: TRANSACTION_ERRORS,
     partitionErrors: TOPIC_ERRORS,
@@ -71,12 +67,12 @@ export const addPartitionsToTxnApi = brokerApi(addPartitionsToTxn, {
     const respond = (errorOf: (topic: string) => number) => ({
       resultsByTopicV3AndBelow: resultOf(transaction, errorOf).topicResults,
     });
-    if (!access.allows(context, TransactionPermission.WRITE, transaction.transactionalId)) {
+    if (!access.allows(context, PERMISSIONS.transactionalId, transaction.transactionalId)) {
       return respond(() => ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
     }
     const refused = new Set(
       transaction.topics.map(({ name }) => name)
-        .filter((name) => isInternalTopic(name) || !access.allows(context, TopicPermission.WRITE, name)),
+        .filter((name) => isInternalTopic(name) || !access.allows(context, PERMISSIONS.topic, name)),
     );
     if (refused.size > 0) {
       return respond((topic) =>

@@ -6,7 +6,6 @@
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { addOffsetsToTxn } from "../../../common/protocol/messages/25_add_offsets_to_txn.ts";
 import { GroupPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { asMember, inTransaction } from "../../server/access/local_rules.ts";
 import { TRANSACTION_ERRORS } from "../faults/injected_errors.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 import { brokerApi } from "./declaration.ts";
@@ -16,22 +15,21 @@ const FIRST_FENCED_VERSION = 2;
 /** How long a request waits for `__consumer_offsets`. It waits longer than others, because kafkajs does not retry it. */
 const CREATION_TIMEOUT_MS = 10_000;
 
+const PERMISSIONS = { transactionalId: TransactionPermission.WRITE, group: GroupPermission.READ };
+
 export const addOffsetsToTxnApi = brokerApi(addOffsetsToTxn, {
-  localRule: {
-    check: (request, user) => inTransaction(request, user) || asMember(request, user),
-  },
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "transaction coordinator",
-    access: "read",
     selectors: ["transactionalId", "group"],
     requestErrors: [...TRANSACTION_ERRORS, "GROUP_AUTHORIZATION_FAILED", "TRANSACTION_ABORTABLE"],
   },
   serve: (broker) => async (request, context) => {
     const { transactionalId, producerId, producerEpoch, groupId } = request;
-    if (!broker.access.allows(context, TransactionPermission.WRITE, transactionalId)) {
+    if (!broker.access.allows(context, PERMISSIONS.transactionalId, transactionalId)) {
       return { errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
     }
-    if (!broker.access.allows(context, GroupPermission.READ, groupId)) {
+    if (!broker.access.allows(context, PERMISSIONS.group, groupId)) {
       return { errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
     }
     const { shards } = broker.groups;

@@ -9,7 +9,6 @@ import { EPOCH_PER_TRANSACTION } from "../../coordinator/transaction/transitions
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { endTxn } from "../../../common/protocol/messages/26_end_txn.ts";
 import { TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { inTransaction } from "../../server/access/local_rules.ts";
 import { TRANSACTION_ERRORS } from "../faults/injected_errors.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 import { brokerApi } from "./declaration.ts";
@@ -18,18 +17,19 @@ import { brokerApi } from "./declaration.ts";
 const FIRST_FENCED_VERSION = 2;
 const FIRST_EPOCH_VERSION = 5;
 
+const PERMISSIONS = { transactionalId: TransactionPermission.WRITE };
+
 export const endTxnApi = brokerApi(endTxn, {
-  localRule: { check: inTransaction },
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "transaction coordinator",
-    access: "read",
     selectors: ["transactionalId"],
     requestErrors: [...TRANSACTION_ERRORS, "TRANSACTION_ABORTABLE"],
   },
   serve: (broker) => async (request, context) => {
     const { apiVersion } = context;
     const { transactionalId, producerId, producerEpoch, committed } = request;
-    if (!broker.access.allows(context, TransactionPermission.WRITE, transactionalId)) {
+    if (!broker.access.allows(context, PERMISSIONS.transactionalId, transactionalId)) {
       return { errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
     }
     const response = await broker.transactions.ask({

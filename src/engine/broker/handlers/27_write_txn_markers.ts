@@ -16,7 +16,6 @@ import {
 import { txnMarkerBatch } from "../../../common/records/txn_marker.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { succeededPartitions } from "../../server/access/audit_log.ts";
-import { needsOnCluster } from "../../server/access/local_rules.ts";
 import { isFromNode } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { appendErrorCode } from "../produce/append_errors.ts";
@@ -25,9 +24,11 @@ import { brokerApi } from "./declaration.ts";
 
 type Marker = WriteTxnMarkersRequest["markers"][number];
 
+const PERMISSIONS = { cluster: ClusterPermission.ALTER };
+
 export const writeTxnMarkersApi = brokerApi(api, {
   overlap: "same",
-  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION, ClusterPermission.ALTER),
+  needs: ({ access }) => access.onCluster(ClusterPermission.CLUSTER_ACTION, PERMISSIONS.cluster),
   refusal: ({ markers }, error) => ({
     markers: markers.map(({ producerId, topics }) => ({
       producerId,
@@ -42,7 +43,7 @@ export const writeTxnMarkersApi = brokerApi(api, {
     resources: (_, { markers }, before) =>
       markers.flatMap(({ topics }) => succeededPartitions(topics, before)),
   },
-  localRule: { check: needsOnCluster(ClusterPermission.ALTER) },
+  permissions: PERMISSIONS,
   serve: (broker) => (request, { connection }) =>
     writeTxnMarkers(broker, request, { isCoordinator: isFromNode(connection) }),
 });

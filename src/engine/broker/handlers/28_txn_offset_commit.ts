@@ -13,8 +13,7 @@ import {
   type TxnOffsetCommitRequest,
   type TxnOffsetCommitResponse,
 } from "../../../common/protocol/messages/28_txn_offset_commit.ts";
-import { GroupPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { inTransaction, onOffsets } from "../../server/access/local_rules.ts";
+import { TransactionPermission } from "../../../common/security/acl/permissions.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import { eachPartition } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
@@ -25,7 +24,7 @@ import {
 } from "../faults/injected_errors.ts";
 import type { GroupRunner } from "../groups/group_runner.ts";
 import { groupRequestContext } from "../groups/member_request.ts";
-import { merge, refuseTopic, splitTopics } from "../groups/requested_topics.ts";
+import { COMMIT_PERMISSIONS, merge, refuseTopic, splitTopics } from "../groups/requested_topics.ts";
 import { admission } from "../transactions/produce_gate.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -38,14 +37,13 @@ const FIRST_TOPIC_ID_VERSION = 6;
 /** The first version whose clients know COORDINATOR_LOAD_IN_PROGRESS. */
 const FIRST_LOADING_VERSION = 2;
 
+const PERMISSIONS = { ...COMMIT_PERMISSIONS, transactionalId: TransactionPermission.WRITE };
+
 export const txnOffsetCommitApi = brokerApi(txnOffsetCommit, {
   refusal: ({ topics }, error) => ({ topics: eachPartition(topics, error) }),
-  localRule: {
-    check: (request, user) => inTransaction(request, user) || onOffsets(GroupPermission.READ)(request, user),
-  },
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "group coordinator",
-    access: "read",
     selectors: ["transactionalId", "group", "topic", "partition"],
     requestErrors: [
       ...GROUP_ERRORS,
@@ -66,10 +64,10 @@ export const txnOffsetCommitApi = brokerApi(txnOffsetCommit, {
   },
   serve: (broker) => async (request, context) => {
     const { access } = broker;
-    if (!access.allows(context, TransactionPermission.WRITE, request.transactionalId)) {
+    if (!access.allows(context, PERMISSIONS.transactionalId, request.transactionalId)) {
       return refuse(request.topics, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, context);
     }
-    if (!access.allows(context, GroupPermission.READ, request.groupId)) {
+    if (!access.allows(context, PERMISSIONS.group, request.groupId)) {
       return refuse(request.topics, ErrorCode.GROUP_AUTHORIZATION_FAILED, context);
     }
     const byTopicId = context.apiVersion >= FIRST_TOPIC_ID_VERSION;

@@ -13,7 +13,6 @@ import { brokerConfigs, ConfigResourceType } from "../../../common/metadata/imag
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { describeConfigs } from "../../../common/protocol/messages/32_describe_configs.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { configsError } from "../../server/access/config_access.ts";
 import { eachResource } from "../../server/refusals.ts";
 import { describeConfigsOf } from "../../server/shared_apis/describe_configs.ts";
 import type { BrokerContext } from "../context.ts";
@@ -26,11 +25,6 @@ const CLUSTER_REFUSAL = {
 
 export const describeConfigsApi = brokerApi(describeConfigs, {
   refusal: ({ resources }, error) => ({ results: eachResource(resources, error) }),
-  localRule: {
-    check: ({ resources }, { access, asker }) =>
-      resources.map((resource) => configsError(access, asker, { ...resource, operation: "DESCRIBE_CONFIGS" }))
-        .find((error) => error !== null)?.errorCode ?? ErrorCode.NONE,
-  },
   serve(broker) {
     const { access, nodeId, config, logger, metadata } = broker;
     const source = {

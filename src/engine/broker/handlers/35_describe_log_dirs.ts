@@ -25,7 +25,6 @@ import {
   GroupPermission,
   TopicPermission,
 } from "../../../common/security/acl/permissions.ts";
-import { needsOnCluster } from "../../server/access/local_rules.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import type { FutureReplica } from "../disks/log_moves.ts";
@@ -35,11 +34,13 @@ import type { Partition } from "../replica/partition.ts";
 import { type Hold, reportRetention } from "../replica/retention_report.ts";
 import { brokerApi } from "./declaration.ts";
 
+const PERMISSIONS = { cluster: ClusterPermission.DESCRIBE };
+
 export const describeLogDirsApi = brokerApi(describeLogDirs, {
-  localRule: { check: needsOnCluster(ClusterPermission.DESCRIBE) },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
-      if (!broker.access[request.isOptional ? "has" : "allows"](context, ClusterPermission.DESCRIBE)) {
+      if (!broker.access[request.isOptional ? "has" : "allows"](context, PERMISSIONS.cluster)) {
         return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, results: [] };
       }
       const findings = request.wantsFindings ? yield* outcomeOf(visibleFindings(broker, context)) : [];

@@ -10,17 +10,19 @@ import { deleteGroup, deleteRedrivePosition } from "../groups/delete_group.ts";
 import { redrivenTopicOf } from "../groups/group_coordinator.ts";
 import { brokerApi } from "./declaration.ts";
 
+const PERMISSIONS = { group: GroupPermission.DELETE };
+
 export const deleteGroupsApi = brokerApi(deleteGroups, {
   refusal: ({ groupsNames }, error) => ({ results: eachGroup(groupsNames, error) }),
   audit: {
     deletesData: true,
     resources: (_, { results }) => succeeded(results, ({ groupId }) => groupId),
   },
-  localRule: { check: ({ groupsNames }, user) => user.needs(GroupPermission.DELETE, groupsNames) },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
       const remove = (groupId: string) => {
-        if (!broker.access.allows(context, GroupPermission.DELETE, groupId)) {
+        if (!broker.access.allows(context, PERMISSIONS.group, groupId)) {
           return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
         }
         return redrivenTopicOf(broker.metadata.image, groupId) === null

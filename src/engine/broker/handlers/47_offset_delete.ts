@@ -8,22 +8,23 @@ import {
 } from "../../../common/protocol/messages/47_offset_delete.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { succeededOffsets } from "../../server/access/audit_log.ts";
-import { onOffsets } from "../../server/access/local_rules.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { redrivenTopicOf } from "../groups/group_coordinator.ts";
 import { brokerApi } from "./declaration.ts";
+
+const PERMISSIONS = { group: GroupPermission.DELETE, topic: TopicPermission.READ };
 
 export const offsetDeleteApi = brokerApi(offsetDelete, {
   audit: {
     deletesData: true,
     resources: ({ groupId }, { topics }, before) => succeededOffsets(groupId, topics, before),
   },
-  localRule: { check: onOffsets(GroupPermission.DELETE) },
+  permissions: PERMISSIONS,
   serve: (broker) => async (request, context) => {
     const { access } = broker;
     const refuse = (errorCode: number): OffsetDeleteResponse => ({ errorCode, topics: [] });
-    if (!access.allows(context, GroupPermission.DELETE, request.groupId)) {
+    if (!access.allows(context, PERMISSIONS.group, request.groupId)) {
       return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
     }
     if (request.groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
@@ -46,7 +47,7 @@ function splitTopics(broker: BrokerContext, { topics }: OffsetDeleteRequest, con
   const known: OffsetDeleteRequest["topics"][number][] = [];
   const refused: OffsetDeleteResponse["topics"][number][] = [];
   for (const { name, partitions } of topics) {
-    const mayRead = broker.access.allows(context, TopicPermission.READ, name);
+    const mayRead = broker.access.allows(context, PERMISSIONS.topic, name);
     const count = mayRead ? broker.metadata.topic(name)?.partitions.length ?? 0 : 0;
     const exists = ({ partitionIndex }: { readonly partitionIndex: number }) =>
       partitionIndex >= 0 && partitionIndex < count;

@@ -12,10 +12,11 @@ import {
   type DescribeProducersResponse,
 } from "../../../common/protocol/messages/61_describe_producers.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { onTopics } from "../../server/access/local_rules.ts";
 import { brokerApi } from "./declaration.ts";
 
 type PartitionResponse = DescribeProducersResponse["topics"][number]["partitions"][number];
+
+const PERMISSIONS = { topic: TopicPermission.READ };
 
 export const describeProducersApi = brokerApi(describeProducers, {
   refusal: ({ topics }, error) => ({
@@ -24,7 +25,7 @@ export const describeProducersApi = brokerApi(describeProducers, {
       partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...error })),
     })),
   }),
-  localRule: { check: onTopics(TopicPermission.READ) },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
       const distinct = yield* eachOnceInSteps(request.topics, JSON.stringify);
@@ -33,7 +34,7 @@ export const describeProducersApi = brokerApi(describeProducers, {
         partitions: eachOnce(partitionIndexes).map((partitionIndex): PartitionResponse => {
           const partition = !isValidTopicName(name)
             ? ErrorCode.INVALID_TOPIC_EXCEPTION
-            : broker.access.allows(context, TopicPermission.READ, name)
+            : broker.access.allows(context, PERMISSIONS.topic, name)
             // Followers respond too, because tools that look for hanging transactions may request a specific replica.
             ? broker.replicas.find(name, partitionIndex) ?? broker.replicas.leaderOf(name, partitionIndex)
             : ErrorCode.TOPIC_AUTHORIZATION_FAILED;

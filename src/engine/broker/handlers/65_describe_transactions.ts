@@ -8,23 +8,19 @@ import {
   type DescribeTransactionsResponse,
 } from "../../../common/protocol/messages/65_describe_transactions.ts";
 import { TopicPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { withVisibleTopics } from "../../server/access/local_rules.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { brokerApi } from "./declaration.ts";
 
 type TransactionResponse = DescribeTransactionsResponse["transactionStates"][number];
 
+const PERMISSIONS = { transactionalId: TransactionPermission.DESCRIBE, topic: TopicPermission.DESCRIBE };
+
 export const describeTransactionsApi = brokerApi(describeTransactions, {
   refusal: ({ transactionalIds }, error) => ({
     transactionStates: transactionalIds.map((transactionalId) => ({ transactionalId, ...error })),
   }),
-  localRule: {
-    check: ({ transactionalIds }, user) => user.needs(TransactionPermission.DESCRIBE, transactionalIds),
-    filter: ({ transactionStates }, user) => ({
-      transactionStates: withVisibleTopics(transactionStates, user),
-    }),
-  },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* ({ transactionalIds }, context) {
       return {
@@ -39,7 +35,7 @@ function describe(
   context: RequestContext,
 ): TransactionResponse {
   const { access, transactions } = broker;
-  const found = access.allows(context, TransactionPermission.DESCRIBE, transactionalId)
+  const found = access.allows(context, PERMISSIONS.transactionalId, transactionalId)
     ? transactions.find(transactionalId)
     : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   if (typeof found === "number") {
@@ -63,6 +59,6 @@ function describe(
     transactionStartTimeMs: state.startMs,
     producerId: state.producerId,
     producerEpoch: state.producerEpoch,
-    topics: [...partitions].filter(({ topic }) => access.has(context, TopicPermission.DESCRIBE, topic)),
+    topics: [...partitions].filter(({ topic }) => access.has(context, PERMISSIONS.topic, topic)),
   };
 }

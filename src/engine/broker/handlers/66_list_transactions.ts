@@ -15,14 +15,10 @@ import { transactionStateNames } from "../../../common/protocol/records/transact
 import { TransactionPermission } from "../../../common/security/acl/permissions.ts";
 import { brokerApi } from "./declaration.ts";
 
+const PERMISSIONS = { transactionalId: TransactionPermission.DESCRIBE };
+
 export const listTransactionsApi = brokerApi(listTransactions, {
-  localRule: {
-    filter: ({ transactionStates }, user) => ({
-      transactionStates: transactionStates.filter((one) =>
-        user.has(TransactionPermission.DESCRIBE, one.transactionalId)
-      ),
-    }),
-  },
+  permissions: PERMISSIONS,
   serve: (broker) => async (request, context) => {
     const nothing = { unknownStateFilters: [], transactionStates: [] };
     const pattern = request.transactionalIdPattern ?? "";
@@ -36,7 +32,7 @@ export const listTransactionsApi = brokerApi(listTransactions, {
     const transactionStates = shards
       .flatMap((runner) => runner.summaries())
       .filter((one) => isWanted(one) && matches(one.transactionalId))
-      .filter((one) => broker.access.has(context, TransactionPermission.DESCRIBE, one.transactionalId))
+      .filter((one) => broker.access.has(context, PERMISSIONS.transactionalId, one.transactionalId))
       .map(({ transactionalId, state }) => ({
         transactionalId,
         producerId: state.producerId,

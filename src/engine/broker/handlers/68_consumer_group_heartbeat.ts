@@ -25,10 +25,12 @@ const LEAVING_EPOCH = -1;
 /** From this version on, members generate their own ids (KIP-1082). */
 const OWN_ID_FROM = 1;
 
+const PERMISSIONS = { group: GroupPermission.READ, topic: TopicPermission.DESCRIBE };
+
 export const consumerGroupHeartbeatApi = brokerApi(consumerGroupHeartbeat, {
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "group coordinator",
-    access: "read",
     selectors: ["group"],
     requestErrors: [
       ...HEARTBEAT_ERRORS,
@@ -86,10 +88,10 @@ function heartbeatRefusal(
   if (!config.get("group.coordinator.rebalance.protocols").includes("consumer")) {
     return heartbeatError(ErrorCode.UNSUPPORTED_VERSION);
   }
-  if (!access.allows(context, GroupPermission.READ, request.groupId)) {
+  if (!access.allows(context, PERMISSIONS.group, request.groupId)) {
     return heartbeatError(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
-  if (request.subscribedTopicNames?.some((name) => !access.allows(context, TopicPermission.DESCRIBE, name))) {
+  if (request.subscribedTopicNames?.some((name) => !access.allows(context, PERMISSIONS.topic, name))) {
     return heartbeatError(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
   const problem = problemOf(request, context.apiVersion);

@@ -12,23 +12,16 @@ import { consumerGroupDescribe } from "../../../common/protocol/messages/69_cons
 import { withoutRepeatedSubscriptions } from "../../../common/protocol/repeated_subscriptions.ts";
 import { ResourceType } from "../../../common/security/acl/names.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { describingGroups } from "../../server/access/local_rules.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import { eachGroup } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
 import { brokerApi } from "./declaration.ts";
 
+const PERMISSIONS = { group: GroupPermission.DESCRIBE, topic: TopicPermission.DESCRIBE };
+
 export const consumerGroupDescribeApi = brokerApi(consumerGroupDescribe, {
   refusal: ({ groupIds }, error) => ({ groups: eachGroup(groupIds, error) }),
-  localRule: {
-    check: describingGroups,
-    checkResponse({ groups }, user) {
-      const assignments = groups.flatMap(({ members }) => members).flatMap((
-        one,
-      ) => [one.assignment, one.targetAssignment]);
-      return user.needsOnTopics(TopicPermission.DESCRIBE, assignments.flatMap((one) => one.topicPartitions));
-    },
-  },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
       const { groupIds, includeAuthorizedOperations, omitsRepeats } = request;
@@ -53,7 +46,7 @@ async function describe(
   if (!broker.config.get("group.coordinator.rebalance.protocols").includes("consumer")) {
     return refuse(ErrorCode.UNSUPPORTED_VERSION);
   }
-  if (!broker.access.allows(context, GroupPermission.DESCRIBE, groupId)) {
+  if (!broker.access.allows(context, PERMISSIONS.group, groupId)) {
     return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
   if (groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
@@ -66,7 +59,7 @@ async function describe(
   const group = response.groups[0]!;
   const isHidden = group.members.some(({ assignment, targetAssignment }) =>
     [...assignment.topicPartitions, ...targetAssignment.topicPartitions]
-      .some(({ topicName }) => !broker.access.has(context, TopicPermission.DESCRIBE, topicName))
+      .some(({ topicName }) => !broker.access.has(context, PERMISSIONS.topic, topicName))
   );
   if (!isHidden) return group;
   return refuse(

@@ -12,13 +12,15 @@ import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { HEARTBEAT_ERRORS } from "../faults/injected_errors.ts";
 import { groupRequestContext } from "../groups/member_request.ts";
-import { checkMember, failure } from "../shares/share_requests.ts";
+import { checkMember, failure, SHARE_PERMISSIONS } from "../shares/share_requests.ts";
 import { brokerApi } from "./declaration.ts";
 
+const PERMISSIONS = { ...SHARE_PERMISSIONS, topic: TopicPermission.DESCRIBE };
+
 export const shareGroupHeartbeatApi = brokerApi(shareGroupHeartbeat, {
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "group coordinator",
-    access: "read",
     selectors: ["group"],
     requestErrors: HEARTBEAT_ERRORS,
   },
@@ -51,7 +53,7 @@ function checkHeartbeat(
   { groupId, memberId, rackId, memberEpoch, subscribedTopicNames: names }: ShareGroupHeartbeatRequest,
   context: RequestContext,
 ): RequestError | null {
-  if (names?.some((name) => !access.allows(context, TopicPermission.DESCRIBE, name))) {
+  if (names?.some((name) => !access.allows(context, PERMISSIONS.topic, name))) {
     return failure(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
   const invalid = (message: string) => failure(ErrorCode.INVALID_REQUEST, message);

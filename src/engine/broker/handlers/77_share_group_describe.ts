@@ -9,24 +9,16 @@ import { shareGroupDescribe } from "../../../common/protocol/messages/77_share_g
 import { withoutRepeatedSubscriptions } from "../../../common/protocol/repeated_subscriptions.ts";
 import { ResourceType } from "../../../common/security/acl/names.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { describingGroups } from "../../server/access/local_rules.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import { eachGroup } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
 import { brokerApi } from "./declaration.ts";
 
+const PERMISSIONS = { group: GroupPermission.DESCRIBE, topic: TopicPermission.DESCRIBE };
+
 export const shareGroupDescribeApi = brokerApi(shareGroupDescribe, {
   refusal: ({ groupIds }, error) => ({ groups: eachGroup(groupIds, error) }),
-  localRule: {
-    check: describingGroups,
-    checkResponse({ groups }, user) {
-      const members = groups.flatMap(({ members }) => members);
-      return user.needsOnTopics(
-        TopicPermission.DESCRIBE,
-        members.flatMap((one) => one.assignment.topicPartitions),
-      );
-    },
-  },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
       const { groupIds, includeAuthorizedOperations, omitsRepeats, wantsTopicNames } = request;
@@ -51,19 +43,17 @@ async function describe(
   const refuse = (errorCode: number, errorMessage?: string) =>
     describeShareError(groupId, errorCode, errorMessage);
   if (!shares.isEnabled) return refuse(ErrorCode.UNSUPPORTED_VERSION);
-  if (!access.allows(context, GroupPermission.DESCRIBE, groupId)) {
+  if (!access.allows(context, PERMISSIONS.group, groupId)) {
     return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
   if (groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
   const group = await groups.ask(groupId, { type: "describeShareGroup", groupId, wantsTopicNames }, refuse);
   if (group.topicNames !== undefined) {
-    const isVisible = (name: string) => access.has(context, TopicPermission.DESCRIBE, name);
+    const isVisible = (name: string) => access.has(context, PERMISSIONS.topic, name);
     return { ...group, topicNames: group.topicNames.filter(isVisible) };
   }
   const isHidden = group.members.some(({ assignment }) =>
-    assignment.topicPartitions.some(({ topicName }) =>
-      !access.has(context, TopicPermission.DESCRIBE, topicName)
-    )
+    assignment.topicPartitions.some(({ topicName }) => !access.has(context, PERMISSIONS.topic, topicName))
   );
   if (!isHidden) return group;
   return refuse(

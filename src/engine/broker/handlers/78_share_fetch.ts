@@ -50,6 +50,7 @@ import {
   NO_LEADER,
   type RequestedPartition,
   sessionResponse,
+  SHARE_PERMISSIONS,
 } from "../shares/share_requests.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -69,9 +70,9 @@ interface Asked extends InSession {
 const NONE: readonly never[] = [];
 
 export const shareFetchApi = brokerApi(shareFetch, {
+  permissions: SHARE_PERMISSIONS,
   faults: {
     servedBy: "leader",
-    access: "read",
     selectors: ["group", "topic", "partition"],
     requestErrors: [...SHARE_SESSION_ERRORS, "SHARE_SESSION_LIMIT_REACHED"],
     partitionErrors: [...LEADER_ERRORS, "UNKNOWN_TOPIC_ID", "CORRUPT_MESSAGE", "UNKNOWN_SERVER_ERROR"],

@@ -14,15 +14,16 @@ import {
   hasAcknowledgements,
   NO_LEADER,
   sessionResponse,
+  SHARE_PERMISSIONS,
 } from "../shares/share_requests.ts";
 import { brokerApi } from "./declaration.ts";
 
 const NOTHING = { responses: [], nodeEndpoints: [] };
 
 export const shareAcknowledgeApi = brokerApi(shareAcknowledge, {
+  permissions: SHARE_PERMISSIONS,
   faults: {
     servedBy: "leader",
-    access: "read",
     selectors: ["group", "topic", "partition"],
     requestErrors: SHARE_SESSION_ERRORS,
     partitionErrors: [...LEADER_ERRORS, "UNKNOWN_TOPIC_ID", "INVALID_RECORD_STATE", "UNKNOWN_SERVER_ERROR"],

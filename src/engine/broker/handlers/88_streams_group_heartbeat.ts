@@ -26,10 +26,12 @@ import {
 } from "../groups/streams_requests.ts";
 import { brokerApi } from "./declaration.ts";
 
+const PERMISSIONS = { group: GroupPermission.READ, topic: TopicPermission.DESCRIBE };
+
 export const streamsGroupHeartbeatApi = brokerApi(streamsGroupHeartbeat, {
+  permissions: PERMISSIONS,
   faults: {
     servedBy: "group coordinator",
-    access: "read",
     selectors: ["group"],
     requestErrors: [...HEARTBEAT_ERRORS, ...STATIC_MEMBER_ERRORS, "STREAMS_INVALID_TOPOLOGY"],
   },
@@ -59,7 +61,7 @@ function refusalOf(
 ): { readonly errorCode: number; readonly errorMessage?: string } | null {
   const { access } = broker;
   if (!servesStreams(broker)) return { errorCode: ErrorCode.UNSUPPORTED_VERSION };
-  if (!access.allows(context, GroupPermission.READ, request.groupId)) {
+  if (!access.allows(context, PERMISSIONS.group, request.groupId)) {
     return { errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
   }
   if (request.topology !== null) {
@@ -67,7 +69,7 @@ function refusalOf(
     if (refusal !== null) return refusal;
     if (
       topicsOf(request.topology.subtopologies).some((name) =>
-        !access.allows(context, TopicPermission.DESCRIBE, name)
+        !access.allows(context, PERMISSIONS.topic, name)
       )
     ) {
       return { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED };

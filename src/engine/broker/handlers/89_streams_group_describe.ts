@@ -12,7 +12,6 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { streamsGroupDescribe } from "../../../common/protocol/messages/89_streams_group_describe.ts";
 import { ResourceType } from "../../../common/security/acl/names.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { describingGroups } from "../../server/access/local_rules.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import { eachGroup } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
@@ -22,16 +21,11 @@ import { brokerApi } from "./declaration.ts";
 /** The `topologyDescriptionStatus` of a group without a stored description. */
 const NOT_STORED = 1;
 
+const PERMISSIONS = { group: GroupPermission.DESCRIBE, topic: TopicPermission.DESCRIBE };
+
 export const streamsGroupDescribeApi = brokerApi(streamsGroupDescribe, {
   refusal: ({ groupIds }, error) => ({ groups: eachGroup(groupIds, error) }),
-  localRule: {
-    check: describingGroups,
-    checkResponse: ({ groups }, user) =>
-      user.needs(
-        TopicPermission.DESCRIBE,
-        groups.flatMap(({ topology }) => topicsOf(topology?.subtopologies ?? [])),
-      ),
-  },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
       const describeAsAsked = async (groupId: string) => {
@@ -57,7 +51,7 @@ async function describe(
   const refuse = (errorCode: number, errorMessage?: string) =>
     describeStreamsError(groupId, errorCode, errorMessage);
   if (!servesStreams(broker)) return refuse(ErrorCode.UNSUPPORTED_VERSION);
-  if (!access.allows(context, GroupPermission.DESCRIBE, groupId)) {
+  if (!access.allows(context, PERMISSIONS.group, groupId)) {
     return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
   if (groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
@@ -67,7 +61,7 @@ async function describe(
     refuse,
   );
   const topics = topicsOf(group.topology?.subtopologies ?? []);
-  if (topics.every((name) => access.has(context, TopicPermission.DESCRIBE, name))) {
+  if (topics.every((name) => access.has(context, PERMISSIONS.topic, name))) {
     if (missingTopics.length === 0) return group;
     const [missing, ...others] = group.problems!;
     return { ...group, problems: [withCreationFailures(missing!, missingTopics), ...others] };

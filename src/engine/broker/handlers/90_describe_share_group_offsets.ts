@@ -16,7 +16,6 @@ import {
   type DescribeShareGroupOffsetsResponse,
 } from "../../../common/protocol/messages/90_describe_share_group_offsets.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
-import { readingOffsets, withVisibleTopics } from "../../server/access/local_rules.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import { eachGroup } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
@@ -27,12 +26,11 @@ type AskedGroup = DescribeShareGroupOffsetsRequest["groups"][number];
 type Group = DescribeShareGroupOffsetsResponse["groups"][number];
 type Offsets = Group["topics"][number]["partitions"][number];
 
+const PERMISSIONS = { group: GroupPermission.DESCRIBE, topic: TopicPermission.DESCRIBE };
+
 export const describeShareGroupOffsetsApi = brokerApi(describeShareGroupOffsets, {
   refusal: ({ groups }, error) => ({ groups: eachGroup(groups.map(({ groupId }) => groupId), error) }),
-  localRule: {
-    check: ({ groups }, user) => readingOffsets(groups, user),
-    filter: ({ groups }, user) => ({ groups: withVisibleTopics(groups, user) }),
-  },
+  permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
       const groups: Group[] = [];
@@ -51,14 +49,14 @@ function* describe(
   const { shares, access, metadata } = broker;
   const refuse = (errorCode: number) => ({ groupId, topics: [], errorCode });
   if (!shares.isEnabled) return refuse(ErrorCode.UNSUPPORTED_VERSION);
-  if (!access.allows(context, GroupPermission.DESCRIBE, groupId)) {
+  if (!access.allows(context, PERMISSIONS.group, groupId)) {
     return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
   const named = asked ?? (yield* waitFor(topicsOf(broker, groupId, context)));
   if (typeof named === "number") return refuse(named);
   const topics: Group["topics"][number][] = [];
   for (const { topicName, partitions: indexes } of eachOnce(named, JSON.stringify)) {
-    const isAllowed = access.allows(context, TopicPermission.DESCRIBE, topicName);
+    const isAllowed = access.allows(context, PERMISSIONS.topic, topicName);
     const topicId = (isAllowed ? metadata.topic(topicName)?.id : undefined) ?? ZERO_UUID;
     const partitions = yield* mapInGroups(eachOnce(indexes), (index) => {
       if (topicId !== ZERO_UUID) return offsetsOf(broker, { groupId, topicId, partition: index });
@@ -87,7 +85,7 @@ async function topicsOf(
   return [...Map.groupBy(partitions, ({ topicId }) => metadata.topicById(topicId)?.name)].flatMap((
     [topicName, own],
   ) =>
-    topicName !== undefined && access.has(context, TopicPermission.DESCRIBE, topicName)
+    topicName !== undefined && access.has(context, PERMISSIONS.topic, topicName)
       ? [{ topicName, partitions: own.map(({ partition }) => partition) }]
       : []
   );

@@ -9,12 +9,17 @@ import { isStaleMirrorWrite } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { alterShareGroupOffsets } from "../../../common/protocol/messages/91_alter_share_group_offsets.ts";
 import type { ShareProgress } from "../../../common/protocol/records/deleted_topic.ts";
-import { ClusterPermission, GroupPermission } from "../../../common/security/acl/permissions.ts";
+import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { succeededOffsets } from "../../server/access/audit_log.ts";
-import { onOffsets } from "../../server/access/local_rules.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import { partitionKey } from "../shares/sessions.ts";
-import { checkOffsetsChange, failure, topicToChange, UNKNOWN_PARTITION } from "../shares/share_requests.ts";
+import {
+  checkOffsetsChange,
+  failure,
+  SHARE_PERMISSIONS,
+  topicToChange,
+  UNKNOWN_PARTITION,
+} from "../shares/share_requests.ts";
 import { brokerApi } from "./declaration.ts";
 
 export const alterShareGroupOffsetsApi = brokerApi(alterShareGroupOffsets, {
@@ -22,9 +27,9 @@ export const alterShareGroupOffsetsApi = brokerApi(alterShareGroupOffsets, {
     isRoutineOfBrokers: true,
     resources: ({ groupId }, { responses }, before) => succeededOffsets(groupId, responses, before),
   },
-  localRule: { check: onOffsets(GroupPermission.READ) },
+  permissions: SHARE_PERMISSIONS,
   serve: (broker) => async ({ groupId, topics }, context) => {
-    const refusal = checkOffsetsChange(broker, { groupId, permission: GroupPermission.READ }, context);
+    const refusal = checkOffsetsChange(broker, { groupId, permission: SHARE_PERMISSIONS.group }, context);
     if (refusal !== null) return { ...refusal, responses: [] };
     const hasProgress = topics.some(({ partitions }) => partitions.some(({ progress }) => progress !== null));
     if (hasProgress && !broker.access.allows(context, ClusterPermission.ALTER)) {

@@ -9,13 +9,14 @@ import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { deleteShareGroupOffsets } from "../../../common/protocol/messages/92_delete_share_group_offsets.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
 import { succeeded } from "../../server/access/audit_log.ts";
-import { onOffsets } from "../../server/access/local_rules.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
-import { checkOffsetsChange, failure, topicToChange } from "../shares/share_requests.ts";
+import { checkOffsetsChange, failure, SHARE_PERMISSIONS, topicToChange } from "../shares/share_requests.ts";
 import { brokerApi } from "./declaration.ts";
 
 /** The error that is returned if the group has no offsets for a topic. The message is the same as Kafka's. */
 const NO_STATE = failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete.");
+
+const PERMISSIONS = { ...SHARE_PERMISSIONS, group: GroupPermission.DELETE };
 
 export const deleteShareGroupOffsetsApi = brokerApi(deleteShareGroupOffsets, {
   audit: {
@@ -23,9 +24,9 @@ export const deleteShareGroupOffsetsApi = brokerApi(deleteShareGroupOffsets, {
     resources: ({ groupId }, { responses }) =>
       succeeded(responses ?? [], ({ topicName }) => `${topicName} of ${groupId}`),
   },
-  localRule: { check: onOffsets(GroupPermission.DELETE) },
+  permissions: PERMISSIONS,
   serve: (broker) => async ({ groupId, topics }, context) => {
-    const refusal = checkOffsetsChange(broker, { groupId, permission: GroupPermission.DELETE }, context);
+    const refusal = checkOffsetsChange(broker, { groupId, permission: PERMISSIONS.group }, context);
     if (refusal !== null) return { ...refusal, responses: [] };
     const checked = eachOnce(topics.map(({ topicName }) => topicName))
       .map((topicName) => ({ topicName, topic: topicToChange(broker, topicName, context) }));

@@ -6,6 +6,7 @@
 
 import type { TopicConfig } from "../../../common/config/table.ts";
 import { isInternalTopic } from "../../../common/core/topic_names.ts";
+import { TopicPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
 import type { AppendRefused, SoundRecords } from "../../log/append/append_result.ts";
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
@@ -38,6 +39,12 @@ export interface AdmissionParts {
   readonly schemaChecks: SchemaChecks;
   readonly hasLease: () => boolean;
 }
+
+/** What a producer needs. The transactional id counts only for transactional records. */
+export const PRODUCE_PERMISSIONS = {
+  transactionalId: TransactionPermission.WRITE,
+  topic: TopicPermission.WRITE,
+};
 
 export const ACKS_ALL = -1;
 export const NO_RECORDS: Uint8Array = new Uint8Array(0);

@@ -10,7 +10,6 @@ import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { ProduceResponse } from "../../../common/protocol/messages/00_produce.ts";
 import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
-import { TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { OffsetWaiter } from "../replica/offset_waiters.ts";
 import type { Partition } from "../replica/partition.ts";
 import {
@@ -22,6 +21,7 @@ import {
   type PartitionData,
   prepare,
   type Prepared,
+  PRODUCE_PERMISSIONS,
   type Verdict,
 } from "./admission.ts";
 import { appendErrorCode } from "./append_errors.ts";
@@ -144,7 +144,7 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
     const { broker, attempt: { context, request: { acks } }, data: { index } } = this;
     const topic = this.#topic;
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
-    if (!broker.access.allows(context, TopicPermission.WRITE, topic)) {
+    if (!broker.access.allows(context, PRODUCE_PERMISSIONS.topic, topic)) {
       return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     }
     const injected = context.injectedError?.(topic, index);

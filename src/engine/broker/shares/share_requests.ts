@@ -26,6 +26,14 @@ import { type LedShare, LINGER_MS, NO_ERROR } from "./led_share.ts";
 import { type AcknowledgeResult, type Acknowledging, partitionKey, type ShareSession } from "./sessions.ts";
 import type { Shares } from "./shares.ts";
 
+/** What a member of a share group needs. */
+export const SHARE_PERMISSIONS = { group: GroupPermission.READ, topic: TopicPermission.READ };
+
+/** What a ShareJobs request needs. A change needs the permissions of a worker, which could finish the record too. */
+export function jobPermissions(action: string): typeof SHARE_PERMISSIONS {
+  return action === "list" ? { ...SHARE_PERMISSIONS, group: GroupPermission.DESCRIBE } : SHARE_PERMISSIONS;
+}
+
 interface ShareRequestParts extends AddressParts {
   readonly access: Access;
   readonly replicas: ReplicaManager;
@@ -56,7 +64,7 @@ export function checkMember(
 ): RequestError | null {
   if (!shares.isEnabled) return failure(ErrorCode.UNSUPPORTED_VERSION);
   if (groupId === null) return failure(ErrorCode.INVALID_REQUEST, "Invalid group id in the request.");
-  if (!access.allows(context, GroupPermission.READ, groupId)) {
+  if (!access.allows(context, SHARE_PERMISSIONS.group, groupId)) {
     return failure(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   }
   const isValid = memberId !== null && memberId !== "" && memberId.length <= MAX_MEMBER_ID_LENGTH;
@@ -88,7 +96,7 @@ export function topicToChange(
   name: string,
   context: RequestContext,
 ): TopicImage | RequestError {
-  if (access.allows(context, TopicPermission.READ, name)) return metadata.topic(name) ?? UNKNOWN_PARTITION;
+  if (access.allows(context, SHARE_PERMISSIONS.topic, name)) return metadata.topic(name) ?? UNKNOWN_PARTITION;
   return failure(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
 }
 
@@ -105,7 +113,9 @@ export function checkPlace(
 ): number {
   const topic = metadata.topicById(topicId);
   if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
-  if (!access.allows(context, TopicPermission.READ, topic.name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  if (!access.allows(context, SHARE_PERMISSIONS.topic, topic.name)) {
+    return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  }
   if (topic.partitions[index] === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   return context.injectedError?.(topic.name, index) ?? ErrorCode.NONE;
 }

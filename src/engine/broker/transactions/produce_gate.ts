@@ -13,11 +13,10 @@ import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { ProduceRequest } from "../../../common/protocol/messages/00_produce.ts";
 import { BatchCursor } from "../../../common/records/batch.ts";
-import { TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { Access } from "../../server/access/access.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
-import type { Admissions } from "../produce/admission.ts";
+import { type Admissions, PRODUCE_PERMISSIONS } from "../produce/admission.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { TransactionCoordinator } from "./transaction_coordinator.ts";
 
@@ -108,7 +107,7 @@ function questionsOf(
   const questions = new Map<PartitionData, Question>();
   for (const requested of topicData) {
     const topic = topicNameIn(requested, broker, context);
-    if (topic !== undefined && !broker.access.has(context, TopicPermission.WRITE, topic)) continue;
+    if (topic !== undefined && !broker.access.has(context, PRODUCE_PERMISSIONS.topic, topic)) continue;
     for (const data of requested.partitionData) {
       const partition = topic === undefined
         ? ErrorCode.UNKNOWN_TOPIC_ID

@@ -4,14 +4,11 @@
  */
 
 import { AlterOperation, applyChanges } from "../../../common/config/changes/alter.ts";
-import { ConfigResourceType } from "../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   incrementalAlterConfigs,
   type IncrementalAlterConfigsRequest,
 } from "../../../common/protocol/messages/44_incremental_alter_configs.ts";
-import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
-import { needsOnCluster } from "../../server/access/local_rules.ts";
 import { eachResource } from "../../server/refusals.ts";
 import {
   type AlteredResource,
@@ -27,11 +24,6 @@ export const incrementalAlterConfigsApi = controllerApi(incrementalAlterConfigs,
   refusal: ({ resources }, error) => ({ responses: eachResource(resources, error) }),
   audit: CONFIG_AUDIT,
   // A broker validates a change of its own configs before it forwards the request.
-  localRule: {
-    applies: ({ resources }) =>
-      resources.every((one) => one.resourceType === ConfigResourceType.BROKER && one.resourceName !== ""),
-    check: needsOnCluster(ClusterPermission.ALTER_CONFIGS),
-  },
   serve(controller) {
     const { access, logger, meta: { nodeId } } = controller;
     return (all, context) => {

@@ -1,8 +1,8 @@
 /**
- * Authorizes the requests of an HTTP user for a broker that cannot do so: Apache Kafka, or a release of Sluice without
- * the Impersonate API. That broker executes each request with the permissions of this node.
+ * Authorizes the requests of an HTTP user for a broker that does not do so: Apache Kafka, which lacks the Impersonate
+ * API, or a broker that refuses it to this node. That broker executes each request with the permissions of this node.
  *
- * With an authorizer, a request that has a `localRule` is checked here, and its response is filtered. Other
+ * With an authorizer, a request that has a rule in local_rules.ts is checked here, and its response is filtered. Other
  * requests need no particular broker, so they go to this node's own. A controller-only node has none, and forwards them
  * only for users who may act as a node.
  */
@@ -15,11 +15,10 @@ import { lookupsOf, type MetadataImage } from "../../../common/metadata/image.ts
 import { MEMORY_HOST } from "../../../common/platform/network/compose_networks.ts";
 import { codecOf } from "../../../common/protocol/codec.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { apiVersions } from "../../../common/protocol/messages/18_api_versions.ts";
 import type { Api, Decoded, Encodable, Message } from "../../../common/protocol/schema.ts";
 import type { Access, Asker } from "../../../engine/server/access/access.ts";
 import type { AuditLog } from "../../../engine/server/access/audit_log.ts";
-import { type LocalRule, Permissions } from "../../../engine/server/access/local_rules.ts";
+import { Permissions, ruleFor } from "./local_rules.ts";
 import { APIS } from "../../apis.ts";
 
 interface LocalAuthorization {
@@ -76,13 +75,6 @@ export function authorizedSend(send: Send, parts: LocalAuthorization): Send {
     if (lateCode !== ErrorCode.NONE) return refusal(lateCode);
     return rule.filter === undefined ? response : { ...response, ...rule.filter(response, user) };
   };
-}
-
-/** Returns the rule for a request; undefined if the request must not be sent with the permissions of the node. */
-export function ruleFor<A extends Api>(api: A, request: Decoded<A["request"]>): LocalRule<A> | undefined {
-  // ApiVersions tells a client whether a broker is alive.
-  const found: LocalRule<A> | undefined = api.key === apiVersions.key ? {} : APIS.get(api).localRule;
-  return found?.applies?.(request) === false ? undefined : found;
 }
 
 /** Returns a message as its receiver decodes it: with defaults, and only with the fields of its version. */

@@ -1,5 +1,5 @@
 /**
- * Enumerates the requests that a node authorizes for an older broker, with a user who lacks each permission in turn.
+ * Enumerates the requests that a node authorizes for a Kafka broker, with a user who lacks each permission in turn.
  * Requests and responses are generated from their declarations. A new rule fails this test until it is in EXPECTED.
  */
 
@@ -110,12 +110,12 @@ async function responseOf(api: Api, version: number, denied: readonly Grant[]): 
   const access = new Access(config, { logger: silentLogger, clock: { monotonicMs: () => 0 } });
   access.useAcls(aclsOf(EVERYTHING, denied));
   let isSent = false;
-  const olderBroker = () => {
+  const kafkaBroker = () => {
     isSent = true;
     // A decoded response also has the lists of other versions.
     return Promise.resolve({ topics: [], groups: [], ...bodyOf(api.response, version, RETURNED) } as never);
   };
-  const send = authorizedSend(olderBroker, {
+  const send = authorizedSend(kafkaBroker, {
     asker: { connection: { principal: { type: "User", name: USER }, remote: { host: "127.0.0.1" } } },
     access: () => access,
     audit: { begin: () => null } as never,

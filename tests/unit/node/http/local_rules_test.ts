@@ -1,12 +1,11 @@
-/** A node that authorizes a request for an older broker refuses the same users as Apache Kafka does. */
+/** A node that authorizes a request for a Kafka broker refuses the same users as Apache Kafka does. */
 
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
 import { silentLogger } from "../../../../src/common/core/logger.ts";
-import { ruleFor } from "../../../../src/node/http/local_authorization/authorized_send.ts";
 import { PatternType } from "../../../../src/common/security/acl/names.ts";
 import { Access } from "../../../../src/engine/server/access/access.ts";
-import { Permissions } from "../../../../src/engine/server/access/local_rules.ts";
+import { Permissions, ruleFor } from "../../../../src/node/http/local_authorization/local_rules.ts";
 import { apiByKey } from "../../../harness/all_apis.ts";
 import { DENIAL } from "../../../harness/permissions/apis.ts";
 import { permissionsCases } from "../../../harness/permissions_cases.ts";
