@@ -47,7 +47,17 @@ export const directories: Readonly<Record<string, Directory>> = {
   tools: { holds: ["admin", "registry", "http", "access"], mayImport: libraries },
   stream: { holds: ["stream"], mayImport: [...libraries, "tools"] },
   features: {
-    holds: ["importing", "mirror", "backup", "restore", "tier_recovery"],
+    holds: [
+      "features",
+      "importing",
+      "restore",
+      "mirror",
+      "backup",
+      "tier_recovery",
+      "redrive",
+      "stream_applications",
+      "test_controls",
+    ],
     mayImport: [...libraries, "engine", "tools"],
   },
   node: { holds: ["node", "local_cluster"], mayImport: [...libraries, "engine", "tools", "features"] },
@@ -57,6 +67,8 @@ export const directories: Readonly<Record<string, Directory>> = {
 
 const foundation = ["core", "platform", "config", "protocol", "security", "metrics"] as const;
 const storage = ["records", "log", "metadata", "client", "server"] as const;
+/** What a feature needs to plug into the engine. */
+const registration = [...foundation, ...storage, "broker", "controller", "features"] as const;
 
 /** The layers, each with the others that it may import. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
@@ -99,17 +111,12 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "admin",
     "manual",
   ],
+  features: ["metrics", "broker", "controller"],
+  redrive: registration,
+  stream_applications: registration,
+  test_controls: [...registration, "coordinator", "schemas"],
   importing: [...foundation, ...storage, "broker"],
-  mirror: [
-    ...foundation,
-    ...storage,
-    "platform/adapters",
-    "client/msk",
-    "broker",
-    "admin",
-    "registry",
-    "importing",
-  ],
+  mirror: [...registration, "platform/adapters", "client/msk", "admin", "registry", "importing"],
   data_dir: [...foundation, ...storage, "raft", "quorum", "broker"],
   restore: [...foundation, ...storage, "raft", "coordinator", "quorum", "broker", "data_dir"],
   "tier_recovery": [
@@ -125,11 +132,9 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "restore",
   ],
   backup: [
-    ...foundation,
-    ...storage,
+    ...registration,
     "tier",
     "restore",
-    "controller",
     "admin",
     "importing",
     "registry",
@@ -150,7 +155,12 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "schemas",
     "registry",
     "admin",
+    "features",
     "mirror",
+    "backup",
+    "redrive",
+    "stream_applications",
+    "test_controls",
   ],
   access: [...foundation, "platform/adapters", "client", "client/msk", "schemas", "registry", "admin"],
   local_cluster: [...foundation, "platform/adapters", "client", "admin", "http", "node"],
@@ -243,6 +253,21 @@ export const singleFetch = {
 
 /** The code behind the operations on records, which HTTP reaches through `admin/records/operations.ts`. */
 export const recordWork = /^src\/tools\/admin\/records\/(send|search|search_topic|read_partition)\.ts$/;
+
+/**
+ * The core of the engine does not name the features that plug into it, either in its code or in its comments. The word
+ * "backup" is allowed, because an operator may also restore a copy of a data directory, but its modules are not.
+ */
+export const core = {
+  files: /^src\/engine\/(log|broker|coordinator|controller|server)\//,
+  featureWords:
+    /mirror|redriv|stream\s?application|APPLICATIONS_TOPIC|\/backups\.ts|restore\.running|test.?(broker|cluster|control)|fault.?(rule|inject)/gi,
+  /** The controller treats the topics of the cluster's own state alike, and lists them by name. */
+  exceptions: [
+    "src/engine/controller/partitions/topic_policies.ts",
+    "src/engine/controller/upkeep/replica_growth.ts",
+  ],
+};
 
 /** The directory of src that holds a layer. */
 export function directoryOf(layer: string): string {

@@ -5,6 +5,7 @@ import ts from "typescript";
 import type { Check, Outcome, Problem } from "./check.ts";
 import {
   adminRequests,
+  core,
   directories,
   directoryOf,
   frontEnds,
@@ -67,6 +68,10 @@ const layer = (path: string) => layerOf(path.slice("src/".length));
 /** A file that answers one API, such as `src/engine/broker/handlers/00_produce.ts`. */
 const isHandler = (path: string) => /\/handlers\/\d\d_\w+\.ts$/.test(path);
 
+const mayUseContext = (path: string) =>
+  /^src\/(engine\/broker\/(handlers\/|broker\.ts)|features\/(\w+\/)?(handlers\/|feature\.ts|plugin\.ts))/
+    .test(path);
+
 /** The command whose folder has a file; null for all other files. */
 const commandOf = (path: string) => /^src\/cli\/(?!shared\/)(\w+)\//.exec(path)?.[1] ?? null;
 
@@ -83,8 +88,8 @@ export function importProblem({ from, to, typeOnly }: Import): string | null {
   if (!inSrc(from)) return null;
   if (!inSrc(to)) return `src imports ${to}, which does not ship`;
   if (isHandler(from) && isHandler(to)) return `a handler imports another one (${to})`;
-  if (to === "src/engine/broker/context.ts" && !/^src\/engine\/broker\/(handlers\/|broker\.ts)/.test(from)) {
-    return "only handlers get the whole BrokerContext; declare the parts that this file uses";
+  if (to === "src/engine/broker/context.ts" && !mayUseContext(from)) {
+    return "only handlers and plugins get the whole BrokerContext; declare the parts that this file uses";
   }
   const command = commandOf(to);
   if (command !== null && command !== commandOf(from) && /^src\/cli\/\w+\//.test(from)) {
@@ -121,6 +126,15 @@ export function registryChangesIn(path: string, file: ts.SourceFile): string[] {
     if (isChange && node.expression.name.text === "ask") found.push(placeOf(path, file, node));
   });
   return found;
+}
+
+/** The places at which a file of the engine's core names a feature. */
+export function featureNamesIn(path: string, text: string): Problem[] {
+  if (!core.files.test(path) || core.exceptions.includes(path)) return [];
+  return Array.from(text.matchAll(core.featureWords), ({ 0: word, index }) => ({
+    at: `${path}:${text.slice(0, index).split("\n").length}`,
+    message: `names a feature ("${word}"); use a hook of the broker's or the controller's plugins`,
+  }));
 }
 
 /** A chain of files that import each other at run time, or null. */
@@ -182,6 +196,7 @@ function run(): Outcome {
   for (const { path, file } of ownFiles()) {
     if (inSrc(path) && layer(path) === null) problems.push({ at: path, message: "is in no known layer" });
     imports.push(...importsOf(path, file));
+    problems.push(...featureNamesIn(path, file.text));
     for (const at of registryChangesIn(path, file)) {
       problems.push({
         at,

@@ -30,9 +30,8 @@ function listOf(role: "broker" | "controller"): [string, string] {
 }
 
 async function faultTable(): Promise<[string, string]> {
-  const { BROKER_APIS } = await import("../../src/engine/broker/handlers/index.ts");
-  const rows = BROKER_APIS.flatMap(({ api: { key, name }, faults }) => {
-    if (faults === undefined) return [];
+  const { API_FAULTS } = await import("../../src/features/test_controls/faults/api_faults.ts");
+  const rows = [...API_FAULTS].flatMap(([{ key, name }, faults]) => {
     const { selectors, requestErrors, partitionErrors } = faults;
     const ruleName = name.replaceAll(/\B[A-Z]/g, "-$&").toLowerCase();
     return [

@@ -1,8 +1,6 @@
 /** Lists the definitions of all metrics of a node, grouped by subject as in the documentation. */
 
 import {
-  applicationMetrics,
-  backupMetrics,
   groupTotalMetrics,
   replicationMetrics,
   transactionMetrics,
@@ -11,7 +9,9 @@ import { groupMetrics, partitionMetrics } from "../../src/engine/broker/metrics/
 import { shareMetrics } from "../../src/engine/broker/metrics/share_catalog.ts";
 import * as catalog from "../../src/common/metrics/catalog.ts";
 import type { Metric } from "../../src/common/metrics/catalog.ts";
-import { mirrorMetrics } from "../../src/engine/broker/metrics/mirror_catalog.ts";
+import { backupMetrics } from "../../src/features/backup/feature.ts";
+import { mirrorMetrics } from "../../src/features/mirror/metrics.ts";
+import { applicationMetrics } from "../../src/features/stream_applications/feature.ts";
 
 const [groupsByState, ...groupCounts] = groupTotalMetrics;
 

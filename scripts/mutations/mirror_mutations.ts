@@ -47,9 +47,9 @@ const bugs: readonly Mutation[] = [
   },
   {
     name: "a broker accepts a mirror's offsets after the promotion",
-    in: "isStaleMirrorWrite",
-    find: '?.state !== "mirroring"',
-    replace: " === null",
+    in: "MirrorPlugin.originOf",
+    find: 'isMirroring ? "importer" : "former importer"',
+    replace: 'isMirroring ? "importer" : undefined',
   },
 ];
 

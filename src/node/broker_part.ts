@@ -3,7 +3,7 @@
  */
 
 import { Broker } from "../engine/broker/broker.ts";
-import type { MirrorBroker, Mirroring } from "../engine/broker/mirror_host.ts";
+import type { MirrorServices } from "../features/mirror/feature.ts";
 import type { BrokerConfig } from "../common/config/broker_config.ts";
 import { UsageError } from "../common/core/errors.ts";
 import { VERSION } from "../common/core/version.ts";
@@ -16,7 +16,7 @@ import type { Server } from "../engine/server/server.ts";
 import { handlerTable } from "../engine/server/shared_apis/api_versions.ts";
 import { storeSettings } from "../features/tier_recovery/store_settings.ts";
 import { StoreNote } from "../engine/tier/store/store_note.ts";
-import { APIS } from "./apis.ts";
+import { APIS, brokerFeatures } from "./features.ts";
 import type { ClientListeners } from "./listeners/client_listeners.ts";
 import { ownUsers } from "./login/own_users.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
@@ -62,23 +62,15 @@ async function remoteStorageOf(
   return new RemoteStorage({ store, url, note });
 }
 
-/** Loads the code for mirrors lazily, only in a cluster that uses them. */
-async function loadMirroring(
-  { options, clients, schemas }: NodeContext,
-  broker: MirrorBroker,
-): Promise<Mirroring> {
-  const Service = options.mirrorService ??
-    (await import("../features/mirror/mirror_service.ts")).MirrorService;
-  return new Service(broker, {
+function featureServices({ options, clients, schemas }: NodeContext, clusterId: string): MirrorServices {
+  return {
+    mirrorService: options.mirrorService,
     openClient: (clientId) => clients.open(clientId),
     async openRegistry(precondition) {
       const { localRegistryApi } = await import("../tools/http/registry/local_api.ts");
-      return localRegistryApi(await schemas.open(), {
-        clusterId: broker.metadata.image.clusterId,
-        precondition,
-      });
+      return localRegistryApi(await schemas.open(), { clusterId, precondition });
     },
-  });
+  };
 }
 
 export class BrokerPart {
@@ -145,7 +137,7 @@ export class BrokerPart {
       connections: () => listeners.server.clientConnections,
       unmuteClients: () => listeners.server.connections.forEach((connection) => connection.unmute()),
       nodeUsers: () => context.hasPeers ? ownUsers(context.plans.now, context) : [],
-      loadMirroring: (parts) => loadMirroring(context, parts),
+      ...brokerFeatures(featureServices(context, metas.metadata.clusterId)),
       ...(remote && {
         tiering: (parts) => remote.tieringFor(parts),
         remoteStorageTerms: () => remote.reportedTerms,

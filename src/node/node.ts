@@ -10,6 +10,7 @@ import { nodeId } from "../common/core/ids.ts";
 import { VERSION } from "../common/core/version.ts";
 import type { DirectoryLock } from "../common/platform/disk.ts";
 import type { Address } from "../common/platform/network/network.ts";
+import { ApplicationsPlugin } from "../features/stream_applications/feature.ts";
 import type { Registry } from "../tools/registry/registry.ts";
 import { type Accounts, closeRevokedConnections } from "./login/accounts.ts";
 import type { MetadataImage } from "../common/metadata/image.ts";
@@ -273,7 +274,7 @@ export class Node {
    * the broker no longer runs the application.
    */
   noteApplication(name: string, isFailing: boolean | null): void {
-    const applications = this.#parts.broker?.broker.metrics.counters.programs;
+    const applications = this.#parts.broker?.broker.plugins.get(ApplicationsPlugin).failing;
     if (isFailing === null) applications?.delete(name);
     else applications?.set(name, isFailing);
   }

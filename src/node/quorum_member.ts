@@ -7,6 +7,7 @@ import { Controller } from "../engine/controller/controller.ts";
 import { MetadataQuorum } from "../engine/quorum/metadata_quorum.ts";
 import type { QuorumOptions } from "../engine/quorum/options.ts";
 import type { Address } from "../common/platform/network/network.ts";
+import { CONTROLLER_FEATURES } from "./features.ts";
 
 export class QuorumMember {
   /** Null on a node without the controller role. */
@@ -31,7 +32,7 @@ export class QuorumMember {
     if (!options.canBeVoter) {
       return new QuorumMember({ controller: null, quorum: await MetadataQuorum.open(options) }, own);
     }
-    const controller = await Controller.open(options);
+    const controller = await Controller.open({ ...options, ...CONTROLLER_FEATURES });
     return new QuorumMember({ controller, quorum: controller.quorum }, own);
   }
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { ByteReader, ByteWriter } from "../../src/common/core/bytes/bytes.ts";
-import { APIS } from "../../src/node/apis.ts";
+import { APIS } from "../../src/node/features.ts";
 import { denoPlatform } from "../../src/common/platform/adapters/deno/deno.ts";
 import { codecOf } from "../../src/common/protocol/codec.ts";
 import { ErrorCode } from "../../src/common/protocol/error_codes.ts";

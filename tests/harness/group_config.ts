@@ -15,7 +15,7 @@ export const defaultGroupConfig: GroupConfig = {
   offsetsRetentionMs: 7 * 24 * 60 * 60_000,
   offsetsRetentionCheckIntervalMs: 600_000,
   offsetsHeldUntilMs: () => -1,
-  tracksRedrives: () => false,
+  isProtected: () => false,
   commitOriginOf: () => null,
   consumer: {
     assignors: ["uniform", "range"],

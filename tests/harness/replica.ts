@@ -7,6 +7,7 @@ import { Partition } from "../../src/engine/broker/replica/partition.ts";
 import type { PartitionContext } from "../../src/engine/broker/replica/partition_context.ts";
 import { BrokerCounters } from "../../src/common/metrics/traffic.ts";
 import { type LeaderEpoch, type NodeId, nodeId, type Uuid } from "../../src/common/core/ids.ts";
+import { FOR_PRODUCERS } from "../../src/engine/broker/replica/write_mode.ts";
 import type { LogConfig } from "../../src/engine/log/log_config.ts";
 import type { PartitionLog } from "../../src/engine/log/partition_log.ts";
 import type { PartitionImage } from "../../src/common/metadata/image.ts";
@@ -96,7 +97,10 @@ export async function replicaOn(
   const throttled = { leader: false, follower: false };
   const { minInSyncReplicas = 1 } = options;
   const flushing: Flushing = log.config.flushMessages === 1 ? "always" : "never";
-  const start = { state, settings: { minInSyncReplicas, flushing, admission: plainAdmission, throttled } };
+  const start = {
+    state,
+    settings: { minInSyncReplicas, flushing, admission: plainAdmission, throttled, writeMode: FOR_PRODUCERS },
+  };
   return Object.assign(replica, {
     partition: new Partition(identity, log, shared, start),
     log,

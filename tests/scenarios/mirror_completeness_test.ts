@@ -194,7 +194,7 @@ mirrorTest(
   async (lab) => {
     await whilePaused(lab, async () => {
       const replica = lab.target.cluster.nodes[0]!.partitions.find(({ topic }) => topic === "orders")!;
-      replica.appendMirrored(uncleanMark({ baseOffset: 2, partitionLeaderEpoch: 0, timestamp: 1 }));
+      replica.appendImported(uncleanMark({ baseOffset: 2, partitionLeaderEpoch: 0, timestamp: 1 }));
       await lab.source.produce("orders", ["c"]);
     });
     await untilProblem(lab, /an unclean election in this cluster has used offset 2/);

@@ -7,7 +7,7 @@ import {
   deletedTopics,
   restoreOffsets,
   type RestoreOffsetsRequest,
-} from "../../common/protocol/own/backups.ts";
+} from "../../common/protocol/own/deleted_topics.ts";
 import type { DeletedTopicNote } from "../../common/protocol/records/deleted_topic.ts";
 import type { Cluster } from "../cluster.ts";
 import { mustSucceed, NotServedError } from "../errors.ts";

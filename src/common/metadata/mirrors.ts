@@ -169,17 +169,6 @@ export function readOnlyTopic(image: MetadataImage, name: string): MirroredTopic
   return entry?.state === "promoted" ? null : entry;
 }
 
-/**
- * The time before which the retention period of a topic's committed offsets does not start; -1 for none. Consumers move
- * here only after the promotion. A running mirror renews the offsets that its source still has, but a paused one cannot.
- */
-export function offsetsHeldUntilMs(image: MetadataImage, name: string): number {
-  const { mirror, promotion } = mirrorsOf(image);
-  const entry = readOnlyTopic(image, name);
-  if (entry === null) return promotion.get(image.topics.byName.get(name)?.id ?? "") ?? -1;
-  return entry.state === "mirroring" && mirror.get(entry.mirror)?.state === "running" ? -1 : Infinity;
-}
-
 /** The existing topics that a mirror has created, by name. */
 export function topicsOfMirror(image: MetadataImage, mirror: string): Map<string, MirroredTopicImage> {
   return new Map(
@@ -197,27 +186,7 @@ export function mirrorClientId(nodeId: number): string {
   return `broker-${nodeId}-mirror`;
 }
 
-/**
- * Whether a request comes from a mirror that no longer owns the topic. The receiver must refuse it, because a sender
- * that is cut off from the controller does not learn of the promotion.
- */
-export function isStaleMirrorWrite(
-  image: MetadataImage,
-  { clientId, topic }: { readonly clientId: string | null; readonly topic: string },
-): boolean {
-  return isMirrorClient(clientId) && mirroredTopic(image, topic)?.state !== "mirroring";
-}
-
-/** Who commits an offset of a topic that is being mirrored; null for any other topic. */
-export function mirroredCommitOrigin(
-  image: MetadataImage,
-  { clientId, topic }: { readonly clientId: string | null; readonly topic: string },
-): "mirror" | "local" | null {
-  if (mirroredTopic(image, topic)?.state !== "mirroring") return null;
-  return isMirrorClient(clientId) ? "mirror" : "local";
-}
-
-function isMirrorClient(clientId: string | null): boolean {
+export function isMirrorClient(clientId: string | null): boolean {
   return /^broker-\d+-mirror$/.test(clientId ?? "");
 }
 

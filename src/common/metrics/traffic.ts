@@ -47,11 +47,6 @@ export class BrokerCounters {
   endedFlows = 0;
   /** The number of Produce requests that are waiting for replication or for a flush. */
   waitingProduces = 0;
-  /**
-   * The deployed stream applications that this broker runs or restarts, by name. The value is true if the application
-   * is currently failing.
-   */
-  readonly programs = new Map<string, boolean>();
 
   /** Counts a successful append by a producer. */
   onAppend(partition: Traffic, bytes: number, records: number): void {

@@ -35,8 +35,6 @@ import { DirectoryAssignments } from "./disks/directory_assignments.ts";
 import { DiskGuard } from "./disks/disk_guard.ts";
 import { LogMoves } from "./disks/log_moves.ts";
 import { SlowDisks } from "./disks/slow_disks.ts";
-import { withFaultRules } from "./faults/fault_injector.ts";
-import { FaultRules } from "./faults/fault_rules.ts";
 import { FetchSessions } from "./fetch/session.ts";
 import { GroupCoordinator } from "./groups/group_coordinator.ts";
 import { produceApi } from "./handlers/00_produce.ts";
@@ -44,6 +42,7 @@ import { listOffsetsApi } from "./handlers/02_list_offsets.ts";
 import { addPartitionsOfBroker } from "./handlers/24_add_partitions_to_txn.ts";
 import { writeTxnMarkers } from "./handlers/27_write_txn_markers.ts";
 import { shareGroupDescribeApi } from "./handlers/77_share_group_describe.ts";
+import type { BrokerApi } from "./handlers/declaration.ts";
 import { forwardedHandlers } from "./handlers/forwarded.ts";
 import { BROKER_APIS } from "./handlers/index.ts";
 import { MetadataCache } from "./metadata/metadata_cache.ts";
@@ -51,9 +50,9 @@ import { MetadataPublisher } from "./metadata/metadata_publisher.ts";
 import { TopicDescriptions } from "./metadata/topic_descriptions.ts";
 import { BrokerMetrics } from "./metrics/broker_metrics.ts";
 import { PartitionRates } from "./metrics/partition_rates.ts";
-import { type LoadMirroring, MirrorHost } from "./mirror_host.ts";
 import { type Part, Parts } from "./parts.ts";
 import { Peers } from "./peers.ts";
+import { type BrokerPlugin, Plugins } from "./plugins.ts";
 import { SchemaChecks } from "./produce/schema_checks.ts";
 import { ProducerIds } from "./producer_ids.ts";
 import { CorruptReplicas } from "./repair/corrupt_replicas.ts";
@@ -117,7 +116,10 @@ export interface BrokerOptions {
   readonly connections: BrokerContext["connections"];
   /** Ends the pauses that quotas have imposed, also on the connections that serve HTTP users. */
   readonly unmuteClients: () => void;
-  readonly loadMirroring: LoadMirroring;
+  /** Creates the plugins of the features. */
+  readonly plugins: (broker: BrokerContext) => readonly BrokerPlugin[];
+  /** The APIs of the features. */
+  readonly pluginApis: readonly BrokerApi[];
 }
 
 /**
@@ -154,12 +156,15 @@ const FENCING_TIMEOUT_MS = 1_000;
 export class Broker {
   readonly handlers: readonly Handler[];
   readonly metrics: BrokerMetrics;
+  readonly plugins = new Plugins();
   /** Set by the node if it has health checks and metrics. */
   readonly findingSources: BrokerContext["nodeFindings"][] = [];
   readonly #options: BrokerOptions;
   readonly #context: BrokerContext;
   readonly #replication: Replication;
   readonly #parts = new Parts();
+  /** The connections to other brokers, except those of the replica fetchers. */
+  readonly #peers: Peers[] = [];
   /**
    * A separate controller connection for heartbeats. A heartbeat timeout closes the connection. If other requests
    * shared the connection, they would be retried, and the controller might execute them twice.
@@ -201,6 +206,7 @@ export class Broker {
       onAwaiting: (replica) => this.#assignments.tell(replica),
       keptTopics: () => this.#context.keptTopics,
       events: this.#parts,
+      plugins: this.plugins,
     });
     // WriteTxnMarkers requests wait for replication, so they use their own connections and do not block other requests.
     const markerPeers = this.#newPeers("markers", metadata);
@@ -231,16 +237,14 @@ export class Broker {
         this.#assignments.tell(partition);
       },
     });
-    const faultPeers = this.#newPeers("faults", metadata);
-    const peers = { markerPeers, verifierPeers, sharePeers, faultPeers };
-    this.#context = this.#newContext({ metadata, channel, replicas, ...peers });
+    this.#context = this.#newContext({ metadata, channel, replicas, markerPeers, verifierPeers, sharePeers });
+    this.plugins.list = options.plugins(this.#context);
     this.#publisher = new MetadataPublisher({
       context: this.#context,
       epoch: () => this.epoch,
       onApplied: (image, change) => this.#parts.onMetadata(change, image),
     });
-    const allPeers = [markerPeers, verifierPeers, repairPeers, faultPeers, ...Object.values(sharePeers)];
-    this.#replication = this.#newReplication(this.#context, others, allPeers);
+    this.#replication = this.#newReplication(this.#context, others);
     this.#assignments = new DirectoryAssignments({
       channel,
       clock,
@@ -287,33 +291,30 @@ export class Broker {
       hasLease,
       tellController,
     };
-    this.#parts.list = this.#listParts(allPeers, options.tiering?.(services));
-    this.handlers = this.#createHandlers(faultPeers);
+    this.#parts.list = this.#listParts(options.tiering?.(services));
+    this.handlers = this.#createHandlers();
     this.metrics = new BrokerMetrics(this.#context, () => this.#replication.fetchers.stalls);
   }
 
   /** The handlers of all APIs except ApiVersions, which the server creates from this list. */
-  #createHandlers(faultPeers: Peers): readonly Handler[] {
+  #createHandlers(): readonly Handler[] {
     const context = this.#context;
-    const { audit, quotas, access, config } = context;
-    const own = BROKER_APIS.filter((one) => one.isEnabled?.(context) ?? true)
+    const { audit, quotas, access } = context;
+    const own = [...BROKER_APIS, ...this.#options.pluginApis].filter((one) =>
+      one.isEnabled?.(context) ?? true
+    )
       .map((one) => audit.watched(handlerOf(one, context), one.audit));
     // The controller logs the changes of forwarded requests.
     const handlers = [...own, ...forwardedHandlers(context)]
       .map((one) => this.#redirection.guard(quotas.measured(one, access)));
-    if (!config.get("test.controls.enable")) return handlers;
-    return withFaultRules(context, handlers, {
-      dryRun: handlerOf(produceApi, context),
-      peers: faultPeers,
-      faultsOf: (api) => BROKER_APIS.find((one) => one.api === api)?.faults,
-    });
+    return this.plugins.intercept(handlers);
   }
 
   /** Lists the broker's components. They receive events in this order, and stop in reverse order. */
-  #listParts(allPeers: readonly Peers[], tiering: Tiering | undefined): Part[] {
+  #listParts(tiering: Tiering | undefined): Part[] {
     const { replicas, groups, transactions, autoTopics, metadata, logMoves, rates, diskGuard } =
       this.#context;
-    const { shares, faults, config, timeouts } = this.#context;
+    const { shares, timeouts } = this.#context;
     const { isr, fetchers } = this.#replication;
     return [
       timeouts,
@@ -337,11 +338,10 @@ export class Broker {
         onExpired: (partition) => fetchers.onExpired(partition),
         stop: () => this.#replication.stop(),
       },
-      ...allPeers.map((peers): Part => ({
+      ...this.#peers.map((peers): Part => ({
         onMetadata: ({ brokers }) => peers.onBrokers(brokers),
         stop: () => peers.close(),
       })),
-      ...config.get("test.controls.enable") ? [faults] : [],
       {
         onMetadata: (change) => this.#assignments.onMetadata(change),
         onOpenedLate: (partition) => this.#assignments.tell(partition),
@@ -356,7 +356,7 @@ export class Broker {
       },
       this.#restored,
       tiering ?? {},
-      this.#context.mirrors,
+      ...this.plugins.list,
       this.#context.keptTopics,
       // Some logs are opened only after startup. Such a log may have an unfinished move to another log directory, so
       // the moves are restarted whenever one of these logs is opened.
@@ -375,17 +375,17 @@ export class Broker {
   }
 
   /** Creates the context that the request handlers share. */
-  #newContext({ metadata, channel, replicas, markerPeers, verifierPeers, sharePeers, faultPeers }: {
+  #newContext({ metadata, channel, replicas, markerPeers, verifierPeers, sharePeers }: {
     readonly metadata: MetadataCache;
     readonly channel: ControllerChannel;
     readonly replicas: ReplicaManager;
     readonly markerPeers: Peers;
     readonly verifierPeers: Peers;
     readonly sharePeers: SharePeers;
-    readonly faultPeers: Peers;
   }): BrokerContext {
     const { nodeId, platform, config, logger, logs, ...options } = this.#options;
     const { clock, timers } = platform;
+    const { plugins } = this;
     const diskGuard = new DiskGuard({
       clock: platform.clock,
       disk: platform.disk,
@@ -398,7 +398,15 @@ export class Broker {
     const autoTopics = new AutoTopics({ config, channel, metadata, logger, timers, clock });
     const producerIds = new ProducerIds(channel, () => this.#self);
     const access = new Access(config, { logger, clock });
-    const groups = new GroupCoordinator({ config, logger, ...platform, metadata, replicas, autoTopics });
+    const groups = new GroupCoordinator({
+      config,
+      logger,
+      ...platform,
+      metadata,
+      replicas,
+      autoTopics,
+      plugins,
+    });
     const context: BrokerContext = {
       nodeId,
       platform,
@@ -429,12 +437,10 @@ export class Broker {
         shareStates: () => shares.coordinator.shards,
         hasLease: () => context.hasLease(),
         diskGuard,
+        plugins,
       }),
       telemetry: new Telemetry({ config, logger, metadata, clock, random: platform.random }),
-      mirrors: new MirrorHost(
-        { nodeId, platform, config, logger, metadata, replicas, diskGuard, channel },
-        options.loadMirroring,
-      ),
+      plugins,
       get shares() {
         return shares;
       },
@@ -465,7 +471,7 @@ export class Broker {
         platform.random,
         () => config.get("max.incremental.fetch.session.cache.slots"),
       ),
-      faults: new FaultRules({ nodeId, peers: faultPeers, aliveBrokers: () => metadata.aliveBrokers() }),
+      newPeers: (purpose) => this.#newPeers(purpose, metadata),
       hasLease: () => this.#lifecycle?.hasValidSession === true && options.quorum.hasQuorumContact,
       advertised: options.advertised,
       checkConfigs: options.checkConfigs ?? (() => Promise.resolve(null)),
@@ -489,7 +495,6 @@ export class Broker {
   #newReplication(
     { config, logger, metadata, channel, replicas, diskGuard }: BrokerContext,
     others: OtherReplicas,
-    allPeers: readonly Peers[],
   ): Replication {
     const { networks, platform, softwareVersion, nodeSecret, logins, pauses } = this.#options;
     return new Replication({
@@ -514,7 +519,7 @@ export class Broker {
       pausedMs: pauses.pausedMs,
       tellController: () => this.#lifecycle?.tell(),
       onReconnected: (id, sinceMs) => {
-        for (const peers of allPeers) peers.replaceIfSilent(id, sinceMs, patienceMsOf(config));
+        for (const peers of this.#peers) peers.replaceIfSilent(id, sinceMs, patienceMsOf(config));
       },
     });
   }
@@ -526,7 +531,7 @@ export class Broker {
   /** The connection to a fenced broker stays open if `isAwaited` is true for it. */
   #newPeers(purpose: string, metadata: MetadataCache, isAwaited = (_: NodeId) => false): Peers {
     const { nodeId, networks, platform, config, softwareVersion, nodeSecret } = this.#options;
-    return new Peers({
+    const peers = new Peers({
       address: (id) => peerAddress({ metadata, config }, id),
       epoch: (id) => metadata.image.brokers.get(id)?.epoch ?? -1,
       isAlive: (id) => isAlive(metadata.image, id) || isAwaited(id),
@@ -546,6 +551,8 @@ export class Broker {
         login: this.#options.logins?.brokers ?? null,
       },
     });
+    this.#peers.push(peers);
+    return peers;
   }
 
   /** The epoch that the controller gave this broker; -1 before it is registered. */
@@ -739,9 +746,8 @@ export class Broker {
    * controller to move the leaderships, and lets the new leaders copy the last records and the record locks.
    */
   async leave(): Promise<void> {
-    const { metadata, replicas, shares, faults, nodeId } = this.#context;
-    // Sends the delayed responses, which would otherwise delay the shutdown.
-    faults.clear();
+    const { metadata, replicas, shares, nodeId } = this.#context;
+    this.plugins.leave();
     await shares.drain();
     const hasOtherBrokers = metadata.aliveBrokers().some((id) => id !== nodeId);
     const isShutdownGranted = await this.#lifecycle?.stop();

@@ -1,5 +1,5 @@
 /**
- * All parts of a broker, for its handlers. Every other file declares the few parts that it uses, so that it can be read
+ * All parts of a broker, for its handlers and plugins. Every other file declares the few parts that it uses, so that it can be read
  * and tested without the rest.
  */
 
@@ -21,13 +21,13 @@ import type { AutoTopics } from "./auto_topics.ts";
 import type { ControllerChannel } from "./controller_link/controller_channel.ts";
 import type { DiskGuard } from "./disks/disk_guard.ts";
 import type { LogMoves } from "./disks/log_moves.ts";
-import type { FaultRules } from "./faults/fault_rules.ts";
 import type { FetchSessions } from "./fetch/session.ts";
 import type { GroupCoordinator } from "./groups/group_coordinator.ts";
 import type { MetadataCache } from "./metadata/metadata_cache.ts";
 import type { TopicDescriptions } from "./metadata/topic_descriptions.ts";
 import type { PartitionRates } from "./metrics/partition_rates.ts";
-import type { MirrorHost } from "./mirror_host.ts";
+import type { Peers } from "./peers.ts";
+import type { Plugins } from "./plugins.ts";
 import type { SchemaChecks } from "./produce/schema_checks.ts";
 import type { ProducerIds } from "./producer_ids.ts";
 import type { CorruptReplicas } from "./repair/corrupt_replicas.ts";
@@ -65,7 +65,7 @@ export interface BrokerContext {
   readonly groups: GroupCoordinator;
   readonly shares: Shares;
   readonly telemetry: Telemetry;
-  readonly mirrors: MirrorHost;
+  readonly plugins: Plugins;
   readonly keptTopics: KeptTopics;
   readonly diskGuard: DiskGuard;
   readonly producerIds: ProducerIds;
@@ -73,8 +73,8 @@ export interface BrokerContext {
   readonly schemas: () => Promise<RegisteredSchemas>;
   readonly schemaChecks: SchemaChecks;
   readonly fetchSessions: FetchSessions;
-  /** Only a test broker accepts rules. */
-  readonly faults: FaultRules;
+  /** Creates connections to the other brokers for a plugin. Call it only while the plugin is created. */
+  readonly newPeers: (purpose: string) => Peers;
   /** The open connections of clients and of other brokers. */
   readonly connections: () => readonly ServerConnection[];
   /**

@@ -19,7 +19,6 @@ import {
 import { isSensitiveBrokerConfig } from "../../common/config/changes/describe.ts";
 import { STATE_TOPICS, stateTopicProblem, withStateKept } from "../../common/config/changes/state_topics.ts";
 import { policiesProblem } from "../../common/config/changes/topic_policy.ts";
-import { epochAfterRestore, RestoreConfig } from "../../common/core/backups.ts";
 import { fitsString, MAX_STRING_BYTES } from "../../common/core/bytes/bytes.ts";
 import { DeadLetterConfig } from "../../common/core/dead_letters.ts";
 import type { NodeId } from "../../common/core/ids.ts";
@@ -36,7 +35,6 @@ import {
   type TopicImage,
 } from "../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../common/metadata/record_codec.ts";
-import { partitionRecord } from "../../common/metadata/replay/image_snapshot.ts";
 import {
   hasAutomaticMinIsr,
   hasMark,
@@ -50,7 +48,7 @@ import { ClusterPermission, TopicPermission } from "../../common/security/acl/pe
 import { type Audit, succeeded } from "../server/access/audit_log.ts";
 import { configsError } from "../server/access/config_access.ts";
 import type { RequestContext } from "../server/handlers.ts";
-import type { ControllerContext, PlanPoint } from "./context.ts";
+import type { ControllerContext, ControllerPlugin, PlanPoint } from "./context.ts";
 import { errorOf, isRefusal, type Refusal, refuse } from "./outcome.ts";
 import type { ClusterView } from "./partitions/cluster_view.ts";
 import {
@@ -96,7 +94,7 @@ export async function alterConfigsOf<R extends AlteredConfigs>(
         ? REPEATED
         : unauthorized(controller, context, resource) ??
           changesOf(
-            { ...at, policies, wallMs: controller.platform.clock.wallMs() },
+            { ...at, policies, plugins: controller.plugins, wallMs: controller.platform.clock.wallMs() },
             resource,
             withDeadLetterAuthorization(controller, { context, image: at.image }, alter),
           );
@@ -174,7 +172,8 @@ function withDeadLetterAuthorization<R extends AlteredConfigs>(
 }
 
 function changesOf<R extends AlteredConfigs>(
-  { image, view, policies, wallMs }: PlanPoint & {
+  { image, view, policies, plugins, wallMs }: PlanPoint & {
+    readonly plugins: readonly ControllerPlugin[];
     readonly policies: TopicPolicies;
     readonly wallMs: number;
   },
@@ -200,11 +199,9 @@ function changesOf<R extends AlteredConfigs>(
   const configs = after as ReadonlyMap<string, string>;
   if (kind === "topic") {
     const topic = image.topics.byName.get(named.name)!;
-    const endsRestore = before.get(RestoreConfig.isRunning) === "true" &&
-      !configs.has(RestoreConfig.isRunning);
     return policies.admit(named.name, { configs }) ??
       [
-        ...endsRestore ? newEpochRecords(topic, wallMs) : [],
+        ...plugins.flatMap((one) => one.onTopicConfigs?.(topic, { before, after: configs, wallMs }) ?? []),
         ...topicSettingRecords(view, topic, { configs }),
       ];
   }
@@ -217,17 +214,6 @@ function changesOf<R extends AlteredConfigs>(
         name === MIN_ISR && configOperation !== undefined
       ));
   return [...records, ...changedDefaultsRecords(view, { configs, namesMinIsr })];
-}
-
-/** A PartitionChangeRecord could raise a leader epoch only by one. */
-function newEpochRecords(topic: TopicImage, wallMs: number): MetadataRecordDraft[] {
-  return topic.partitions.map((partition, index) =>
-    partitionRecord(topic, index, {
-      ...partition,
-      leaderEpoch: epochAfterRestore(partition.leaderEpoch, wallMs),
-      partitionEpoch: partition.partitionEpoch + 1,
-    })
-  );
 }
 
 /** Returns the records that add or remove the automatic `min.insync.replicas` of topics under new cluster settings. */

@@ -8,6 +8,7 @@ import { messageOf } from "../../common/core/errors.ts";
 import type { Logger } from "../../common/core/logger.ts";
 import { runSteps } from "../../common/core/work/runner.ts";
 import { isSteps, type PlainSteps } from "../../common/core/work/steps.ts";
+import type { MetadataImage, TopicImage } from "../../common/metadata/image.ts";
 import type { GossipKeys } from "../gossip/keys.ts";
 import type { MetadataRecordDraft } from "../../common/metadata/record_codec.ts";
 import { within } from "../../common/platform/time/within.ts";
@@ -57,11 +58,24 @@ export interface WriteOptions {
   readonly mayBeStale?: boolean;
 }
 
+/** The rules that a feature adds to the controller's decisions. */
+export interface ControllerPlugin {
+  /** Returns why a client may not add partitions to a topic. */
+  refusalOfPartitions?(image: MetadataImage, topic: string): Refusal | undefined;
+  /** Returns the records that are written together with a change of a topic's configs. */
+  onTopicConfigs?(topic: TopicImage, change: {
+    readonly before: ReadonlyMap<string, string | null>;
+    readonly after: ReadonlyMap<string, string>;
+    readonly wallMs: number;
+  }): MetadataRecordDraft[];
+}
+
 interface ControllerParts
   extends Pick<QuorumOptions, "logger" | "config" | "meta" | "network" | "gossipKeys"> {
   readonly platform: Pick<Platform, "clock" | "timers" | "random" | "lookUp">;
   readonly quorum: MetadataQuorum;
   readonly ignoresCase?: boolean;
+  readonly plugins?: readonly ControllerPlugin[];
 }
 
 export class ControllerContext {
@@ -80,6 +94,7 @@ export class ControllerContext {
   readonly links: BrokenLinks;
   /** True if one of this node's data directories is on a disk that ignores case. */
   readonly ignoresCase: boolean;
+  readonly plugins: readonly ControllerPlugin[];
   readonly loads = new PartitionLoads();
   /**
    * The topic config defaults from each broker's last heartbeat, which the rebalancer checks before a reassignment. The
@@ -93,6 +108,7 @@ export class ControllerContext {
     this.config = parts.config;
     this.meta = parts.meta;
     this.ignoresCase = parts.ignoresCase ?? false;
+    this.plugins = parts.plugins ?? [];
     this.quorum = parts.quorum;
     this.heartbeats = new BrokerHeartbeats();
     this.gossipKeys = parts.gossipKeys;

@@ -9,6 +9,7 @@
 
 import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
 import type { NodeId } from "../../common/core/ids.ts";
+import { forwardedApis } from "../../common/protocol/messages/forwarded.ts";
 import { ignoresCase } from "../log/files/letter_case.ts";
 import { METADATA_VERSION } from "../../common/metadata/features.ts";
 import { lookupsOf, type MetadataImage } from "../../common/metadata/image.ts";
@@ -20,14 +21,21 @@ import type { Handler } from "../server/handlers.ts";
 import { bootstrapRecords, lateBootstrapRecords, restoredConfigRecords } from "./bootstrap.ts";
 import type { GossipEvidence } from "./brokers/failure_detector.ts";
 import { stateTopicRecords } from "./config_changes.ts";
-import { ControllerContext } from "./context.ts";
+import { ControllerContext, type ControllerPlugin } from "./context.ts";
 import { ControllerRegistrar } from "./controller_registrar.ts";
 import { firstUserRecords, tellLateUsers } from "./first_users.ts";
 import { envelopeHandler } from "./handlers/58_envelope.ts";
+import type { ControllerApi } from "./handlers/declaration.ts";
 import { CONTROLLER_APIS } from "./handlers/index.ts";
 import { Upkeep } from "./upkeep/upkeep.ts";
 
 const DEFAULT_SHUTDOWN_MS = 5000;
+
+export interface ControllerOptions extends QuorumOptions {
+  readonly plugins?: readonly ControllerPlugin[];
+  /** The APIs of the features. */
+  readonly pluginApis?: readonly ControllerApi[];
+}
 
 export class Controller {
   /** The request handlers of the controller listener, except ApiVersions. */
@@ -41,7 +49,7 @@ export class Controller {
   readonly #upkeep: Upkeep;
   #isStopping = false;
 
-  private constructor(options: QuorumOptions, quorum: MetadataQuorum) {
+  private constructor(options: ControllerOptions, quorum: MetadataQuorum) {
     this.#options = options;
     this.quorum = quorum;
     const { config, platform: { disk } } = options;
@@ -52,7 +60,7 @@ export class Controller {
     const incarnationId = options.incarnationId ??
       uuidFromRandom((length) => options.platform.random.bytes(length));
     this.#registrar = new ControllerRegistrar(options, this.#context, incarnationId);
-    this.handlers = createHandlers(this.#context);
+    this.handlers = createHandlers(this.#context, [...CONTROLLER_APIS, ...options.pluginApis ?? []]);
     let wasActive = false;
     quorum.onLeadership((leadership) => {
       if (leadership.isActive && !wasActive) this.#activate(leadership);
@@ -80,7 +88,7 @@ export class Controller {
    * Opens the metadata log of a node with the controller role. The controller stays passive until {@link start} is
    * called. Throws `DiskError`, and `DecodeError` when the log is corrupt.
    */
-  static async open(options: QuorumOptions): Promise<Controller> {
+  static async open(options: ControllerOptions): Promise<Controller> {
     return new Controller(options, await MetadataQuorum.open(options));
   }
 
@@ -169,9 +177,10 @@ export class Controller {
 }
 
 /** Envelope dispatches forwarded requests to the same handlers, so their changes are logged too. */
-function createHandlers(context: ControllerContext): readonly Handler[] {
+function createHandlers(context: ControllerContext, apis: readonly ControllerApi[]): readonly Handler[] {
   const { access, logger, quorum } = context;
   const audit = new AuditLog(access, { logger, metadata: () => lookupsOf(quorum.image) });
-  const handlers = CONTROLLER_APIS.map((one) => audit.watched(handlerOf(one, context), one.audit));
-  return [...handlers, envelopeHandler(context, handlers)];
+  const handlers = apis.map((one) => audit.watched(handlerOf(one, context), one.audit));
+  const forwarded = handlers.filter(({ api }, at) => apis[at]!.isForwarded || forwardedApis.includes(api));
+  return [...handlers, envelopeHandler(context, forwarded)];
 }

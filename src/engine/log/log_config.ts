@@ -50,8 +50,11 @@ export interface LogConfig {
   readonly retentionMs: number;
   /** `retention.bytes`: -1 keeps any amount. */
   readonly retentionBytes: number;
-  /** `restore.time.ms`: 0 if the topic was never restored, and Infinity while it is being restored. */
-  readonly restoredMs: number;
+  /**
+   * A hold on retention, in Unix milliseconds; 0 for none. `retention.ms` counts from this time at the earliest, and
+   * `retention.bytes` applies from an hour later. Infinity suspends both.
+   */
+  readonly retainedFromMs: number;
   /**
    * `retention.disk.percent`: the percentage of the disk that the topic's partitions on this node may use together;
    * null for no limit.
@@ -113,7 +116,7 @@ export const defaultLogConfig: LogConfig = {
   deleteRetentionMs: 24 * 3600 * 1000,
   retentionMs: 7 * 24 * 3600 * 1000,
   retentionBytes: -1,
-  restoredMs: 0,
+  retainedFromMs: 0,
   retentionDiskPercent: null,
   keepsDeadLetters: false,
   tier: null,

@@ -29,6 +29,8 @@ export interface ApiFacts<A extends Api = Api> extends Omit<HandlerOptions<A>, "
 
 /** `Host` is the context of the broker or the controller. */
 export interface ApiDeclaration<Host, A extends Api = Api> extends ApiFacts<A> {
+  /** Set for a controller's own API that brokers forward for clients. Kafka's definitions say this of its APIs. */
+  readonly isForwarded?: true;
   /** Whether the API is served at all; true by default. */
   isEnabled?(host: Host): boolean;
   /** See {@link Handler.isOffered}. */

@@ -119,12 +119,12 @@ export interface RequestContext extends Reserving {
   wait?: { onClientEnded(): void } | undefined;
   /** A handler that returns {@link NO_RESPONSE} despite an error leaves the error response here, for the log. */
   unsentResponse?: unknown;
-  /** Set if a fault rule of a test broker makes the request, or a part of it, fail. */
-  hasInjectedError?: true;
-  /** Set for a Produce request that is only checked, to learn whether a fault rule would hide a real refusal. */
-  readonly isDryRun?: true;
-  /** Returns the error code with which a fault rule refuses a partition of this request, or NONE. */
-  injectedError?: (topic: string, partition: number) => number;
+  /** Set if an interceptor makes the request, or a part of it, fail. The interceptor logs that itself. */
+  isIntercepted?: true;
+  /** Set by an interceptor for a Produce request that is checked, but not appended. */
+  readonly validateOnly?: true;
+  /** Returns the error code with which an interceptor refuses a partition of this request, or NONE. */
+  interceptPartition?: (topic: string, partition: number) => number;
   /** The valid offsets of the first partition that a Fetch refuses with OFFSET_OUT_OF_RANGE, for the log. */
   validOffsets?: { readonly startOffset: number; readonly endOffset: number };
 }

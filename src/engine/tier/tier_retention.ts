@@ -30,9 +30,9 @@ export async function retainedFrom(
   stored: readonly SegmentInForce[],
   { clock, lowered = {}, budget }: TierPreview & { readonly clock: RetentionClock },
 ): Promise<RetentionPlan> {
-  const { tier, restoredMs } = log.config;
+  const { tier, retainedFromMs } = log.config;
   const limits = lowestLimits(tier ?? {}, lowered);
-  const { retentionMs, retentionBytes } = limitsInForce(limits, { restoredMs, clock });
+  const { retentionMs, retentionBytes } = limitsInForce(limits, { retainedFromMs, clock });
   const limitMs = retentionMs < 0 ? -Infinity : clock.limitMs(retentionMs);
   const pieces = [...segmentsOf(log, stored)];
   let surplusBytes = retentionBytes < 0 ? -1 : sum(pieces.map((one) => one.sizeBytes)) - retentionBytes;

@@ -6,7 +6,7 @@
  */
 
 import type { RegistryApi } from "../../tools/admin/schemas/registry_api.ts";
-import type { MirrorBroker } from "../../engine/broker/mirror_host.ts";
+import type { MirrorBroker } from "./plugin.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { mustSucceed } from "../../client/errors.ts";
 import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";

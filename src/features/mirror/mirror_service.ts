@@ -4,13 +4,7 @@
  */
 
 import type { RegistryApi } from "../../tools/admin/schemas/registry_api.ts";
-import type {
-  DescribedMirror,
-  MirrorBroker,
-  Mirroring,
-  MirrorSample,
-  SourceProbe,
-} from "../../engine/broker/mirror_host.ts";
+import type { DescribedMirror, MirrorBroker, Mirroring, MirrorSample, SourceProbe } from "./plugin.ts";
 import { mirroredTopic, type Mirrors, mirrorsOf } from "../../common/metadata/mirrors.ts";
 import { Alarm } from "../../common/platform/time/alarm.ts";
 import { within } from "../../common/platform/time/within.ts";

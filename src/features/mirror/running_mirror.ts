@@ -3,7 +3,7 @@
  * of the partitions that it leads. One broker, the coordinator, also copies topics, committed offsets and schemas.
  */
 
-import type { DescribedMirror, MirrorSample } from "../../engine/broker/mirror_host.ts";
+import type { DescribedMirror, MirrorSample } from "./plugin.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { startingPoints } from "../../client/consumer/positions.ts";
 import { RangeReader } from "../../client/consumer/range_reader.ts";

@@ -6,7 +6,7 @@
 import { basicAuthOf, HttpRegistry } from "../../tools/admin/schemas/http_registry.ts";
 import { parseUrl } from "../../tools/admin/schemas/registry_url.ts";
 import type { RegistryApi } from "../../tools/admin/schemas/registry_api.ts";
-import type { MirrorBroker } from "../../engine/broker/mirror_host.ts";
+import type { MirrorBroker } from "./plugin.ts";
 import { Cluster } from "../../client/cluster.ts";
 import { ClientConfig, forRegistry, registryConfigOf } from "../../common/config/client_config.ts";
 import { UsageError } from "../../common/core/errors.ts";

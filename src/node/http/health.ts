@@ -4,6 +4,7 @@
  */
 
 import { reportedMissing } from "../../engine/broker/repair/corrupt_replicas.ts";
+import { MirrorPlugin } from "../../features/mirror/plugin.ts";
 import type { HealthCheck, HealthSource, TopicFilter } from "../../tools/http/health/source.ts";
 import { rangeText } from "../../engine/log/offset_range.ts";
 import type { Clock } from "../../common/platform/platform.ts";
@@ -244,7 +245,7 @@ function remoteStorage(notable: readonly Partition[], nameOf: NameOf): HealthChe
 
 /** Checks the mirrors, if there are any. It names none, because a probe needs no permission. */
 function mirrors({ broker }: CheckedBroker): HealthCheck[] {
-  const samples = broker.metrics.broker.mirrors.samples();
+  const samples = broker.plugins.get(MirrorPlugin).samples();
   if (samples.length === 0) return [];
   const isStalled = samples.some(({ stalledPartitions, failedTasks }) => stalledPartitions + failedTasks > 0);
   const problems = isStalled ? ['A mirror is stalled; see "sluice mirror status"'] : [];

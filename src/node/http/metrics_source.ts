@@ -3,7 +3,7 @@
  * controller-only node it is null, and the broker metrics are empty.
  */
 
-import { brokerMetrics, viewOf } from "../../engine/broker/metrics/catalog.ts";
+import { viewOf } from "../../engine/broker/metrics/catalog.ts";
 import { groupMetrics, partitionMetrics } from "../../engine/broker/metrics/partition_catalog.ts";
 import { sum } from "../../common/core/collections/lists.ts";
 import type { HttpCounters } from "../../tools/http/gate.ts";
@@ -35,6 +35,7 @@ import { every } from "../../common/platform/time/repeater.ts";
 import { errorInfo } from "../../common/protocol/error_codes.ts";
 import type { Server } from "../../engine/server/server.ts";
 import type { ApiStats } from "../../engine/server/stats.ts";
+import { BROKER_METRICS } from "../features.ts";
 import { countAbove, type EventCounts } from "./findings/trends.ts";
 import type { ShownNode } from "./parts.ts";
 
@@ -132,7 +133,7 @@ export class NodeMetrics implements MetricsSource {
 
   *broker(totals: PartitionTotals): Generator<readonly [Metric, Reading]> {
     const view = viewOf(this.#node.serving?.broker.metrics ?? null, totals);
-    for (const metric of brokerMetrics) yield [metric, metric.read(view)];
+    for (const metric of BROKER_METRICS) yield [metric, metric.read(view)];
   }
 
   certificates(): readonly CertificateSample[] | null {

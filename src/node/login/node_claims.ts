@@ -24,7 +24,7 @@ export function nodeClaimVerifier(node: VerifierParts): VerifyNodeClaim {
         one.incarnationId === claim.incarnationId
       );
     }
-    // A name counts only while that broker cannot prove more, as during a rolling upgrade.
+    // A name counts only while that broker cannot prove more, as during a migration from Kafka.
     const broker = brokers.get(claim.brokerId as NodeId);
     return broker !== undefined && !hasNodeSecret(broker.incarnationId) &&
       listener === interBrokerListener(node.config) && mayBeNodeUser(node, principal);

@@ -15,7 +15,14 @@ import { createTopic, setConfigs } from "../../harness/requests.ts";
 import { logInWith } from "../../harness/secured.ts";
 import { WireClient } from "../../harness/wire.ts";
 
-const CLIENT_IDS = ["broker-1-orders", "broker-1-markers", "node-1", "sluice-rest", "sluice-control"];
+const CLIENT_IDS = [
+  "broker-1-orders",
+  "broker-1-markers",
+  "broker-1-txn-marker-sender",
+  "node-1",
+  "sluice-rest",
+  "sluice-control",
+];
 const FAULT = {
   api: "metadata",
   error: "UNKNOWN_SERVER_ERROR",

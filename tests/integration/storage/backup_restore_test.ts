@@ -11,6 +11,7 @@ import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
 import { until } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
+import { openTransaction, takeId } from "../../harness/open_transaction.ts";
 import { produceTo, setConfigs } from "../../harness/requests.ts";
 import {
   ACCEPT,
@@ -329,4 +330,17 @@ Deno.test("list, show and restore count the records, and say when a name stood f
     await offline.output(`restore ${url} --data-dir ${temporaryDirectory()}`),
     new RegExp(`^Restored 2 topics with 1 record [^]*--node-id 1\n${namesake}$`),
   );
+});
+
+Deno.test("a transaction leaves no marker in a topic that is being restored, where it would take a record's offset", async () => {
+  await using broker = await startBroker();
+  const { succeed, output } = commands(broker);
+  await succeed("topic create restoring -p 1 -c restore.running=true");
+  using client = await WireClient.connect(broker.address);
+  // A producer adds the partition to its transaction before the broker refuses its first record.
+  await assert.rejects(openTransaction(client, "restoring", { transactionalId: "app" }), /POLICY_VIOLATION/);
+  // The successor gets its epoch only when the markers of the aborted transaction are written.
+  await takeId(client, "app");
+  const [{ partitions }] = JSON.parse(await output("topic describe restoring -o json"));
+  assert.equal(partitions[0].endOffset, 0);
 });

@@ -1,6 +1,6 @@
 /** Makes a simulated source behave like other vendors' brokers, by changing the frames that mirrors receive. */
 
-import type { MirrorBroker } from "../../../src/engine/broker/mirror_host.ts";
+import type { MirrorBroker } from "../../../src/features/mirror/plugin.ts";
 import { ByteReader, ByteWriter, concatenate } from "../../../src/common/core/bytes/bytes.ts";
 import { ZERO_UUID } from "../../../src/common/core/bytes/uuid.ts";
 import type { MirrorNode } from "../../../src/features/mirror/context.ts";

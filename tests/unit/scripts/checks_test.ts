@@ -9,6 +9,7 @@ import { isFloating, isMisplaced } from "../../../scripts/checks/floating_promis
 import { layerOf, layers } from "../../../scripts/checks/layer_table.ts";
 import {
   circlesOf,
+  featureNamesIn,
   findCycle,
   importProblem,
   importsOf,
@@ -338,4 +339,16 @@ Deno.test("the config check reports an implemented config that is unread or unte
   assert.match(problems([], ["a.b"]), /^a\.b .* nothing reads it$/);
   assert.match(problems(["a.b"], ["c.d"]), /^a\.b .* no test sees what it does$/);
   assert.match(problems(["a.b", "c.d"], ["a.b"]), /^c\.d is read/);
+});
+
+Deno.test("the core of the engine may neither import nor name a feature, and no feature imports another", () => {
+  const handler = "src/engine/broker/handlers/00_produce.ts";
+  assert.match(importProblem(imported(handler, "src/features/mirror/plugin.ts")) ?? "", /imports features/);
+  assert.match(
+    importProblem(imported("src/features/backup/create.ts", "src/features/mirror/context.ts")) ?? "",
+    /backup imports mirror/,
+  );
+  const text = "const a = 1;\n// For a test broker.\nif (settings.isMirrored) {}";
+  assert.deepEqual(featureNamesIn(handler, text).map(({ at }) => at), [`${handler}:2`, `${handler}:3`]);
+  assert.deepEqual(featureNamesIn("src/features/mirror/plugin.ts", text), []);
 });

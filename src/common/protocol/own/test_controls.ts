@@ -134,35 +134,3 @@ export const RESET_SCOPES = ["all", "transactions", "records", "faults"] as cons
 export type ResetScope = (typeof RESET_SCOPES)[number];
 
 export type ResetContents = Omit<Decoded<typeof resetBrokerResponse>, keyof typeof errorFields | "scope">;
-
-const cleanLogsRequest = message("CleanLogsRequest", {
-  ...versions,
-  fields: { topic: string("0+"), validateOnly: bool("0+") },
-});
-
-const cleanLogsResponse = message("CleanLogsResponse", {
-  ...versions,
-  fields: {
-    ...errorFields,
-    /** Only the partitions that the broker leads. */
-    partitions: array("0+", {
-      partitionIndex: int32("0+"),
-      startOffset: int64("0+"),
-      endOffset: int64("0+"),
-      /** All records below this offset are compacted; -1 if the topic is not compacted. */
-      compactedOffset: int64("0+"),
-      /** Why compaction has stopped before `endOffset`. */
-      obstacle: nullableString,
-      /** The job that keeps records beyond the config `limit`, as in the response to DescribeLogDirs. */
-      held: struct("0+", {
-        offset: int64("0+"),
-        groupId: nullableString,
-        limit: string("0+"),
-        isUnknown: bool("0+"),
-      }, { nullable: "0+", default: null, tag: 0 }),
-    }, { optional: true }),
-  },
-});
-
-/** CleanLogs (1033) applies retention and compaction to a broker's replicas of a topic, and responds when it is done. */
-export const cleanLogs = api(1033, "CleanLogs", cleanLogsRequest, cleanLogsResponse);

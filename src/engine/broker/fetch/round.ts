@@ -179,10 +179,10 @@ class RoundBuilder implements Round {
     const topic = wanted.topic === "" ? replica?.topic ?? "" : wanted.topic;
     const mayRead = !this.#broker.access.isRestricted || topic === "" || reader.mayRead(topic);
     if (!mayRead) return refusedRead(ErrorCode.TOPIC_AUTHORIZATION_FAILED, replica);
-    const injected = this.#fetch.context.injectedError?.(topic, wanted.index);
-    if (injected) return refusedRead(injected, replica);
+    const intercepted = this.#fetch.context.interceptPartition?.(topic, wanted.index);
+    if (intercepted) return refusedRead(intercepted, replica);
     const fetchOffset = replica && !reader.isReplica
-      ? replica.offsetAfterReset(wanted.fetchOffset)
+      ? replica.offsetAfterGap(wanted.fetchOffset)
       : wanted.fetchOffset;
     const isInGap = fetchOffset !== wanted.fetchOffset;
     session?.listen(wanted, replica && reader.placeAt(replica, fetchOffset));
@@ -275,9 +275,9 @@ function whatIsLeft(bytes: number, limitBytes: number): number {
 const FIRST_GAP_VERSION = 5;
 
 /**
- * Serves the offsets that the reset of a test cluster has removed like a gap that compaction has left: a consumer gets
- * the next records, or an empty batch that moves it to the end. After OFFSET_OUT_OF_RANGE it might look up the end
- * too late, and miss the records of the next test.
+ * Serves a gap that the metadata declares like one that compaction has left: a consumer gets the next records, or an
+ * empty batch that moves it to the end. After OFFSET_OUT_OF_RANGE it might look up the end too late, and miss the next
+ * records.
  */
 function withGapBatch(
   read: PartitionRead,

@@ -1,7 +1,6 @@
 /** Deletes a group that has no members, with its offsets or its share state. */
 
 import type { DeletedGroup } from "../../coordinator/group/types.ts";
-import { REDRIVE_SUFFIX } from "../../../common/core/dead_letters.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Shares } from "../shares/shares.ts";
 import type { GroupCoordinator } from "./group_coordinator.ts";
@@ -20,20 +19,6 @@ export async function deleteGroup(broker: GroupDeletionParts, groupId: string): 
     (errorCode) => ({ results: [{ groupId, errorCode }] }),
   );
   return response.results[0]!;
-}
-
-/** Deletes the group `GROUP.redrive`, which holds the position of a queue's redrives, if that queue is gone. */
-export async function deleteRedrivePosition(
-  broker: GroupDeletionParts,
-  groupId: string,
-): Promise<DeletedGroup> {
-  const queue = groupId.slice(0, -REDRIVE_SUFFIX.length);
-  const isMissing = await broker.shares.leaders.isMissing(queue);
-  if (isMissing === null) return { groupId, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
-  if (isMissing) return await deleteGroup(broker, groupId);
-  const errorMessage =
-    `without its offsets, a redrive would repeat finished jobs; delete group "${queue}" first`;
-  return { groupId, errorCode: ErrorCode.POLICY_VIOLATION, errorMessage };
 }
 
 /** Deletes the state of a share group in the share coordinator; returns an error code. */

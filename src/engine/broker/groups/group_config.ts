@@ -87,7 +87,7 @@ interface ShardSettings {
   /** The largest record that the shard's log accepts now. */
   readonly maxRecordBytes?: () => number;
   readonly offsetsHeldUntilMs?: GroupConfig["offsetsHeldUntilMs"];
-  readonly tracksRedrives?: GroupConfig["tracksRedrives"];
+  readonly isProtected?: GroupConfig["isProtected"];
   readonly commitOriginOf?: GroupConfig["commitOriginOf"];
 }
 
@@ -153,7 +153,7 @@ export function groupConfigOf(config: BrokerConfig, settings: ShardSettings = {}
     offsetMetadataMaxBytes: config.get("offset.metadata.max.bytes"),
     offsetsCommitTimeoutMs: config.get("offsets.commit.timeout.ms"),
     offsetsHeldUntilMs: settings.offsetsHeldUntilMs ?? (() => -1),
-    tracksRedrives: settings.tracksRedrives ?? (() => false),
+    isProtected: settings.isProtected ?? (() => false),
     commitOriginOf: settings.commitOriginOf ?? (() => null),
     offsetsRetentionMs: config.get("offsets.retention.minutes") * 60_000,
     offsetsRetentionCheckIntervalMs: config.get("offsets.retention.check.interval.ms"),

@@ -5,19 +5,12 @@
 import type { DeletedTopic, GroupResponse } from "../../coordinator/group/types.ts";
 import type { ShardMarker } from "../../coordinator/shard.ts";
 import { javaUuidFromRandom } from "../../../common/core/bytes/uuid.ts";
-import { DeadLetterConfig, REDRIVE_SUFFIX } from "../../../common/core/dead_letters.ts";
-import { applicationTopic, OFFSETS_TOPIC } from "../../../common/core/topic_names.ts";
+import { OFFSETS_TOPIC } from "../../../common/core/topic_names.ts";
 import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import type { Later } from "../../../common/core/work/later.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import type { MetadataChange } from "../../../common/metadata/change.ts";
-import {
-  configResourceKey,
-  ConfigResourceType,
-  configsOf,
-  type MetadataImage,
-} from "../../../common/metadata/image.ts";
-import { mirroredCommitOrigin, offsetsHeldUntilMs } from "../../../common/metadata/mirrors.ts";
+import { configResourceKey, ConfigResourceType } from "../../../common/metadata/image.ts";
 import type { Random } from "../../../common/platform/platform.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { possibleReplicas, type TopicToCreate } from "../auto_topics.ts";
@@ -30,6 +23,20 @@ import { ReaderIndex } from "./reader_index.ts";
 
 export interface GroupCoordinatorParts extends CoordinatorParts {
   readonly random: Random;
+  readonly plugins: OffsetRules;
+}
+
+/**
+ * Who sends a commit or a trim for a topic: its importer, a "local" client beside that importer, or a "former importer"
+ * that has not learned of the end of its import.
+ */
+export type WriteOrigin = "importer" | "local" | "former importer";
+
+/** The rules that the broker's plugins add to committed offsets; see plugins.ts. */
+export interface OffsetRules {
+  offsetsHeldUntilMs(groupId: string, topic: string): number;
+  protectedTopicOf(groupId: string): string | undefined;
+  originOf(clientId: string | null, topic: string): WriteOrigin | undefined;
 }
 
 export class GroupCoordinator {
@@ -132,7 +139,7 @@ export class GroupCoordinator {
   }
 
   #start(partition: Partition): GroupRunner {
-    const { clock, timers, logger, config, random, metadata } = this.#parts;
+    const { clock, timers, logger, config, random, metadata, plugins } = this.#parts;
     return new GroupRunner({
       counters: this.counters,
       history: this.history,
@@ -143,14 +150,13 @@ export class GroupCoordinator {
         overridesOf: (groupId) =>
           metadata.image.configs.get(configResourceKey(ConfigResourceType.GROUP, groupId)),
         maxRecordBytes: () => partition.log.config.maxMessageBytes,
-        // The state of a stream application never expires, and is valid only with its offsets.
         offsetsHeldUntilMs: (groupId, topic) =>
-          metadata.image.topics.byName.has(applicationTopic(groupId)) ||
-            redrivenTopicOf(metadata.image, groupId) === topic
-            ? Infinity
-            : offsetsHeldUntilMs(metadata.image, topic),
-        tracksRedrives: (groupId, topic) => redrivenTopicOf(metadata.image, groupId) === topic,
-        commitOriginOf: (clientId, topic) => mirroredCommitOrigin(metadata.image, { clientId, topic }),
+          plugins.protectedTopicOf(groupId) === topic ? Infinity : plugins.offsetsHeldUntilMs(groupId, topic),
+        isProtected: (groupId, topic) => plugins.protectedTopicOf(groupId) === topic,
+        commitOriginOf(clientId, topic) {
+          const origin = plugins.originOf(clientId, topic);
+          return origin === "importer" || origin === "local" ? origin : null;
+        },
       }),
       newUuid: () => javaUuidFromRandom((length) => random.bytes(length)),
       clock,
@@ -171,17 +177,4 @@ function offsetsTopic({ config, metadata }: GroupCoordinatorParts): TopicToCreat
       "segment.bytes": String(config.get("offsets.topic.segment.bytes")),
     },
   };
-}
-
-/**
- * Protects the committed offsets of the group `GROUP.redrive`. They state which dead-letter records a redrive has sent
- * back, so without them the next redrive would revive finished jobs.
- *
- * Returns the existing dead-letter topic whose redrives `groupId` tracks; null for any other group.
- */
-export function redrivenTopicOf(image: MetadataImage, groupId: string): string | null {
-  if (!groupId.endsWith(REDRIVE_SUFFIX)) return null;
-  const configs = configsOf(image, ConfigResourceType.GROUP, groupId.slice(0, -REDRIVE_SUFFIX.length));
-  const topic = configs.get(DeadLetterConfig.topic);
-  return topic !== undefined && image.topics.byName.has(topic) ? topic : null;
 }

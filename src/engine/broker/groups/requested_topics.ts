@@ -3,17 +3,18 @@
  */
 
 import type { Uuid } from "../../../common/core/ids.ts";
-import { isStaleMirrorWrite } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { OffsetCommitResponse } from "../../../common/protocol/messages/08_offset_commit.ts";
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { Access } from "../../server/access/access.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
+import type { OffsetRules } from "./group_coordinator.ts";
 
 interface RequestedTopicsParts {
   readonly access: Access;
   readonly metadata: MetadataCache;
+  readonly plugins: OffsetRules;
 }
 
 /** The fields of a topic entry that OffsetCommit and TxnOffsetCommit requests have in common. */
@@ -55,7 +56,7 @@ export function splitTopics<Topic extends RequestedTopic>(
       continue;
     }
     const named = { ...topic, name: image.name, topicId: image.id };
-    if (isStaleMirrorWrite(broker.metadata.image, { clientId: context.clientId, topic: name })) {
+    if (broker.plugins.originOf(context.clientId, name) === "former importer") {
       refused.push(refuseTopic(named, ErrorCode.POLICY_VIOLATION));
       continue;
     }

@@ -35,7 +35,6 @@ import { BatchCursor } from "../../../common/records/batch.ts";
 import { NO_RESPONSE, type RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { CurrentLeaders } from "../current_leaders.ts";
-import { inHandler, LEADER_ERRORS } from "../faults/injected_errors.ts";
 import { ACKS_ALL, type Admissions, PRODUCE_PERMISSIONS } from "../produce/admission.ts";
 import { LongBatches } from "../produce/long_batches.ts";
 import { type Attempt, type PartitionResult, ProducedBatch } from "../produce/produced_batch.ts";
@@ -67,35 +66,6 @@ export const produceApi = brokerApi(produce, {
   overlap: "same",
   refusal,
   permissions: PRODUCE_PERMISSIONS,
-  faults: {
-    servedBy: "leader",
-    selectors: ["topic", "partition", "transactionalId"],
-    requestErrors: ["TRANSACTIONAL_ID_AUTHORIZATION_FAILED"],
-    partitionErrors: [
-      ...LEADER_ERRORS,
-      "UNKNOWN_TOPIC_ID",
-      "LEADER_NOT_AVAILABLE",
-      "REQUEST_TIMED_OUT",
-      "NOT_ENOUGH_REPLICAS",
-      "NOT_ENOUGH_REPLICAS_AFTER_APPEND",
-      "CORRUPT_MESSAGE",
-      "INVALID_RECORD",
-      "INVALID_TIMESTAMP",
-      "INVALID_TOPIC_EXCEPTION",
-      "MESSAGE_TOO_LARGE",
-      "RECORD_LIST_TOO_LARGE",
-      "UNSUPPORTED_COMPRESSION_TYPE",
-      "OUT_OF_ORDER_SEQUENCE_NUMBER",
-      "UNKNOWN_PRODUCER_ID",
-      "INVALID_PRODUCER_EPOCH",
-      "INVALID_PRODUCER_ID_MAPPING",
-      "INVALID_TXN_STATE",
-      "CONCURRENT_TRANSACTIONS",
-      "TRANSACTION_ABORTABLE",
-      "UNKNOWN_SERVER_ERROR",
-    ],
-    inject: inHandler,
-  },
   serve(broker) {
     const shared = {
       broker,

@@ -31,7 +31,6 @@ import type { RequestContext } from "../../server/handlers.ts";
 import { refuseFetch } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
 import { type CurrentLeader, CurrentLeaders } from "../current_leaders.ts";
-import { inHandler, type Injection, LEADER_EPOCH_ERRORS, LEADER_ERRORS } from "../faults/injected_errors.ts";
 import type { PartitionRead } from "../fetch/partition_reads.ts";
 import { type Fetch, planFetch } from "../fetch/plan.ts";
 import { CONSUMER_PERMISSIONS, type FetchReader } from "../fetch/readers.ts";
@@ -61,23 +60,6 @@ export const fetchApi = brokerApi(api, {
   overlap: "same",
   refusal: refuseFetch,
   permissions: CONSUMER_PERMISSIONS,
-  faults: {
-    servedBy: "replica",
-    selectors: ["topic", "partition"],
-    requestErrors: ["FETCH_SESSION_ID_NOT_FOUND", "INVALID_FETCH_SESSION_EPOCH"],
-    partitionErrors: [
-      ...LEADER_ERRORS,
-      ...LEADER_EPOCH_ERRORS,
-      "UNKNOWN_TOPIC_ID",
-      "OFFSET_OUT_OF_RANGE",
-      "OFFSET_NOT_AVAILABLE",
-      "REPLICA_NOT_AVAILABLE",
-      "CORRUPT_MESSAGE",
-      "UNSUPPORTED_COMPRESSION_TYPE",
-      "UNKNOWN_SERVER_ERROR",
-    ],
-    inject: inSession,
-  },
   serve: (broker) => (request, context) => {
     const { earlier } = context;
     if (earlier === undefined) return handleFetch(broker, request, context);
@@ -376,11 +358,4 @@ function describe(
     // Some other clients fail at a tagged field that they do not know.
     isRemoteFailure: read.isRemoteFailure === true && isSluiceClient(context.connection),
   };
-}
-
-/** Injects errors into all partitions of a session, although an incremental fetch reads only those that have changed. */
-function inSession(request: FetchRequest, injection: Injection): unknown {
-  const session = injection.broker.fetchSessions.find(request.sessionId);
-  for (const partition of session?.partitions() ?? []) session!.change(partition);
-  return inHandler(request, injection);
 }

@@ -31,7 +31,6 @@ import { eachPartition } from "../../server/refusals.ts";
 import type { Searcher } from "../../tier/read/stored_search.ts";
 import { StoreError } from "../../tier/store/object_store.ts";
 import type { BrokerContext } from "../context.ts";
-import { LEADER_EPOCH_ERRORS, LEADER_ERRORS, withoutFailedPartitions } from "../faults/injected_errors.ts";
 import type { Partition } from "../replica/partition.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -67,21 +66,6 @@ const PERMISSIONS = { topic: TopicPermission.DESCRIBE };
 export const listOffsetsApi = brokerApi(listOffsets, {
   refusal: ({ topics }, error) => ({ topics: eachPartition(topics, error) }),
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "leader",
-    selectors: ["topic", "partition"],
-    requestErrors: [],
-    partitionErrors: [
-      ...LEADER_ERRORS,
-      ...LEADER_EPOCH_ERRORS,
-      "LEADER_NOT_AVAILABLE",
-      "OFFSET_NOT_AVAILABLE",
-      "REPLICA_NOT_AVAILABLE",
-      "REQUEST_TIMED_OUT",
-      "UNKNOWN_SERVER_ERROR",
-    ],
-    inject: withoutFailedPartitions,
-  },
   serve: (broker) =>
     function* (request, context) {
       const duplicates = partitionsAskedTwice(request);

@@ -16,7 +16,7 @@
 
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { isInternalTopic, isValidTopicName } from "../../../common/core/topic_names.ts";
-import { andThen, mapSteps, type Steps, waitFor } from "../../../common/core/work/steps.ts";
+import { mapSteps, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import type { TopicImage } from "../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
@@ -35,8 +35,6 @@ import { MAX_TOPICS_PER_REQUEST } from "../auto_topics.ts";
 import { brokerAddress } from "../broker_address.ts";
 import type { BrokerContext } from "../context.ts";
 import { forwardToController } from "../controller_link/forwarding.ts";
-import { type Injection, TOPIC_ERRORS } from "../faults/injected_errors.ts";
-import { asksForAllTopics, type NamedTopic, topicNameOf } from "../faults/matching.ts";
 import type { TopicDescription as Topic } from "../metadata/topic_descriptions.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -52,19 +50,6 @@ export const metadataApi = brokerApi(metadata, {
     topics: topics?.map(({ name, topicId }) => ({ name: name ?? "", topicId, ...error })),
   }),
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "any broker",
-    selectors: ["topic"],
-    requestErrors: [],
-    partitionErrors: [
-      ...TOPIC_ERRORS,
-      "LEADER_NOT_AVAILABLE",
-      "INVALID_TOPIC_EXCEPTION",
-      "INVALID_REPLICATION_FACTOR",
-      "UNKNOWN_SERVER_ERROR",
-    ],
-    inject: withFailedTopics,
-  },
   serve: (broker) =>
     function* (request, context): Steps<MetadataResponse> {
       const { topics: asked } = request;
@@ -269,36 +254,4 @@ function describeRequested(
     ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     : created;
   return { errorCode, name, isInternal: isInternalTopic(name), partitions: [] };
-}
-
-/** The errors of topics that a broker omits from the list of all topics. */
-const HIDING: readonly number[] = [
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-];
-
-/** Serves a request with injected errors. */
-function withFailedTopics(
-  request: MetadataRequest,
-  { broker, handle, context, errorOf }: Injection,
-): unknown {
-  const errorOfTopic = (topic: NamedTopic) => errorOf({ topic: topicNameOf(broker, topic) });
-  const isServed = (topic: NamedTopic) => errorOfTopic(topic) === ErrorCode.NONE;
-  const isForAll = asksForAllTopics(request, context);
-  // A failing topic is not passed on, so that it is not created automatically.
-  const served = isForAll ? request : { ...request, topics: request.topics!.filter(isServed) };
-  return andThen<MetadataResponse, MetadataResponse>(handle(served, context), (response) => {
-    const listed: readonly NamedTopic[] = isForAll ? response.topics : request.topics!;
-    const failed = listed.filter((topic) => !isServed(topic))
-      .map(({ name, topicId }) => ({
-        name: name ?? null,
-        topicId,
-        errorCode: errorOfTopic({ name, topicId }),
-        partitions: [],
-      }))
-      .filter(({ errorCode }) => !isForAll || !HIDING.includes(errorCode));
-    // Version 0 takes an empty list for all topics.
-    const isEmpty = !isForAll && served.topics!.length === 0;
-    return { ...response, topics: [...isEmpty ? [] : response.topics.filter(isServed), ...failed] };
-  });
 }

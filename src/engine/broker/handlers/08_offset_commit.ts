@@ -11,11 +11,6 @@ import {
 } from "../../../common/protocol/messages/08_offset_commit.ts";
 import { succeededOffsets } from "../../server/access/audit_log.ts";
 import { eachPartition } from "../../server/refusals.ts";
-import {
-  CLASSIC_MEMBER_ERRORS,
-  COMMITTED_PARTITION_ERRORS,
-  withoutFailedPartitions,
-} from "../faults/injected_errors.ts";
 import { groupRequestContext } from "../groups/member_request.ts";
 import { COMMIT_PERMISSIONS, merge, refuseTopic, splitTopics } from "../groups/requested_topics.ts";
 import { brokerApi } from "./declaration.ts";
@@ -33,17 +28,6 @@ export const offsetCommitApi = brokerApi(offsetCommit, {
     resources: ({ groupId }, { topics }, before) => succeededOffsets(groupId, topics, before),
   },
   permissions: COMMIT_PERMISSIONS,
-  faults: {
-    servedBy: "group coordinator",
-    selectors: ["group", "topic", "partition"],
-    requestErrors: [
-      ...CLASSIC_MEMBER_ERRORS,
-      "STALE_MEMBER_EPOCH",
-      "GROUP_ID_NOT_FOUND",
-    ],
-    partitionErrors: COMMITTED_PARTITION_ERRORS,
-    inject: withoutFailedPartitions,
-  },
   serve: (broker) => (request, context) => {
     const refuseAll = (topics: readonly RequestedTopic[], errorCode: number) =>
       topics.map((topic) => refuseTopic(topic, errorCode));

@@ -8,7 +8,7 @@
 import type { OffsetFetchGroup, OffsetFetchGroupResult } from "../../coordinator/group/types.ts";
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
 import { eachOnceInSteps } from "../../../common/core/collections/lists.ts";
-import { mapInGroups, outcomeOf, type Steps, waitFor } from "../../../common/core/work/steps.ts";
+import { mapInGroups, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   offsetFetch,
@@ -18,7 +18,6 @@ import {
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { GROUP_ERRORS, type Injection } from "../faults/injected_errors.ts";
 import { brokerApi } from "./declaration.ts";
 
 const FIRST_BATCHED_VERSION = 8;
@@ -41,13 +40,6 @@ export const offsetFetchApi = brokerApi(offsetFetch, {
     groups: groups.map(({ groupId }) => ({ groupId, topics: [], ...error })),
   }),
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "group coordinator",
-    selectors: ["group"],
-    requestErrors: [...GROUP_ERRORS, "UNKNOWN_MEMBER_ID", "STALE_MEMBER_EPOCH"],
-    partitionErrors: ["UNSTABLE_OFFSET_COMMIT", "TOPIC_AUTHORIZATION_FAILED"],
-    inject: withFailedOffsets,
-  },
   serve: (broker) =>
     function* (request, context): Steps<OffsetFetchResponse> {
       const { apiVersion } = context;
@@ -163,28 +155,4 @@ function refuseTopic(
     errorCode,
   }));
   return { name, topicId, partitions };
-}
-
-/** Serves a request with injected errors. */
-function* withFailedOffsets(
-  request: { readonly groupId: string },
-  { handle, context, errorOf }: Injection,
-): Steps<OffsetFetchResponse> {
-  const response: OffsetFetchResponse = yield* outcomeOf(handle(request, context));
-  const withErrors = <T extends { readonly partitions: readonly object[] }>(
-    topics: readonly T[],
-    group: string,
-  ) => {
-    const errorCode = errorOf({ group });
-    const failure = { committedOffset: -1, committedLeaderEpoch: -1, metadata: "", errorCode };
-    return errorCode === ErrorCode.NONE ? topics : topics.map((topic) => ({
-      ...topic,
-      partitions: topic.partitions.map((partition) => ({ ...partition, ...failure })),
-    }));
-  };
-  return {
-    ...response,
-    topics: withErrors(response.topics ?? [], request.groupId),
-    groups: response.groups?.map((one) => ({ ...one, topics: withErrors(one.topics, one.groupId) })) ?? [],
-  };
 }

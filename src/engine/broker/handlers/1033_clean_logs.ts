@@ -6,7 +6,7 @@
 import { DiskError } from "../../../common/platform/disk.ts";
 import { Retries } from "../../../common/platform/time/retries.ts";
 import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
-import { cleanLogs } from "../../../common/protocol/own/test_controls.ts";
+import { cleanLogs } from "../../../common/protocol/own/clean_logs.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { heldFromCompaction } from "../../log/retention/held_jobs.ts";
 import { succeeded } from "../../server/access/audit_log.ts";

@@ -7,7 +7,7 @@ import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { deletedTopics } from "../../../common/protocol/own/backups.ts";
+import { deletedTopics } from "../../../common/protocol/own/deleted_topics.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { succeeded } from "../../server/access/audit_log.ts";
 import { sizeOfReplicas } from "../replica/kept_topics.ts";

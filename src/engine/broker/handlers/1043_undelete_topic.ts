@@ -1,6 +1,6 @@
 /** UndeleteTopic (1043, Sluice's own): forwards the request to the controller. */
 
-import { undeleteTopic } from "../../../common/protocol/own/backups.ts";
+import { undeleteTopic } from "../../../common/protocol/own/deleted_topics.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { brokerApi } from "./declaration.ts";
 import { askController } from "./forwarded.ts";

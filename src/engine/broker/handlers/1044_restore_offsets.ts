@@ -6,7 +6,7 @@
 import type { Uuid } from "../../../common/core/ids.ts";
 import { lastUndeleteOf } from "../../../common/metadata/replication_marks.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { restoreOffsets } from "../../../common/protocol/own/backups.ts";
+import { restoreOffsets } from "../../../common/protocol/own/deleted_topics.ts";
 import { ClusterPermission, GroupPermission } from "../../../common/security/acl/permissions.ts";
 import { succeeded } from "../../server/access/audit_log.ts";
 import { brokerApi } from "./declaration.ts";

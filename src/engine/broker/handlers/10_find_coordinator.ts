@@ -36,15 +36,6 @@ export const findCoordinatorApi = brokerApi(findCoordinator, {
     return { ...nobody, coordinators: coordinatorKeys.map((key) => ({ key, ...nobody })) };
   },
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "any broker",
-    selectors: ["group", "transactionalId"],
-    requestErrors: [
-      "COORDINATOR_NOT_AVAILABLE",
-      "GROUP_AUTHORIZATION_FAILED",
-      "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-    ],
-  },
   serve: (broker) =>
     function* (request, context): Steps<FindCoordinatorResponse> {
       const { keyType } = request;

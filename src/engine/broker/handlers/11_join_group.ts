@@ -4,25 +4,11 @@
  */
 
 import { joinGroup, type JoinGroupResponse } from "../../../common/protocol/messages/11_join_group.ts";
-import { GROUP_ERRORS } from "../faults/injected_errors.ts";
 import { askForMember, MEMBER_PERMISSIONS } from "../groups/member_request.ts";
 import { brokerApi } from "./declaration.ts";
 
 export const joinGroupApi = brokerApi(joinGroup, {
   permissions: MEMBER_PERMISSIONS,
-  faults: {
-    servedBy: "group coordinator",
-    selectors: ["group"],
-    requestErrors: [
-      ...GROUP_ERRORS,
-      "REBALANCE_IN_PROGRESS",
-      "UNKNOWN_MEMBER_ID",
-      "FENCED_INSTANCE_ID",
-      "INCONSISTENT_GROUP_PROTOCOL",
-      "INVALID_SESSION_TIMEOUT",
-      "GROUP_MAX_SIZE_REACHED",
-    ],
-  },
   serve: (broker) => (request, context) =>
     askForMember(broker, { type: "joinGroup", request }, context, (errorCode): JoinGroupResponse => ({
       errorCode,

@@ -4,17 +4,11 @@
  */
 
 import { syncGroup, type SyncGroupResponse } from "../../../common/protocol/messages/14_sync_group.ts";
-import { CLASSIC_MEMBER_ERRORS } from "../faults/injected_errors.ts";
 import { askForMember, MEMBER_PERMISSIONS } from "../groups/member_request.ts";
 import { brokerApi } from "./declaration.ts";
 
 export const syncGroupApi = brokerApi(syncGroup, {
   permissions: MEMBER_PERMISSIONS,
-  faults: {
-    servedBy: "group coordinator",
-    selectors: ["group"],
-    requestErrors: [...CLASSIC_MEMBER_ERRORS, "INCONSISTENT_GROUP_PROTOCOL"],
-  },
   serve(broker) {
     const refuse = (errorCode: number): SyncGroupResponse => ({ errorCode, assignment: new Uint8Array(0) });
     return (request, context) => askForMember(broker, { type: "syncGroup", request }, context, refuse);

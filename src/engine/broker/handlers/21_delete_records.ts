@@ -7,7 +7,6 @@
 
 import { isInternalTopic } from "../../../common/core/topic_names.ts";
 import { begin, waitFor } from "../../../common/core/work/steps.ts";
-import { isStaleMirrorWrite } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   deleteRecords,
@@ -39,7 +38,7 @@ export const deleteRecordsApi = brokerApi(deleteRecords, {
       const { timeoutMs } = request;
       const places = request.topics.flatMap((topic) => {
         const mayDelete = broker.access.allows(context, PERMISSIONS.topic, topic.name) &&
-          !isStaleMirrorWrite(broker.metadata.image, { clientId: context.clientId, topic: topic.name });
+          broker.plugins.originOf(context.clientId, topic.name) !== "former importer";
         // As in Kafka, the last entry for a partition wins.
         const asked = [...new Map(topic.partitions.map((one) => [one.partitionIndex, one])).values()];
         return asked.map(({ partitionIndex, offset }) => ({ topic, mayDelete, partitionIndex, offset }));

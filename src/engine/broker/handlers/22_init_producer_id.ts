@@ -20,7 +20,6 @@ import {
 import { succeeded } from "../../server/access/audit_log.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { COORDINATOR_ERRORS } from "../faults/injected_errors.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -38,19 +37,6 @@ export const initProducerIdApi = brokerApi(initProducerId, {
     resources: ({ transactionalId }, response) => succeeded([response], () => transactionalId),
   },
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "transaction coordinator",
-    selectors: ["transactionalId"],
-    requestErrors: [
-      ...COORDINATOR_ERRORS,
-      "CONCURRENT_TRANSACTIONS",
-      "INVALID_PRODUCER_EPOCH",
-      "INVALID_TRANSACTION_TIMEOUT",
-      "PRODUCER_FENCED",
-      "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-      "CLUSTER_AUTHORIZATION_FAILED",
-    ],
-  },
   serve: (broker) => async (request, context) => {
     const refuse = (errorCode: number) => ({ errorCode, producerId: -1, producerEpoch: -1 });
     const { transactionalId, transactionTimeoutMs: timeoutMs, producerId, producerEpoch } = request;

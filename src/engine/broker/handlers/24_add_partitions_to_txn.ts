@@ -16,7 +16,6 @@ import {
   TransactionPermission,
 } from "../../../common/security/acl/permissions.ts";
 import type { BrokerContext } from "../context.ts";
-import { type Injection, TOPIC_ERRORS, TRANSACTION_ERRORS } from "../faults/injected_errors.ts";
 import { addPartitions, resultOf } from "../transactions/add_partitions.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 import { brokerApi } from "./declaration.ts";
@@ -46,13 +45,6 @@ export const addPartitionsToTxnApi = brokerApi(addPartitionsToTxn, {
     })),
   }),
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "transaction coordinator",
-    selectors: ["transactionalId", "topic"],
-    requestErrors: TRANSACTION_ERRORS,
-    partitionErrors: TOPIC_ERRORS,
-    inject: withFailedTopics,
-  },
   serve: (broker) => async (request, context) => {
     const { apiVersion } = context;
     if (apiVersion >= FIRST_BROKER_VERSION) return await addPartitionsOfBroker(broker, request);
@@ -102,17 +94,4 @@ export async function addPartitionsOfBroker(
 ): Promise<AddPartitionsToTxnResponse> {
   const results = transactions.map((one) => addPartitions(broker, one, ADDED_BY_BROKERS));
   return { resultsByTransaction: await Promise.all(results) };
-}
-
-/** Responds with injected errors. The coordinator adds either all partitions or none. */
-function withFailedTopics({ v3AndBelowTopics }: AddPartitionsToTxnRequest, { errorOf }: Injection): unknown {
-  return {
-    resultsByTopicV3AndBelow: v3AndBelowTopics.map(({ name, partitions }) => ({
-      name,
-      resultsByPartition: partitions.map((partitionIndex) => ({
-        partitionIndex,
-        partitionErrorCode: errorOf({ topic: name }) || ErrorCode.OPERATION_NOT_ATTEMPTED,
-      })),
-    })),
-  };
 }

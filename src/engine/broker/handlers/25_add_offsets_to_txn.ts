@@ -6,7 +6,6 @@
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { addOffsetsToTxn } from "../../../common/protocol/messages/25_add_offsets_to_txn.ts";
 import { GroupPermission, TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { TRANSACTION_ERRORS } from "../faults/injected_errors.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -19,11 +18,6 @@ const PERMISSIONS = { transactionalId: TransactionPermission.WRITE, group: Group
 
 export const addOffsetsToTxnApi = brokerApi(addOffsetsToTxn, {
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "transaction coordinator",
-    selectors: ["transactionalId", "group"],
-    requestErrors: [...TRANSACTION_ERRORS, "GROUP_AUTHORIZATION_FAILED", "TRANSACTION_ABORTABLE"],
-  },
   serve: (broker) => async (request, context) => {
     const { transactionalId, producerId, producerEpoch, groupId } = request;
     if (!broker.access.allows(context, PERMISSIONS.transactionalId, transactionalId)) {

@@ -9,7 +9,6 @@ import { EPOCH_PER_TRANSACTION } from "../../coordinator/transaction/transitions
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { endTxn } from "../../../common/protocol/messages/26_end_txn.ts";
 import { TransactionPermission } from "../../../common/security/acl/permissions.ts";
-import { TRANSACTION_ERRORS } from "../faults/injected_errors.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -21,11 +20,6 @@ const PERMISSIONS = { transactionalId: TransactionPermission.WRITE };
 
 export const endTxnApi = brokerApi(endTxn, {
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "transaction coordinator",
-    selectors: ["transactionalId"],
-    requestErrors: [...TRANSACTION_ERRORS, "TRANSACTION_ABORTABLE"],
-  },
   serve: (broker) => async (request, context) => {
     const { apiVersion } = context;
     const { transactionalId, producerId, producerEpoch, committed } = request;

@@ -63,10 +63,10 @@ export function* writeTxnMarkers(
     places,
     ({ marker, name, partitionIndex }) => {
       const partition = broker.replicas.leaderOf(name, partitionIndex);
-      if (typeof partition === "number" || partition.settings.mirror === undefined) {
+      if (typeof partition === "number" || partition.settings.writeMode.kind === "producers") {
         return writeOne(broker, partition, marker);
       }
-      // A mirrored topic keeps the offsets of its source cluster, so no marker may be appended. A local transaction has
+      // An imported topic keeps the offsets of its source, so no marker may be appended. A local transaction has
       // no records here, and needs none.
       return Promise.resolve(isCoordinator ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION);
     },

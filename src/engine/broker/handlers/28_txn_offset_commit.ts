@@ -17,11 +17,6 @@ import { TransactionPermission } from "../../../common/security/acl/permissions.
 import type { RequestContext } from "../../server/handlers.ts";
 import { eachPartition } from "../../server/refusals.ts";
 import type { BrokerContext } from "../context.ts";
-import {
-  COMMITTED_PARTITION_ERRORS,
-  GROUP_ERRORS,
-  withoutFailedPartitions,
-} from "../faults/injected_errors.ts";
 import type { GroupRunner } from "../groups/group_runner.ts";
 import { groupRequestContext } from "../groups/member_request.ts";
 import { COMMIT_PERMISSIONS, merge, refuseTopic, splitTopics } from "../groups/requested_topics.ts";
@@ -42,26 +37,6 @@ const PERMISSIONS = { ...COMMIT_PERMISSIONS, transactionalId: TransactionPermiss
 export const txnOffsetCommitApi = brokerApi(txnOffsetCommit, {
   refusal: ({ topics }, error) => ({ topics: eachPartition(topics, error) }),
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "group coordinator",
-    selectors: ["transactionalId", "group", "topic", "partition"],
-    requestErrors: [
-      ...GROUP_ERRORS,
-      "ILLEGAL_GENERATION",
-      "UNKNOWN_MEMBER_ID",
-      "FENCED_INSTANCE_ID",
-      "STALE_MEMBER_EPOCH",
-      "GROUP_ID_NOT_FOUND",
-      "INVALID_PRODUCER_EPOCH",
-      "INVALID_PRODUCER_ID_MAPPING",
-      "INVALID_TXN_STATE",
-      "PRODUCER_FENCED",
-      "TRANSACTION_ABORTABLE",
-      "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-    ],
-    partitionErrors: COMMITTED_PARTITION_ERRORS,
-    inject: withoutFailedPartitions,
-  },
   serve: (broker) => async (request, context) => {
     const { access } = broker;
     if (!access.allows(context, PERMISSIONS.transactionalId, request.transactionalId)) {

@@ -6,8 +6,7 @@ import { deleteGroups } from "../../../common/protocol/messages/42_delete_groups
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
 import { succeeded } from "../../server/access/audit_log.ts";
 import { eachGroup } from "../../server/refusals.ts";
-import { deleteGroup, deleteRedrivePosition } from "../groups/delete_group.ts";
-import { redrivenTopicOf } from "../groups/group_coordinator.ts";
+import { deleteGroup } from "../groups/delete_group.ts";
 import { brokerApi } from "./declaration.ts";
 
 const PERMISSIONS = { group: GroupPermission.DELETE };
@@ -21,13 +20,13 @@ export const deleteGroupsApi = brokerApi(deleteGroups, {
   permissions: PERMISSIONS,
   serve: (broker) =>
     function* (request, context) {
-      const remove = (groupId: string) => {
+      const remove = async (groupId: string) => {
         if (!broker.access.allows(context, PERMISSIONS.group, groupId)) {
           return { groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED };
         }
-        return redrivenTopicOf(broker.metadata.image, groupId) === null
-          ? deleteGroup(broker, groupId)
-          : deleteRedrivePosition(broker, groupId);
+        const check = broker.plugins.checkGroupDeletion(groupId);
+        const refusal = check && await check;
+        return refusal ? { groupId, ...refusal } : await deleteGroup(broker, groupId);
       };
       return { results: yield* mapInGroups([...new Set(request.groupsNames)], remove) };
     },

@@ -10,7 +10,6 @@ import { GroupPermission, TopicPermission } from "../../../common/security/acl/p
 import { succeededOffsets } from "../../server/access/audit_log.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { redrivenTopicOf } from "../groups/group_coordinator.ts";
 import { brokerApi } from "./declaration.ts";
 
 const PERMISSIONS = { group: GroupPermission.DELETE, topic: TopicPermission.READ };
@@ -28,8 +27,8 @@ export const offsetDeleteApi = brokerApi(offsetDelete, {
       return refuse(ErrorCode.GROUP_AUTHORIZATION_FAILED);
     }
     if (request.groupId === "") return refuse(ErrorCode.INVALID_GROUP_ID);
-    const redriven = redrivenTopicOf(broker.metadata.image, request.groupId);
-    if (request.topics.some(({ name }) => name === redriven)) return refuse(ErrorCode.POLICY_VIOLATION);
+    const protectedTopic = broker.plugins.protectedTopicOf(request.groupId);
+    if (request.topics.some(({ name }) => name === protectedTopic)) return refuse(ErrorCode.POLICY_VIOLATION);
     const { known, refused } = splitTopics(broker, request, context);
     const asked = { type: "offsetDelete", request: { ...request, topics: known } } as const;
     const response = await broker.groups.ask<OffsetDeleteResponse>(request.groupId, asked, refuse);

@@ -16,7 +16,6 @@ import {
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { HEARTBEAT_ERRORS, STATIC_MEMBER_ERRORS } from "../faults/injected_errors.ts";
 import { groupRequestContext, isBlank } from "../groups/member_request.ts";
 import { matchTopics } from "../groups/topic_patterns.ts";
 import { brokerApi } from "./declaration.ts";
@@ -29,16 +28,6 @@ const PERMISSIONS = { group: GroupPermission.READ, topic: TopicPermission.DESCRI
 
 export const consumerGroupHeartbeatApi = brokerApi(consumerGroupHeartbeat, {
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "group coordinator",
-    selectors: ["group"],
-    requestErrors: [
-      ...HEARTBEAT_ERRORS,
-      ...STATIC_MEMBER_ERRORS,
-      "UNSUPPORTED_ASSIGNOR",
-      "INVALID_REGULAR_EXPRESSION",
-    ],
-  },
   serve: (broker) => (request, context) => {
     const refusal = heartbeatRefusal(broker, request, context);
     return refusal ?? heartbeat(broker, request, context);

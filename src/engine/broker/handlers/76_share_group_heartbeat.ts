@@ -10,7 +10,6 @@ import {
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { HEARTBEAT_ERRORS } from "../faults/injected_errors.ts";
 import { groupRequestContext } from "../groups/member_request.ts";
 import { checkMember, failure, SHARE_PERMISSIONS } from "../shares/share_requests.ts";
 import { brokerApi } from "./declaration.ts";
@@ -19,11 +18,6 @@ const PERMISSIONS = { ...SHARE_PERMISSIONS, topic: TopicPermission.DESCRIBE };
 
 export const shareGroupHeartbeatApi = brokerApi(shareGroupHeartbeat, {
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "group coordinator",
-    selectors: ["group"],
-    requestErrors: HEARTBEAT_ERRORS,
-  },
   serve: (broker) => async (request, context) => {
     const refusal = checkMember(broker, request, context) ?? checkHeartbeat(broker, request, context);
     if (refusal !== null) return { ...heartbeatError(refusal.errorCode), ...refusal };

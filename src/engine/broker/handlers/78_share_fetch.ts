@@ -20,7 +20,6 @@ import {
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { inHandler, LEADER_ERRORS, SHARE_SESSION_ERRORS } from "../faults/injected_errors.ts";
 import { COPIED_BYTES } from "../fetch/readers.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import {
@@ -71,14 +70,6 @@ const NONE: readonly never[] = [];
 
 export const shareFetchApi = brokerApi(shareFetch, {
   permissions: SHARE_PERMISSIONS,
-  faults: {
-    servedBy: "leader",
-    selectors: ["group", "topic", "partition"],
-    requestErrors: [...SHARE_SESSION_ERRORS, "SHARE_SESSION_LIMIT_REACHED"],
-    partitionErrors: [...LEADER_ERRORS, "UNKNOWN_TOPIC_ID", "CORRUPT_MESSAGE", "UNKNOWN_SERVER_ERROR"],
-    // A failed partition ends the wait for records.
-    inject: (request, injection) => inHandler({ ...request, maxWaitMs: 0 }, injection),
-  },
   serve: (broker) => (request, context) => {
     const { sessions } = broker.shares;
     const refusal = checkMember(broker, request, context) ?? checkRequest(request);
@@ -185,8 +176,7 @@ class RunningRequest extends Later<ShareFetchResponse> implements Receiver<void>
       const found = checkPlace(broker, partition, context) ||
         broker.replicas.leaderById(partition.topicId, partition.index);
       if (typeof found === "number") this.#add(partition, new Fetched(failure(found)), 0);
-      // The log lacks records that the group's state names, until its restore has finished.
-      else if (found.settings.isRestoring) {
+      else if (found.settings.writeMode.isIncomplete) {
         this.#add(partition, new Fetched(failure(ErrorCode.NOT_LEADER_OR_FOLLOWER)), 0);
       } else if (limits.maxRecords > 0 && limits.maxBytes > 0) {
         this.sources.push({ partition, share: session.group.use(found), fetched: null });

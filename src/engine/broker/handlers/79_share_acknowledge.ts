@@ -4,7 +4,6 @@
  */
 
 import { shareAcknowledge } from "../../../common/protocol/messages/79_share_acknowledge.ts";
-import { inHandler, LEADER_ERRORS, SHARE_SESSION_ERRORS } from "../faults/injected_errors.ts";
 import { NO_ERROR } from "../shares/led_share.ts";
 import { CLOSE_EPOCH } from "../shares/sessions.ts";
 import {
@@ -22,13 +21,6 @@ const NOTHING = { responses: [], nodeEndpoints: [] };
 
 export const shareAcknowledgeApi = brokerApi(shareAcknowledge, {
   permissions: SHARE_PERMISSIONS,
-  faults: {
-    servedBy: "leader",
-    selectors: ["group", "topic", "partition"],
-    requestErrors: SHARE_SESSION_ERRORS,
-    partitionErrors: [...LEADER_ERRORS, "UNKNOWN_TOPIC_ID", "INVALID_RECORD_STATE", "UNKNOWN_SERVER_ERROR"],
-    inject: inHandler,
-  },
   serve: (broker) => async (request, context) => {
     const { sessions } = broker.shares;
     const refusal = checkMember(broker, request, context);

@@ -15,7 +15,6 @@ import {
 import { GroupPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
-import { HEARTBEAT_ERRORS, STATIC_MEMBER_ERRORS } from "../faults/injected_errors.ts";
 import { groupRequestContext } from "../groups/member_request.ts";
 import {
   createInternalTopics,
@@ -30,11 +29,6 @@ const PERMISSIONS = { group: GroupPermission.READ, topic: TopicPermission.DESCRI
 
 export const streamsGroupHeartbeatApi = brokerApi(streamsGroupHeartbeat, {
   permissions: PERMISSIONS,
-  faults: {
-    servedBy: "group coordinator",
-    selectors: ["group"],
-    requestErrors: [...HEARTBEAT_ERRORS, ...STATIC_MEMBER_ERRORS, "STREAMS_INVALID_TOPOLOGY"],
-  },
   serve: (broker) => async (request, context) => {
     const refusal = refusalOf(broker, request, context);
     if (refusal !== null) return streamsHeartbeatError(refusal.errorCode, refusal.errorMessage);

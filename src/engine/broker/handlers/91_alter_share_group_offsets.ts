@@ -5,7 +5,6 @@
  */
 
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
-import { isStaleMirrorWrite } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { alterShareGroupOffsets } from "../../../common/protocol/messages/91_alter_share_group_offsets.ts";
 import type { ShareProgress } from "../../../common/protocol/records/deleted_topic.ts";
@@ -40,8 +39,8 @@ export const alterShareGroupOffsetsApi = brokerApi(alterShareGroupOffsets, {
       const topicId = "id" in topic ? topic.id : ZERO_UUID;
       const errorOf = (partition: number, startOffset: number) => {
         if (!("id" in topic)) return topic;
-        if (isStaleMirrorWrite(broker.metadata.image, { clientId: context.clientId, topic: topicName })) {
-          return failure(ErrorCode.POLICY_VIOLATION, "the topic is no longer mirrored");
+        if (broker.plugins.originOf(context.clientId, topicName) === "former importer") {
+          return failure(ErrorCode.POLICY_VIOLATION, "the topic is no longer imported");
         }
         if (topic.partitions[partition] === undefined) return UNKNOWN_PARTITION;
         return startOffset < -1

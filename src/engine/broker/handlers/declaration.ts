@@ -1,14 +1,10 @@
-/** How the files of this directory declare a broker's APIs. */
+/** How the files of this directory, and features, declare a broker's APIs. */
 
 import type { Api } from "../../../common/protocol/schema.ts";
 import type { ApiDeclaration } from "../../server/declaration.ts";
 import type { BrokerContext } from "../context.ts";
-import type { Faults } from "../faults/injected_errors.ts";
 
-export interface BrokerApi<A extends Api = Api> extends ApiDeclaration<BrokerContext, A> {
-  /** Lets the fault rules of a test broker name this API. */
-  readonly faults?: Faults<A>;
-}
+export type BrokerApi<A extends Api = Api> = ApiDeclaration<BrokerContext, A>;
 
 export function brokerApi<A extends Api>(
   api: A,

@@ -60,15 +60,8 @@ import { shareJobsApi } from "./1002_share_jobs.ts";
 import { forwardApi } from "./1003_forward.ts";
 import { shareLocksApi } from "./1004_share_locks.ts";
 import { impersonateApi } from "./1010_impersonate.ts";
-import { alterMirrorApi } from "./1011_alter_mirror.ts";
-import { describeMirrorsApi } from "./1013_describe_mirrors.ts";
-import { fetchMirrorSourceApi } from "./1014_fetch_mirror_source.ts";
 import { describeGroupActivityApi } from "./1020_describe_group_activity.ts";
-import { alterFaultsApi, countFaultHitApi } from "./1030_alter_faults.ts";
-import { resetBrokerApi } from "./1032_reset_broker.ts";
 import { cleanLogsApi } from "./1033_clean_logs.ts";
-import { restoreRecordsApi } from "./1040_restore_records.ts";
-import { exportCredentialsApi } from "./1041_export_credentials.ts";
 import { deletedTopicsApi } from "./1042_deleted_topics.ts";
 import { undeleteTopicApi } from "./1043_undelete_topic.ts";
 import { restoreOffsetsApi } from "./1044_restore_offsets.ts";
@@ -133,16 +126,8 @@ export const BROKER_APIS: readonly BrokerApi[] = [
   forwardApi,
   shareLocksApi,
   impersonateApi,
-  alterMirrorApi,
-  describeMirrorsApi,
-  fetchMirrorSourceApi,
   describeGroupActivityApi,
-  alterFaultsApi,
-  countFaultHitApi,
-  resetBrokerApi,
   cleanLogsApi,
-  restoreRecordsApi,
-  exportCredentialsApi,
   deletedTopicsApi,
   undeleteTopicApi,
   restoreOffsetsApi,

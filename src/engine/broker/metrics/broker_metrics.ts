@@ -18,6 +18,7 @@ import { THRESHOLDS } from "../../../common/metrics/thresholds.ts";
 import type { Platform } from "../../../common/platform/platform.ts";
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import type { ClientQuotas } from "../../server/limits/client_quotas.ts";
+import type { Plugins } from "../plugins.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { DiskGuard } from "../disks/disk_guard.ts";
 import type { GroupCoordinator } from "../groups/group_coordinator.ts";
@@ -33,13 +34,11 @@ import type { BrokerCounters } from "../../../common/metrics/traffic.ts";
 import type { FetchSessions } from "../fetch/session.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import type { Telemetry } from "../telemetry/telemetry.ts";
-import type { MirrorHost } from "../mirror_host.ts";
 import type { FetchStall } from "../replication/leader_fetcher.ts";
 import type { Long } from "../../../common/core/bytes/long.ts";
 import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import type { PartitionLog } from "../../log/partition_log.ts";
 import type { Segment } from "../../log/segments/segment.ts";
-import { redrivenTopicOf } from "../groups/group_coordinator.ts";
 
 export interface MeasuredParts {
   readonly nodeId: NodeId;
@@ -53,7 +52,7 @@ export interface MeasuredParts {
   readonly groups: GroupCoordinator;
   readonly shares: Shares;
   readonly telemetry: Telemetry;
-  readonly mirrors: MirrorHost;
+  readonly plugins: Plugins;
   readonly transactions: TransactionCoordinator;
 }
 
@@ -157,8 +156,8 @@ export class BrokerMetrics {
       if (!runner.isLoaded) continue;
       for (const summary of runner.shard.summaries()) {
         const { group } = summary;
-        // The position of a queue's redrives has no consumers, so its lag means nothing.
-        if (!group.protocolType && redrivenTopicOf(this.broker.metadata.image, group.groupId) !== null) {
+        // A group of protected offsets has no consumers, so its lag means nothing.
+        if (!group.protocolType && this.broker.plugins.protectedTopicOf(group.groupId) !== undefined) {
           continue;
         }
         const partitions: GroupPartitionSample[] = [];

@@ -5,10 +5,7 @@ import { counter, gauge, type Metrics } from "../../../common/metrics/catalog.ts
 import type { PartitionTotals } from "../../../common/metrics/partition_totals.ts";
 import type { BrokerMetrics, MeasuredParts } from "./broker_metrics.ts";
 import { shareMetrics } from "./share_catalog.ts";
-import type { MirrorSample } from "../mirror_host.ts";
-import { mirrorMetrics } from "./mirror_catalog.ts";
 import { cleanerMetrics } from "./cleaner_catalog.ts";
-import { isOverdue } from "../../../common/core/backups.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 
 /** The input from which the broker-wide metrics are computed. */
@@ -19,7 +16,6 @@ export interface BrokerView {
   /** The totals over all partitions of the broker. */
   readonly totals: PartitionTotals;
   readonly transactions: ReturnType<typeof countTransactions>;
-  readonly mirrors: readonly MirrorSample[];
 }
 
 export const replicationMetrics: Metrics<BrokerView> = [
@@ -175,38 +171,12 @@ export const transactionMetrics: Metrics<BrokerView> = [
   }),
 ];
 
-export const backupMetrics: Metrics<BrokerView> = [
-  gauge("sluice_backup_last_time_seconds", {
-    help: "Time of the cluster's last complete backup, in Unix seconds; 0 if it has had none.",
-    read: ({ broker }) => (broker?.config.get("backup.last.time.ms") ?? 0) / 1000,
-  }),
-  gauge("sluice_backup_overdue", {
-    help: "Whether backups that used to run have stopped: 1 or 0.",
-    read: ({ broker }) =>
-      Number(
-        broker !== null && isOverdue(broker.config.get("backup.due.time.ms"), broker.platform.clock.wallMs()),
-      ),
-  }),
-];
-
-export const applicationMetrics: Metrics<BrokerView> = [
-  gauge("sluice_stream_program_failing", {
-    help: "Whether a deployed stream application is failing on this broker; 0 while it starts or runs.",
-    read: ({ broker }) =>
-      [...broker?.replicas.counters.programs ?? []].map(([name, is]) => [name, Number(is)] as const),
-    labels: ["program"],
-  }),
-];
-
-/** All broker-wide metrics. */
+/** All broker-wide metrics of the engine. */
 export const brokerMetrics = [
   ...replicationMetrics,
   ...groupTotalMetrics,
   ...shareMetrics,
   ...transactionMetrics,
-  ...applicationMetrics,
-  ...mirrorMetrics,
-  ...backupMetrics,
 ];
 
 /** Builds the {@link BrokerView} from which the metrics read their current values. */
@@ -217,7 +187,6 @@ export function viewOf(metrics: BrokerMetrics | null, totals: PartitionTotals): 
     metrics,
     totals,
     transactions: countTransactions(broker),
-    mirrors: broker?.mirrors.samples() ?? [],
   };
 }
 

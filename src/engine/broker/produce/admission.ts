@@ -11,29 +11,23 @@ import type { AppendRefused, SoundRecords } from "../../log/append/append_result
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { ProduceRequest } from "../../../common/protocol/messages/00_produce.ts";
-import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
 import { BatchCursor, verifyBatch } from "../../../common/records/batch.ts";
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import type { Access } from "../../server/access/access.ts";
-import type { AuditLog } from "../../server/access/audit_log.ts";
 import type { RequestContext } from "../../server/handlers.ts";
 import type { ReplicaManager } from "../replica/replica_manager.ts";
 import type { DiskGuard } from "../disks/disk_guard.ts";
+import { FOR_PRODUCERS, type WriteMode } from "../replica/write_mode.ts";
 import type { SchemaChecks } from "./schema_checks.ts";
 import type { Partition } from "../replica/partition.ts";
 import type { LongBatches } from "./long_batches.ts";
-import { mayWriteApplications, signedBatch } from "./application_records.ts";
 import { inTopicCodec, type ReadyBatch } from "./recompression.ts";
 import { type SchemaRules, schemaRulesOf } from "./schema_rules.ts";
 import { admissionRefusal } from "../transactions/errors.ts";
-import type { MetadataImage } from "../../../common/metadata/image.ts";
-import { hasScramCredential } from "../../../common/metadata/users.ts";
 
 export interface AdmissionParts {
   readonly config: BrokerConfig;
   readonly access: Access;
-  readonly audit: AuditLog;
-  readonly metadata: { readonly image: MetadataImage };
   readonly replicas: ReplicaManager;
   readonly diskGuard: DiskGuard;
   readonly schemaChecks: SchemaChecks;
@@ -107,9 +101,28 @@ export interface Admission {
    * the meantime.
    */
   readonly rechecks: readonly Step[];
+  /** Called when an admitted batch has been written. */
+  readonly onWritten?: ((offer: Offer) => void) | undefined;
 }
 
-export function admissionOf(topic: string, config: TopicConfig): Admission {
+/** A step that a plugin puts before all others. */
+export interface PluginAdmission extends Pick<Admission, "onWritten"> {
+  readonly step: Step;
+}
+
+export function admissionOf(
+  topic: string,
+  config: TopicConfig,
+  { writeMode = FOR_PRODUCERS, plugin }: {
+    readonly writeMode?: WriteMode;
+    readonly plugin?: PluginAdmission | undefined;
+  } = {},
+): Admission {
+  if (writeMode.kind !== "producers") {
+    // Clients know this error code, and do not retry it.
+    const steps = [() => refuse(ErrorCode.POLICY_VIOLATION, writeMode.refusal)];
+    return { steps, rechecks: steps };
+  }
   const rules = schemaRulesOf(config);
   const rechecks = [
     checkTransaction,
@@ -118,28 +131,15 @@ export function admissionOf(topic: string, config: TopicConfig): Admission {
     checkDiskSpace,
   ];
   const steps = [
-    ...topic === APPLICATIONS_TOPIC ? [signApplication] : [],
+    ...plugin === undefined ? [] : [plugin.step],
     ...isInternalTopic(topic) ? [refuseInternal] : [],
-    ...config["restore.running"] ? [refuseRestoring] : [],
     checkForm,
     ...rechecks,
     ...rules === null ? [] : [(offer: Offer) => checkSchemas(offer, rules)],
     ...config["compression.type"] === "producer" ? [] : [(offer: Offer) => recompress(offer, config)],
   ];
-  return { steps, rechecks };
+  return { steps, rechecks, onWritten: plugin?.onWritten };
 }
-
-/** The admission of a mirrored topic. Clients know this error code, and do not retry it. */
-export const READ_ONLY_MIRROR: Admission = {
-  steps: [
-    ({ partition: { topic } }) =>
-      refuse(
-        ErrorCode.POLICY_VIOLATION,
-        `"${topic}" is a read-only mirror until "sluice mirror promote" has finished`,
-      ),
-  ],
-  rechecks: [],
-};
 
 /** Decompresses and validates a batch in small time slices, so that other requests are served in between. */
 export function prepare({ broker, attempt, partition, records }: Offer): Promise<Prepared> {
@@ -147,39 +147,14 @@ export function prepare({ broker, attempt, partition, records }: Offer): Promise
   return attempt.longBatches.prepare(records, { topic, log: partition.log.config });
 }
 
-function refuse(errorCode: number, message: string | null = null): Refusal {
+export function refuse(errorCode: number, message: string | null = null): Refusal {
   return { errorCode, message: message && `produce: ${message}` };
-}
-
-/** Authorizes a write to the topic of deployed stream applications, and adds the sender's principal to each record. */
-function signApplication(offer: Offer): Verdict {
-  const { context } = offer.attempt;
-  if (!mayWriteApplications(offer.broker.access, context)) {
-    return refuse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
-  }
-  const { principal } = context.connection;
-  const hasPassword = hasScramCredential(offer.broker.metadata.image, principal.name);
-  const signed = signedBatch(offer.data.records, principal, { hasPassword });
-  if (signed === null) {
-    const message =
-      `"${APPLICATIONS_TOPIC}" accepts only one valid record batch, uncompressed and not transactional`;
-    return refuse(ErrorCode.INVALID_RECORD, message);
-  }
-  offer.records = signed;
-  return null;
 }
 
 function refuseInternal({ partition: { topic } }: Offer): Verdict {
   return refuse(
     ErrorCode.INVALID_TOPIC_EXCEPTION,
     `"${topic}" is an internal topic that only the broker can write`,
-  );
-}
-
-function refuseRestoring({ partition: { topic } }: Offer): Verdict {
-  return refuse(
-    ErrorCode.POLICY_VIOLATION,
-    `"${topic}" is read-only until its restore has finished`,
   );
 }
 

@@ -9,7 +9,6 @@ import type { Appended, AppendRefused, SoundRecords } from "../../log/append/app
 import type { VerificationGuard } from "../../log/producers/producer_state.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { ProduceResponse } from "../../../common/protocol/messages/00_produce.ts";
-import { APPLICATIONS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
 import type { OffsetWaiter } from "../replica/offset_waiters.ts";
 import type { Partition } from "../replica/partition.ts";
 import {
@@ -25,7 +24,6 @@ import {
   type Verdict,
 } from "./admission.ts";
 import { appendErrorCode } from "./append_errors.ts";
-import { applicationChanges } from "./application_records.ts";
 import { type RefusedBatches, type SentBatch, sentBatchOf } from "./refused_batches.ts";
 import type { GroupMember, WriteGroup } from "./write_group.ts";
 
@@ -98,7 +96,7 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
   /** Counts and remembers a refusal. */
   #counted(result: PartitionResult): PartitionResult {
     const { broker: { replicas }, attempt: { context, refusedBatches } } = this;
-    if (result.errorCode === ErrorCode.NONE || context.isDryRun) return result;
+    if (result.errorCode === ErrorCode.NONE || context.validateOnly) return result;
     const partition = this.#topic === undefined ? undefined : replicas.find(this.#topic, this.data.index);
     replicas.counters.onRefusedAppend(partition?.traffic);
     refusedBatches.onRefused(context.connection, this.#sent, result.errorCode);
@@ -107,11 +105,13 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
 
   /** Returns the result, or a promise if the batch must first be prepared asynchronously. */
   #tryAppend(prepared: Prepared | undefined): PartitionResult | Promise<Prepared> {
-    const { attempt: { context: { connection, isDryRun }, refusedBatches, writeGroup }, data } = this;
+    const { attempt: { context: { connection, validateOnly }, refusedBatches, writeGroup }, data } = this;
     const partition = this.#findPartition();
     if (typeof partition === "number") return refuse(data.index, partition);
     this.partition = partition;
-    const ahead = isDryRun ? ErrorCode.NONE : refusedBatches.errorAhead(connection, this.#sent, partition);
+    const ahead = validateOnly
+      ? ErrorCode.NONE
+      : refusedBatches.errorAhead(connection, this.#sent, partition);
     if (ahead !== ErrorCode.NONE) {
       return refuse(
         data.index,
@@ -121,7 +121,7 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
     }
     const verdict = this.#admit(prepared);
     if (verdict !== null) return this.#resultOf(verdict);
-    if (isDryRun) return this.#checkOnly();
+    if (validateOnly) return this.#checkOnly();
     if (connection.activity) connection.activity.writesCompacted = partition.log.config.cleanupCompact;
     const staged = connection.deferToLastPipelined?.(writeGroup.write) === true
       ? writeGroup.stage(this)
@@ -147,8 +147,8 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
     if (!broker.access.allows(context, PRODUCE_PERMISSIONS.topic, topic)) {
       return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     }
-    const injected = context.injectedError?.(topic, index);
-    if (injected) return injected;
+    const intercepted = context.interceptPartition?.(topic, index);
+    if (intercepted) return intercepted;
     return acks < -1 || acks > 1 ? ErrorCode.INVALID_REQUIRED_ACKS : broker.replicas.leaderOf(topic, index);
   }
 
@@ -192,19 +192,14 @@ export class ProducedBatch implements Offer, GroupMember, OffsetWaiter {
   }
 
   /**
-   * Updates metrics and the audit log, throttles the producer if a disk lags, and starts the wait that `acks` requires.
+   * Updates metrics, throttles the producer if a disk lags, and starts the wait that `acks` requires.
    */
   onWritten(): void {
     const { broker, partition, records, attempt: { request, context } } = this;
-    if (this.#isDuplicate) broker.replicas.counters.onAppend(partition.traffic, 0, 0);
-    else {broker.replicas.counters.onAppend(
-        partition.traffic,
-        records.length,
-        this.offset - this.#result.baseOffset,
-      );}
-    if (partition.topic === APPLICATIONS_TOPIC) {
-      broker.audit.note(context, "Produce", applicationChanges(records));
-    }
+    const { counters } = broker.replicas;
+    if (this.#isDuplicate) counters.onAppend(partition.traffic, 0, 0);
+    else counters.onAppend(partition.traffic, records.length, this.offset - this.#result.baseOffset);
+    partition.settings.admission.onWritten?.(this);
     const delayMs = partition.producerDelayMs;
     if (delayMs > 0) context.connection.mute(delayMs);
     if (!this.#isPending) return partition.onAcknowledged(this.offset);

@@ -36,7 +36,7 @@ import {
   readNotes,
   writeNote,
 } from "./kept_notes.ts";
-import { logConfigOf } from "./log_configs.ts";
+import type { TopicRules } from "./replica_manager.ts";
 
 const CHECK_MS = 500;
 const NOTE_WAIT_MS = 5_000;
@@ -58,6 +58,7 @@ interface KeptTopicsParts extends NoteSources {
   readonly platform: Platform;
   readonly metadata: MetadataCache;
   readonly diskGuard: DiskGuard;
+  readonly plugins: TopicRules & { readonly discardsDeletedTopics: boolean };
   readonly hasLease: () => boolean;
 }
 
@@ -119,8 +120,8 @@ export class KeptTopics {
 
   /** How long a deleted topic is kept, in milliseconds. */
   get keepMs(): number {
-    const { config } = this.#parts;
-    return config.get("test.controls.enable") ? 0 : config.get("delete.topic.keep.ms");
+    const { config, plugins } = this.#parts;
+    return plugins.discardsDeletedTopics ? 0 : config.get("delete.topic.keep.ms");
   }
 
   get notes(): DeletedTopicNote[] {
@@ -179,7 +180,8 @@ export class KeptTopics {
     const earlier = this.#topics.get(change.id);
     if (earlier !== undefined) this.#forget(earlier.note);
     if (topic === null || this.keepMs === 0 || isInternalTopic(topic.name)) return false;
-    if (config.topic(topicConfigs(image, topic.name))["restore.running"]) return false;
+    const at = { image, config: config.topic(topicConfigs(image, topic.name)) };
+    if (this.#parts.plugins.writeModeOf(topic.name, at).isIncomplete) return false;
     const note = noteOfDeletion(this.#parts, change, {
       image,
       deletedMs: clock.wallMs(),
@@ -284,7 +286,7 @@ export class KeptTopics {
   }
 
   #configOf({ configs }: DeletedTopicNote): LogConfig {
-    return logConfigOf(this.#parts.config.topic(new Map(Object.entries(configs))));
+    return this.#parts.plugins.logConfigOf(this.#parts.config.topic(new Map(Object.entries(configs))));
   }
 
   /** Removes a note and its directories. The note goes last, so that the next start finishes a failed removal. */
@@ -385,7 +387,7 @@ export class KeptTopics {
   #dueReplicas(kept: Kept): KeptReplica[] {
     const clock = this.#parts.replicas.retentionClock;
     const config = this.#configOf(kept.note);
-    const { retentionMs } = limitsInForce(config, { restoredMs: config.restoredMs, clock });
+    const { retentionMs } = limitsInForce(config, { retainedFromMs: config.retainedFromMs, clock });
     const limitMs = config.cleanupDelete && retentionMs >= 0 ? clock.limitMs(retentionMs) : -Infinity;
     return [...kept.replicas.values()].filter(({ needsUpkeep, oldestMs, partition }) =>
       needsUpkeep ||

@@ -33,16 +33,14 @@ function translate(topic: TopicConfig): LogConfig {
     cleanupDelete: topic["cleanup.policy"].includes("delete"),
     cleanupCompact: topic["cleanup.policy"].includes("compact"),
     minCleanableDirtyRatio: topic["min.cleanable.dirty.ratio"],
-    // The groups of an incomplete topic do not hold their unfinished jobs yet.
-    minCompactionLagMs: topic["restore.running"] ? Infinity : topic["min.compaction.lag.ms"],
+    minCompactionLagMs: topic["min.compaction.lag.ms"],
     maxCompactionLagMs: topic["max.compaction.lag.ms"],
     deleteRetentionMs: topic["delete.retention.ms"],
     ...retentionOf(topic),
-    restoredMs: topic["restore.running"] ? Infinity : topic["restore.time.ms"],
+    retainedFromMs: 0,
     retentionDiskPercent: percentOrNull(topic["retention.disk.percent"]),
     keepsDeadLetters: keepsDeadLetters((name) => String(topic[name])),
-    // A copy that has filled a disk frees it as soon as it is deleted.
-    fileDeleteDelayMs: topic["restore.running"] ? 0 : topic["file.delete.delay.ms"],
+    fileDeleteDelayMs: topic["file.delete.delay.ms"],
   };
 }
 

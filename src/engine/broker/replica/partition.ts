@@ -274,7 +274,7 @@ export class Partition {
 
   /** See {@link PartitionLog.stage}. Call it only on the leader. */
   stage(records: Uint8Array, checked: AppendOptions["checked"]): AppendResult | null {
-    assert(this.#settings.mirror === undefined, "only its mirror appends to a mirrored topic");
+    assert(this.#settings.writeMode.kind === "producers", "only its importer appends to an imported topic");
     if (this.log.stagedBytes === 0) this.#beforeAppend();
     return this.log.stage(records, {
       leaderEpoch: this.leaderEpoch,
@@ -290,13 +290,12 @@ export class Partition {
   }
 
   /**
-   * Appends batches of a mirror's source or a backup with their own offsets, as a follower does. They get this leader's epoch in
-   * place, which their checksums do not cover.
+   * Appends an importer's batches with their own offsets, as a follower does. They get this leader's epoch in place,
+   * which their checksums do not cover.
    */
-  appendMirrored(records: Uint8Array): AppendResult {
-    const { mirror, isRestoring } = this.#settings;
+  appendImported(records: Uint8Array): AppendResult {
     assert(
-      mirror !== undefined || isRestoring === true,
+      this.#settings.writeMode.kind !== "producers",
       "a topic that producers write takes no batches with offsets",
     );
     this.#beforeAppend();
@@ -308,7 +307,7 @@ export class Partition {
   }
 
   #append(records: Uint8Array, options: AppendOptions): AppendResult {
-    assert(this.#settings.mirror === undefined, "only its mirror appends to a mirrored topic");
+    assert(this.#settings.writeMode.kind === "producers", "only its importer appends to an imported topic");
     this.#beforeAppend();
     return this.#afterAppend(records, this.log.append(records, options));
   }
@@ -499,10 +498,11 @@ export class Partition {
   }
 
   /**
-   * The first offset at or after `offset` that no reset of a test cluster has removed. The reset is recorded before
-   * its trim, so the result is at most the start of the log.
+   * Moves an offset past the gap that the metadata may declare below `resetOffset`. Readers skip such a gap, where a
+   * trim alone would put them out of range. The gap is recorded before its trim, so the result is at most the start of
+   * the log.
    */
-  offsetAfterReset(offset: number): number {
+  offsetAfterGap(offset: number): number {
     const { resetOffset = 0 } = this.#state;
     if (offset < 0 || offset >= resetOffset) return offset;
     return Math.max(offset, Math.min(resetOffset, this.reportedStartOffset));
@@ -631,8 +631,8 @@ export class Partition {
     const at = this.#point;
     if (state.replicas.length === 1) this.#leading = null;
     else this.#leading ??= new LeaderState(this.#context, state, at);
-    const { undeletedEpoch, mirror } = this.#settings;
-    if (undeletedEpoch !== undefined && mirror === undefined) {
+    const { undeletedEpoch, writeMode } = this.#settings;
+    if (undeletedEpoch !== undefined && writeMode.kind === "producers") {
       abortUndeletedTransactions(this, undeletedEpoch);
     }
     const wishes = state.leaderRecoveryState !== 0 ||

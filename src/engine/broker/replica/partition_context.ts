@@ -9,7 +9,7 @@ import type { Partition } from "./partition.ts";
 import type { Admission } from "../produce/admission.ts";
 import type { IsrMember, LeaderContext } from "../replication/leader_state.ts";
 import type { ThrottledSides } from "../replication/replication_quota.ts";
-import type { MirroredTopicImage } from "../../../common/metadata/mirrors.ts";
+import type { WriteMode } from "./write_mode.ts";
 
 /** The identity of the partition, which never changes. */
 export interface PartitionIdentity {
@@ -29,10 +29,7 @@ export interface PartitionSettings {
    * separate flags.
    */
   readonly throttled: ThrottledSides;
-  /** Set until a mirrored topic is promoted. Only its mirror may append to it. */
-  readonly mirror?: MirroredTopicImage | undefined;
-  /** Whether a backup is being restored into the topic. */
-  readonly isRestoring?: boolean;
+  readonly writeMode: WriteMode;
   /** The leader epoch with which an undelete has last brought the partition back, if any. */
   readonly undeletedEpoch?: number | undefined;
 }

@@ -31,11 +31,6 @@ import {
   type TopicImage,
 } from "../../../common/metadata/image.ts";
 import { directoryOf, isDirectoryOnline } from "../../../common/metadata/directories.ts";
-import {
-  isMirrorResource,
-  type MirroredTopicImage,
-  readOnlyTopic,
-} from "../../../common/metadata/mirrors.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import type { Logger } from "../../../common/core/logger.ts";
@@ -43,13 +38,13 @@ import type { MetadataCache } from "../metadata/metadata_cache.ts";
 import { lastUndeleteOf } from "../../../common/metadata/replication_marks.ts";
 import { neighboursOf } from "../../../common/metadata/machines.ts";
 import { flushingOf } from "../../../common/metadata/durability.ts";
-import { logConfigOf } from "./log_configs.ts";
 import { BrokerCounters } from "../../../common/metrics/traffic.ts";
 import { Partition } from "./partition.ts";
 import type { PartitionContext, PartitionSettings } from "./partition_context.ts";
-import { type Admission, admissionOf, READ_ONLY_MIRROR } from "../produce/admission.ts";
+import { type Admission, admissionOf, type PluginAdmission } from "../produce/admission.ts";
 import { type ReplicationQuotas, throttledSides } from "../replication/replication_quota.ts";
 import type { Platform, Timer } from "../../../common/platform/platform.ts";
+import type { WriteMode } from "./write_mode.ts";
 
 export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> {
   readonly nodeId: NodeId;
@@ -67,6 +62,15 @@ export interface ReplicaManagerParts extends Pick<Platform, "clock" | "timers"> 
   readonly onAwaiting: (replica: Pick<Partition, "topicId" | "index">) => void;
   readonly keptTopics: () => KeptReplicas;
   readonly events: ReplicaEvents;
+  readonly plugins: TopicRules;
+}
+
+/** The rules that the broker's plugins add to topics; see plugins.ts. */
+export interface TopicRules {
+  writeModeOf(topic: string, at: { readonly image: MetadataImage; readonly config: TopicConfig }): WriteMode;
+  changesWriteModes(change: MetadataChange): boolean;
+  admissionOf(topic: string): PluginAdmission | undefined;
+  logConfigOf(config: TopicConfig): LogConfig;
 }
 
 /** The replicas of deleted topics that stay on the disk; see kept_topics.ts. */
@@ -105,8 +109,8 @@ interface HostedTopic {
   readonly id: Uuid;
   readonly name: string;
   config: TopicConfig;
+  writeMode: WriteMode;
   admission: Admission;
-  mirror: MirroredTopicImage | undefined;
   /** The topic's partitions by index. An entry is undefined if this broker has no replica of that partition. */
   readonly partitions: (Partition | undefined)[];
   /** The topic's partitions whose logs are not open, keyed by partition number. */
@@ -354,8 +358,8 @@ export class ReplicaManager {
       // This broker has missed the deletion, and the topic was undeleted under another name.
       else if (topic.name !== (topic.before ?? topic).name) yield* this.#drop(topic.id, undefined);
     }
-    // A replica must know that its mirrored topic has become writable before a later change makes it the leader.
-    if (change.configs.some(isMirrorResource)) this.#refreshMirrors(image);
+    // A replica must know that its topic has become writable before a later change makes it the leader.
+    if (this.#parts.plugins.changesWriteModes(change)) this.#refreshWriteModes(image);
     for (const topic of change.topics.values()) {
       if (topic.after !== null) yield* this.#update(image, topic.after, topic.partitions);
     }
@@ -565,7 +569,7 @@ export class ReplicaManager {
       if (existing !== undefined && existing.topicId !== null && !namesTopic(existing.topicId, id)) {
         this.#discard(name, index, { isReplaced: true });
       }
-      const config = logConfigOf(hosted.config);
+      const config = this.#parts.plugins.logConfigOf(hosted.config);
       if (logs.awaitedDirectory(name, index) !== undefined) {
         // Retention runs on the old log too, and its records count again if the new disk never returns.
         existing!.config = config;
@@ -687,14 +691,10 @@ export class ReplicaManager {
   #host(image: MetadataImage, topic: TopicImage): HostedTopic {
     let hosted = this.#byId.get(topic.id);
     if (hosted === undefined) {
-      const config = this.#parts.config.topic(topicConfigs(image, topic.name));
-      const admission = admissionOf(topic.name, config);
       hosted = {
         id: topic.id,
         name: topic.name,
-        config,
-        admission,
-        mirror: readOnlyTopic(image, topic.name) ?? undefined,
+        ...this.#resolve(image, topic.name),
         partitions: [],
         unopened: new Map(),
         leaving: new Map(),
@@ -741,21 +741,27 @@ export class ReplicaManager {
     }
   }
 
-  #refreshMirrors(image: MetadataImage): void {
-    for (const hosted of this.#byName.values()) {
-      const mirror = readOnlyTopic(image, hosted.name) ?? undefined;
-      if (mirror?.state === hosted.mirror?.state) continue;
-      hosted.mirror = mirror;
-      this.#refreshTopic(image, hosted.name);
+  #resolve(image: MetadataImage, name: string): Pick<HostedTopic, "config" | "writeMode" | "admission"> {
+    const { plugins } = this.#parts;
+    const config = this.#parts.config.topic(topicConfigs(image, name));
+    // `image` may be the published one, which is behind while a change is applied. A write mode must not go back.
+    const writeMode = plugins.writeModeOf(name, { image: this.#image, config });
+    const admission = admissionOf(name, config, { writeMode, plugin: plugins.admissionOf(name) });
+    return { config, writeMode, admission };
+  }
+
+  #refreshWriteModes(image: MetadataImage): void {
+    for (const { name, config, writeMode } of this.#byName.values()) {
+      const { kind, refusal } = this.#parts.plugins.writeModeOf(name, { image, config });
+      if (kind !== writeMode.kind || refusal !== writeMode.refusal) this.#refreshTopic(image, name);
     }
   }
 
   #refreshTopic(image: MetadataImage, name: string): void {
     const hosted = this.#byName.get(name);
     if (hosted === undefined) return;
-    hosted.config = this.#parts.config.topic(topicConfigs(image, name));
-    hosted.admission = admissionOf(name, hosted.config);
-    const logConfig = logConfigOf(hosted.config);
+    Object.assign(hosted, this.#resolve(image, name));
+    const logConfig = this.#parts.plugins.logConfigOf(hosted.config);
     for (const index of hosted.unopened.keys()) {
       if (this.awaitedDirectory(name, index) !== undefined) this.logs.get(name, index)!.config = logConfig;
     }
@@ -776,13 +782,12 @@ export class ReplicaManager {
     return index < partitionCount ? leaderEpoch : undefined;
   }
 
-  #settingsOf({ id, config, admission, mirror }: HostedTopic, index: number): PartitionSettings {
+  #settingsOf({ id, config, writeMode, admission }: HostedTopic, index: number): PartitionSettings {
     return {
       minInSyncReplicas: config["min.insync.replicas"],
       flushing: flushingOf(config),
-      admission: mirror === undefined ? admission : READ_ONLY_MIRROR,
-      mirror,
-      isRestoring: mirror === undefined && config["restore.running"],
+      admission,
+      writeMode,
       undeletedEpoch: this.#undeletedEpoch(id, index),
       throttled: throttledSides(config, index, this.#parts.nodeId),
     };

@@ -152,8 +152,8 @@ export class LedShare {
   /** Like {@link refresh}, and also removes the records that retention has deleted. Returns null during a load. */
   refreshForFetch(): SharePartition | null {
     const state = this.#phase === "serving" ? this.refresh() : null;
-    // The records that the reset of a test broker has removed are not reported as lost.
-    const reset = state?.onLogStart(this.partition.offsetAfterReset(0)) ?? 0;
+    // The records in a gap that the metadata declares are not reported as lost.
+    const reset = state?.onLogStart(this.partition.offsetAfterGap(0)) ?? 0;
     const deleted = state?.onLogStart(this.partition.reportedStartOffset) ?? 0;
     if (reset + deleted === 0) return state;
     this.onDeleted(deleted, "retention or a trim");

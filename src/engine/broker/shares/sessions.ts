@@ -198,7 +198,7 @@ export class ShareSessions {
     partition: Partition,
     use: (share: LedShare) => T | Promise<T>,
   ): Promise<T | RequestError> {
-    if (partition.settings.isRestoring) {
+    if (partition.settings.writeMode.isIncomplete) {
       return { errorCode: ErrorCode.POLICY_VIOLATION, errorMessage: "the topic is being restored" };
     }
     const group = this.#group(groupId);

@@ -117,7 +117,7 @@ export function checkPlace(
     return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   }
   if (topic.partitions[index] === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-  return context.injectedError?.(topic.name, index) ?? ErrorCode.NONE;
+  return context.interceptPartition?.(topic.name, index) ?? ErrorCode.NONE;
 }
 
 /** The context of a request, together with the share session that the request belongs to. */

@@ -3,8 +3,8 @@
  * kept its records. They rename their directories back when they apply the metadata.
  */
 
-import { undeleteTopic } from "../../../common/protocol/own/backups.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { undeleteTopic } from "../../../common/protocol/own/deleted_topics.ts";
 import { ClusterPermission, TopicPermission } from "../../../common/security/acl/permissions.ts";
 import { succeeded } from "../../server/access/audit_log.ts";
 import { errorOf, isRefusal, refuse } from "../outcome.ts";
@@ -14,6 +14,7 @@ import { controllerApi } from "./declaration.ts";
 
 export const undeleteTopicApi = controllerApi(undeleteTopic, {
   isOwn: true,
+  isForwarded: true,
   needs: ({ access }) => access.onCluster(ClusterPermission.ALTER),
   audit: { resources: ({ name }, response) => succeeded([response], () => name) },
   serve: (controller) => async (request, context) => {

@@ -1,12 +1,10 @@
 /**
  * CreatePartitions (37), versions 0 to 3: adds partitions to topics, placed automatically or as the request says
- * (KIP-195). The response always has one result for each topic. A topic that is still mirrored from another cluster is
- * rejected.
+ * (KIP-195). The response always has one result for each topic.
  */
 
 import type { NodeId } from "../../../common/core/ids.ts";
 import type { TopicImage } from "../../../common/metadata/image.ts";
-import { readOnlyTopic } from "../../../common/metadata/mirrors.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
@@ -51,9 +49,8 @@ export const createPartitionsApi = controllerApi(createPartitions, {
           ? refuse(ErrorCode.INVALID_REQUEST, "Duplicate topic name.")
           : !controller.access.allows(context, TopicPermission.ALTER, name)
           ? UNAUTHORIZED
-          : readOnlyTopic(view.image, name) !== null
-          ? MIRRORED
-          : yield* planPartitions(view, requests[0]!, planning);
+          : controller.plugins.map((one) => one.refusalOfPartitions?.(view.image, name)).find(Boolean) ??
+            (yield* planPartitions(view, requests[0]!, planning));
         const refusal = isRefusal(added) ? added : quota.take(added.length);
         if (!isRefusal(added) && refusal === null) records.push(...added);
         results.push({ name, ...errorOf(refusal) });
@@ -75,7 +72,6 @@ export const createPartitionsApi = controllerApi(createPartitions, {
   },
 });
 
-const MIRRORED = refuse(ErrorCode.POLICY_VIOLATION, "The topic is mirrored; add partitions at its source.");
 const UNAUTHORIZED = refuse(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
 
 /** Validates the request for one topic and builds the records of its new partitions. Yields after each partition. */

@@ -8,7 +8,6 @@ import { DecodeError } from "../../../common/core/errors.ts";
 import { outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { envelope } from "../../../common/protocol/messages/58_envelope.ts";
-import { forwardedApis } from "../../../common/protocol/messages/forwarded.ts";
 import { errorVisitorOf } from "../../../common/protocol/response_errors.ts";
 import { lengthCheckOf } from "../../../common/protocol/response_length.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
@@ -16,16 +15,12 @@ import { type Call, dispatch } from "../../server/dispatcher.ts";
 import { ForwardedConnection } from "../../server/access/forwarded_client.ts";
 import { type Handler, handler, HandlerTable, NO_RESPONSE } from "../../server/handlers.ts";
 import type { ControllerContext } from "../context.ts";
-import { undeleteTopic } from "../../../common/protocol/own/backups.ts";
-import { alterMirror } from "../../../common/protocol/own/mirrors.ts";
 
 const NOT_ACTIVE = { errorCode: ErrorCode.NOT_CONTROLLER };
 
-/** Creates the Envelope handler, which dispatches each forwarded request to one of the controller's `handlers`. */
+/** Creates the Envelope handler, which dispatches each forwarded request to one of `handlers`. */
 export function envelopeHandler(controller: ControllerContext, handlers: readonly Handler[]): Handler {
-  const apis = new HandlerTable(
-    handlers.filter(({ api }) => forwardedApis.includes(api) || api === alterMirror || api === undeleteTopic),
-  );
+  const apis = new HandlerTable(handlers);
   return handler(envelope, function* (request, context) {
     const { receivedMs } = context;
     try {

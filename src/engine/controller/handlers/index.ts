@@ -39,8 +39,6 @@ import { addRaftVoterApi } from "./80_add_raft_voter.ts";
 import { removeRaftVoterApi } from "./81_remove_raft_voter.ts";
 import { updateRaftVoterApi } from "./82_update_raft_voter.ts";
 import { unregisterControllerApi } from "./94_unregister_controller.ts";
-import { alterMirrorApi } from "./1011_alter_mirror.ts";
-import { updateMirrorApi } from "./1012_update_mirror.ts";
 import { undeleteTopicApi } from "./1043_undelete_topic.ts";
 import type { ControllerApi } from "./declaration.ts";
 
@@ -82,7 +80,5 @@ export const CONTROLLER_APIS: readonly ControllerApi[] = [
   removeRaftVoterApi,
   updateRaftVoterApi,
   unregisterControllerApi,
-  alterMirrorApi,
-  updateMirrorApi,
   undeleteTopicApi,
 ];

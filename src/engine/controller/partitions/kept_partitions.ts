@@ -4,7 +4,7 @@ import type { LeaderEpoch, NodeId } from "../../../common/core/ids.ts";
 import { directoryFor } from "../../../common/metadata/directories.ts";
 import type { PartitionImage } from "../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import type { UndeleteTopicRequest } from "../../../common/protocol/own/backups.ts";
+import type { UndeleteTopicRequest } from "../../../common/protocol/own/deleted_topics.ts";
 import { type Refusal, refuse } from "../outcome.ts";
 import type { ClusterView } from "./cluster_view.ts";
 

@@ -1,5 +1,5 @@
 /**
- * Plans the creation of the topics of one CreateTopics, UndeleteTopic or UpdateMirror request: runs all checks, places
+ * Plans the creation of the topics of one request, such as CreateTopics or UndeleteTopic: runs all checks, places
  * the replicas and builds the records. The caller writes them.
  */
 
@@ -39,7 +39,7 @@ import type {
   CreateTopicsRequest,
   CreateTopicsResponse,
 } from "../../../common/protocol/messages/19_create_topics.ts";
-import type { UndeleteTopicRequest } from "../../../common/protocol/own/backups.ts";
+import type { UndeleteTopicRequest } from "../../../common/protocol/own/deleted_topics.ts";
 import { METADATA_TOPIC } from "../../quorum/files/metadata_log.ts";
 import { topicSettingRecords } from "../config_changes.ts";
 import { isRefusal, type Refusal, refuse } from "../outcome.ts";

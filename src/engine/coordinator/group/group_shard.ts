@@ -497,7 +497,7 @@ function* assignedPartitions(group: Group, topics: TopicsImage | null): Generato
   }
 }
 
-// The checks and changes that the fault rules of a test broker need from a group.
+// The checks and changes that the broker's plugins need from a group.
 
 interface MemberClaim extends MemberIdentity {
   readonly groupId: string;

@@ -82,7 +82,7 @@ export class GroupShardState {
   phase: "loading" | "serving" | "unloaded" = "loading";
   /** The groups of all types, by id. */
   readonly groups = new Map<string, Group>();
-  /** The last groups whose members were all removed by a reset of a test broker, oldest first. */
+  /** The last groups whose members were all removed by `removeAllMembers`, oldest first. */
   readonly #resetGroupIds = new BoundedMap<string, true>(MAX_RESET_GROUPS);
   /** The topics of the cluster; null until `GroupShard.useTopics` is first called. */
   topics: TopicsImage | null = null;

@@ -5,6 +5,7 @@
  */
 
 import type { Uuid } from "../../../common/core/ids.ts";
+import type { RestoreOffsetsRequest } from "../../../common/protocol/own/deleted_topics.ts";
 import type {
   ConsumerGroupRecord,
   ShareGroupRecord,
@@ -52,7 +53,6 @@ import type {
   TxnOffsetCommitRequest,
   TxnOffsetCommitResponse,
 } from "../../../common/protocol/messages/28_txn_offset_commit.ts";
-import type { RestoreOffsetsRequest } from "../../../common/protocol/own/backups.ts";
 import type { SyncGroupRequest, SyncGroupResponse } from "../../../common/protocol/messages/14_sync_group.ts";
 import type {
   GroupMetadataKey,
@@ -88,10 +88,10 @@ export interface GroupConfig {
   readonly offsetsRetentionCheckIntervalMs: number;
   /** The wall-clock time before which the retention period of a group's offsets in a topic does not start; -1 for none. */
   readonly offsetsHeldUntilMs: (groupId: string, topic: string) => number;
-  /** Whether a group's offsets in a topic are the position of a queue's redrives. */
-  readonly tracksRedrives: (groupId: string, topic: string) => boolean;
-  /** Whether a client is a mirror or a local client, if `topic` is being mirrored; otherwise null. */
-  readonly commitOriginOf: (clientId: string | null, topic: string) => "mirror" | "local" | null;
+  /** Whether only a transaction or an importer may change the offsets that a group has stored for a topic. */
+  readonly isProtected: (groupId: string, topic: string) => boolean;
+  /** Whether a client is the importer or a local client, if the offsets of `topic` are being imported; otherwise null. */
+  readonly commitOriginOf: (clientId: string | null, topic: string) => "importer" | "local" | null;
   readonly consumer: ConsumerGroupConfig;
   readonly share: ShareGroupConfig;
   readonly streams: StreamsGroupConfig;

@@ -60,8 +60,8 @@ const NOTHING_GOES: RetentionPlan = { offset: 0, limit: null, held: null };
  * `file.delete.delay.ms`.
  */
 const URGENT_DELETE_DELAY_MS = 1000;
-/** How long a restored topic may exceed `retention.bytes`. */
-const RESTORED_SIZE_MS = 3_600_000;
+/** How long a log may exceed `retention.bytes` after {@link LogConfig.retainedFromMs}. */
+const SIZE_HOLD_MS = 3_600_000;
 
 /**
  * Removes the segments that exceed the limits of the log's configuration. The log start offset is raised first, and the
@@ -162,7 +162,7 @@ export function limitsOf(log: PartitionLog, clock: Clock, lowered: RetentionLimi
   const { config } = log;
   if (isTiered(log)) return config;
   const limits = lowestLimits(config.cleanupDelete ? config : {}, lowered);
-  return limitsInForce(limits, { restoredMs: config.restoredMs, clock });
+  return limitsInForce(limits, { retainedFromMs: config.retainedFromMs, clock });
 }
 
 /** Returns the lower time limit and the lower size limit of two sets. */
@@ -190,15 +190,15 @@ function expire(log: PartitionLog, { offset }: RetentionPlan, deleteDelayMs: num
   requestSplit(log);
 }
 
-/** Returns the limits that apply to a log now. Those of a topic that was just restored from a backup are suspended. */
+/** Returns the limits that apply to a log now. {@link LogConfig.retainedFromMs} suspends them for a while. */
 export function limitsInForce(
   { retentionMs, retentionBytes }: Pick<LogConfig, "retentionMs" | "retentionBytes">,
-  { restoredMs, clock }: { readonly restoredMs: number; readonly clock: Clock },
+  { retainedFromMs, clock }: { readonly retainedFromMs: number; readonly clock: Clock },
 ): { readonly retentionMs: number; readonly retentionBytes: number } {
-  const isRestoredWithin = (ms: number) => restoredMs > 0 && clock.limitMs(ms) < restoredMs;
+  const isHeldWithin = (ms: number) => retainedFromMs > 0 && clock.limitMs(ms) < retainedFromMs;
   return {
-    retentionMs: isRestoredWithin(retentionMs) ? -1 : retentionMs,
-    retentionBytes: isRestoredWithin(RESTORED_SIZE_MS) ? -1 : retentionBytes,
+    retentionMs: isHeldWithin(retentionMs) ? -1 : retentionMs,
+    retentionBytes: isHeldWithin(SIZE_HOLD_MS) ? -1 : retentionBytes,
   };
 }
 

@@ -44,7 +44,7 @@ export interface Audit<
   isChange?(request: Request): boolean;
   /** Whether the requests delete records or committed offsets. */
   readonly deletesData?: true;
-  /** Whether brokers send the requests too, to end transactions, or to copy the offsets and trims of mirrors. */
+  /** Whether brokers send the requests too, to end transactions, or to import offsets and trims. */
   readonly isRoutineOfBrokers?: true;
   /** Lists the resources that a request has changed. */
   resources(request: Request, response: Response, before: AuditMetadata): readonly string[];

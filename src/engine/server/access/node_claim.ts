@@ -21,9 +21,8 @@ export type VerifyNodeClaim = (
   connection: Pick<ConnectionInfo, "listener" | "principal">,
 ) => boolean;
 
-/** The client ids of the brokers that have no secret: Apache Kafka, and earlier releases. */
-const BROKER_CLIENT_ID =
-  /^broker-(\d+)-(faults|fetcher-\d+|markers|mirror|repair|share-locks|share-state|shares|transactions|txn-marker-sender)$/;
+/** The client ids of Apache Kafka brokers, which have no secret. */
+const BROKER_CLIENT_ID = /^broker-(\d+)-(fetcher-\d+|txn-marker-sender)$/;
 /** The ApiVersions request of a node is much shorter. */
 const MAX_REQUEST_BYTES = 1_024;
 

@@ -12,7 +12,7 @@ export class ConnectionActivity {
   clientId: string | null = null;
   /** The name and version that the client gave in ApiVersions (KIP-511). */
   software: string | null = null;
-  /** Whether the client has asked for exemption from fault rules. */
+  /** Whether the client has asked for exemption from interceptors. */
   skipsFaults = false;
   lastApi: string | null = null;
   requests = 0;

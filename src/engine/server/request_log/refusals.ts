@@ -94,7 +94,7 @@ export function isLoggedRefusal(api: Api, errorCode: number): boolean {
 
 /**
  * Returns the cause of a refusal. The response's own message is used only if it is about a topic, a group or a
- * transaction, because a message about a broker config, a user or a mirror may quote a secret.
+ * transaction, because a message about anything else, such as a broker config or a user, may quote a secret.
  */
 export function causeOf(
   errorCode: number,

@@ -57,7 +57,7 @@ export class RequestLog {
     const { handler: { api } } = call;
     // Nodes log their own failures. FindSchema has the error codes of the schema registry. An injected error has
     // a line of its own.
-    if (isFromNode(call.connection) || api.key === findSchema.key || call.hasInjectedError) return;
+    if (isFromNode(call.connection) || api.key === findSchema.key || call.isIntercepted) return;
     const counts = new Map<number, number>();
     errorVisitorOf(api.response)(response, (code) => counts.set(code, (counts.get(code) ?? 0) + 1));
     // Sluice's tools routinely look up or create optional topics, and report these errors where they matter.

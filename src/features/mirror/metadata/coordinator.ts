@@ -6,7 +6,7 @@
  * A task reports problems as notices. Some block the promotion, which ends mirroring and makes the topics writable.
  */
 
-import type { DescribedMirror } from "../../../engine/broker/mirror_host.ts";
+import type { DescribedMirror } from "../plugin.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { NODE_GRACE_MS, WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import { SharedRuns } from "../../../common/core/work/shared_runs.ts";

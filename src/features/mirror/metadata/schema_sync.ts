@@ -29,7 +29,7 @@ import {
   type SubjectConfig,
   versionsOf,
 } from "../../../tools/admin/schemas/registry_reader.ts";
-import type { SourceProbe } from "../../../engine/broker/mirror_host.ts";
+import type { SourceProbe } from "../plugin.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { firstOf } from "../../../common/core/text/amounts.ts";
 import { printExact } from "../../../common/core/text/exact_json.ts";

@@ -1,7 +1,7 @@
 /** Finds the source's topics that a mirror should have, and the configs to copy. */
 
 import { holdsOwnState } from "../../../tools/admin/topics/own_state.ts";
-import type { MirrorBroker } from "../../../engine/broker/mirror_host.ts";
+import type { MirrorBroker } from "../plugin.ts";
 import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { validateTopicSettings } from "../../../common/config/changes/alter.ts";

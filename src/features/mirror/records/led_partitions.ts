@@ -33,6 +33,7 @@ import { every } from "../../../common/platform/time/repeater.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { type PartitionProgress, withCause } from "../../../common/protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
+import { mirrorEntryOf } from "../plugin.ts";
 import { retentionOf } from "../retention.ts";
 import { MirroredPartition } from "./mirrored_partition.ts";
 import { RecordCopier } from "./record_copier.ts";
@@ -201,7 +202,7 @@ export class LedPartitions {
 
   #onLocated(partition: MirroredPartition, source: Cluster, errorCode: number | undefined): boolean {
     const topic = source.known(partition.topic);
-    const entry = partition.log.replica.settings.mirror;
+    const entry = mirrorEntryOf(partition.log.replica);
     if (entry === undefined || this.#partitions.get(partition.key) !== partition) return false;
     const mayChange = this.#mirror.isRunning && partition.isMirroring && partition.phase !== "busy";
     if (topic !== undefined && isRecreated(entry, topic.topicId)) {
@@ -328,7 +329,7 @@ class GapChecks {
     try {
       const mirror = await committedLog(this.#options.local(), place);
       const { source: client } = await this.#mirror.refreshedSource("verification", [topic]);
-      if (isRecreated(log.replica.settings.mirror!, (await client.topic(topic)).topicId)) return;
+      if (isRecreated(mirrorEntryOf(log.replica)!, (await client.topic(topic)).topicId)) return;
       const source = this.#paced(await committedLog(client, place));
       // An open transaction still hides some of the records.
       if (Math.min(mirror.endOffset, source.endOffset) < uncomparedTo) return;

@@ -27,6 +27,7 @@ import { BatchView } from "../../../common/records/batch.ts";
 import type { MirrorContext } from "../context.ts";
 import { type Abort, abortsOf, gapBatch, markerBatches, resetsOf } from "../../importing/local_batches.ts";
 import { appendableRanges, compareBatch, coverageOf } from "../../importing/source_batches.ts";
+import { mirrorEntryOf } from "../plugin.ts";
 
 /** How long all partitions of a mirror wait for the followers of one. After that, only this one backs off. */
 const FOLLOWER_WAIT_MS = 2_000;
@@ -119,7 +120,7 @@ export class MirroredLog {
 
   /** Without topic ids, only the records can show that the source's topic was deleted and recreated. */
   get lacksSourceId(): boolean {
-    return this.replica.settings.mirror?.sourceTopicId === ZERO_UUID;
+    return mirrorEntryOf(this.replica)?.sourceTopicId === ZERO_UUID;
   }
 
   /**
@@ -308,7 +309,7 @@ export class MirroredLog {
       throw new Error("the local disk is nearly full");
     }
     const from = this.endOffset;
-    const result = this.replica.appendMirrored(batches);
+    const result = this.replica.appendImported(batches);
     if (result.error !== null) throw new Error(result.message);
     assert(this.endOffset > from, "each append of a mirror advances its log");
     this.#unreplicatedBytes += batches.length;
@@ -321,7 +322,7 @@ export class MirroredLog {
 
   #mustBeWritable(state: "mirroring" | "promoting"): void {
     const { replica } = this;
-    const isWanted = replica.settings.mirror?.state === state &&
+    const isWanted = mirrorEntryOf(replica)?.state === state &&
       (state === "promoting" || this.#mirror.isRunning);
     if (!isWanted) throw new Error("the state of the mirror has changed");
     if (!replica.isLeader || replica.leaderEpoch !== this.leaderEpoch) {

@@ -6,6 +6,7 @@ import { InvariantError } from "../../../common/core/assert.ts";
 import { isWallClockTime } from "../../../common/core/lag.ts";
 import { type PartitionProgress, UNCOMPARED_GAP, withCause } from "../../../common/protocol/own/mirrors.ts";
 import type { MirrorContext } from "../context.ts";
+import { mirrorEntryOf } from "../plugin.ts";
 import { MirroredLog } from "./mirrored_log.ts";
 
 export class MirroredPartition {
@@ -45,7 +46,7 @@ export class MirroredPartition {
 
   /** Whether the partition should get records from the source. */
   get isMirroring(): boolean {
-    return this.log.replica.settings.mirror?.state === "mirroring" && this.log.entry.stopReason === undefined;
+    return mirrorEntryOf(this.log.replica)?.state === "mirroring" && this.log.entry.stopReason === undefined;
   }
 
   onSourceEnd(offset: number, nowMs: number): void {
@@ -72,7 +73,7 @@ export class MirroredPartition {
   }
 
   get state(): "mirroring" | "stopped" | "promoting" | "sealed" {
-    if (this.log.replica.settings.mirror?.state !== "promoting") {
+    if (mirrorEntryOf(this.log.replica)?.state !== "promoting") {
       return this.isMirroring ? "mirroring" : "stopped";
     }
     return this.log.isSealed ? "sealed" : "promoting";

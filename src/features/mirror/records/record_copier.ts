@@ -17,6 +17,7 @@ import { assert, InvariantError } from "../../../common/core/assert.ts";
 import { ByteQuota } from "../../../common/core/work/byte_quota.ts";
 import { withCause } from "../../../common/protocol/own/mirrors.ts";
 import { isRecreated, type MirrorContext } from "../context.ts";
+import { mirrorEntryOf } from "../plugin.ts";
 import { DivergenceError } from "./mirrored_log.ts";
 import type { MirroredPartition } from "./mirrored_partition.ts";
 
@@ -197,7 +198,7 @@ export class RecordCopier {
    */
   #find(place: TopicPartition): MirroredPartition | undefined {
     const partition = this.#fetching.get(keyOf(place));
-    const entry = partition?.log.replica.settings.mirror;
+    const entry = partition && mirrorEntryOf(partition.log.replica);
     if (entry === undefined || !isRecreated(entry, this.#fetcher!.topicIdOf(place))) return partition;
     this.remove(partition!);
     this.#events.onIdle(RETRY_MS);

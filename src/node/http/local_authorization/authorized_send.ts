@@ -19,7 +19,7 @@ import type { Api, Decoded, Encodable, Message } from "../../../common/protocol/
 import type { Access, Asker } from "../../../engine/server/access/access.ts";
 import type { AuditLog } from "../../../engine/server/access/audit_log.ts";
 import { Permissions, ruleFor } from "./local_rules.ts";
-import { APIS } from "../../apis.ts";
+import { APIS } from "../../features.ts";
 
 interface LocalAuthorization {
   readonly asker: Asker;

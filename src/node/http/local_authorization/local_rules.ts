@@ -52,13 +52,13 @@ import type { Permission } from "../../../common/security/acl/permissions.ts";
 import {
   applicationChanges,
   mayWriteApplications,
-} from "../../../engine/broker/produce/application_records.ts";
+} from "../../../features/stream_applications/application_records.ts";
 import { jobPermissions } from "../../../engine/broker/shares/share_requests.ts";
 import { topicsOf } from "../../../engine/coordinator/group/streams/topology.ts";
 import type { Access, Asker } from "../../../engine/server/access/access.ts";
 import { configsError } from "../../../engine/server/access/config_access.ts";
 import type { ApiPermissions } from "../../../engine/server/declaration.ts";
-import { APIS } from "../../apis.ts";
+import { APIS } from "../../features.ts";
 
 interface LocalRule<
   A extends Api,

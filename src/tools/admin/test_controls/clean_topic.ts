@@ -2,7 +2,7 @@
 
 import { BrokerError } from "../../../client/errors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { cleanLogs } from "../../../common/protocol/own/test_controls.ts";
+import { cleanLogs } from "../../../common/protocol/own/clean_logs.ts";
 import type { Decoded } from "../../../common/protocol/schema.ts";
 import { TopicPermission } from "../../../common/security/acl/permissions.ts";
 import type { Change } from "../change.ts";

@@ -27,7 +27,7 @@ import { messageOf } from "../../../common/core/errors.ts";
 import { counted } from "../../../common/core/text/amounts.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
-import { undeleteTopic as undeleteApi } from "../../../common/protocol/own/backups.ts";
+import { undeleteTopic as undeleteApi } from "../../../common/protocol/own/deleted_topics.ts";
 import type {
   DeletedPartition,
   KeptOffset,

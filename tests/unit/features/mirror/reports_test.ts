@@ -15,7 +15,8 @@ Deno.test("the report of offsets that only the mirror still has excludes ranges 
 });
 
 Deno.test("a mirror's time lag is reported as -1 if the last copied record's timestamp is not a plausible wall-clock time", () => {
-  const replica = { topic: "t", index: 0, highWatermark: 1, settings: {}, log: { producers: {} } };
+  const settings = { writeMode: {} };
+  const replica = { topic: "t", index: 0, highWatermark: 1, settings, log: { producers: {} } };
   const partition = new MirroredPartition(
     replica as never,
     { image: emptyImage("c"), settings: {} } as never,

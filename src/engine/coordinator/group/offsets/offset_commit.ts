@@ -6,9 +6,8 @@
  *   group types check the member epoch.
  * - Admin clients and consumers with manual assignment send no member id. They may commit only if the group has no
  *   members. Their commit creates a missing group.
- * - A mirror cannot move back an offset that a client of this cluster has committed. It gets OFFSET_OUT_OF_RANGE.
- * - Only a mirror may overwrite the position of a queue's redrives, because a redrive commits in a transaction. Other
- *   clients get POLICY_VIOLATION.
+ * - An importer cannot move back an offset that a client of this cluster has committed. It gets OFFSET_OUT_OF_RANGE.
+ * - Only an importer may overwrite a protected offset outside a transaction. Other clients get POLICY_VIOLATION.
  *
  * TxnOffsetCommit:
  * - The offsets take effect when the transaction commits. {@link stepEndTransaction} appends that marker.
@@ -141,20 +140,20 @@ function readCommit(
         return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
       }
       const origin = shard.config.commitOriginOf(context.clientId, name);
-      const current = origin === "mirror"
+      const current = origin === "importer"
         ? (latest ??= latestOffsets(shard, request.groupId))(name, partitionIndex)
         : undefined;
       if (current?.isLocal && partition.committedOffset < current.offset) {
         return { partitionIndex, errorCode: ErrorCode.OFFSET_OUT_OF_RANGE };
       }
       if (
-        type === "offsetCommit" && origin !== "mirror" &&
-        shard.config.tracksRedrives(request.groupId, name) &&
-        overwritesPosition(shard, request.groupId, { topic: name, ...partition })
+        type === "offsetCommit" && origin !== "importer" &&
+        shard.config.isProtected(request.groupId, name) &&
+        overwritesOffset(shard, request.groupId, { topic: name, ...partition })
       ) {
         return { partitionIndex, errorCode: ErrorCode.POLICY_VIOLATION };
       }
-      // A mirror also commits an unchanged offset again, so that it does not expire.
+      // An importer also commits an unchanged offset again, so that it does not expire.
       const isLocal = origin === "local" ||
         (current?.isLocal === true && partition.committedOffset === current.offset);
       records.push(offsetCommitRecord({ group: request.groupId, topic: name, partition: partitionIndex }, {
@@ -172,8 +171,8 @@ function readCommit(
   return { records, response: { topics } };
 }
 
-/** Whether a commit changes a stored position of redrives. A group that has had members is a user's own group. */
-function overwritesPosition(
+/** Whether a commit changes a stored offset. A group that has had members is a user's own, and is not protected. */
+function overwritesOffset(
   shard: GroupShardState,
   groupId: string,
   commit: OffsetCommitRequest["topics"][number]["partitions"][number] & { readonly topic: string },

@@ -23,7 +23,7 @@ function brokerWithEmptyPartition() {
     fetches: { readers: watches },
     highWatermark: 0,
     lastStableOffset: 0,
-    offsetAfterReset: (offset: number) => offset,
+    offsetAfterGap: (offset: number) => offset,
     checkEpoch: () => ErrorCode.NONE,
     traffic: new Traffic(),
     log: {

@@ -7,6 +7,7 @@ import { fetchApi } from "../../../../../src/engine/broker/handlers/01_fetch.ts"
 import type { Uuid } from "../../../../../src/common/core/ids.ts";
 import { ByteQuota } from "../../../../../src/common/core/work/byte_quota.ts";
 import { Timeouts } from "../../../../../src/common/core/work/timeouts.ts";
+import { FOR_PRODUCERS } from "../../../../../src/engine/broker/replica/write_mode.ts";
 import type { ReadRecords } from "../../../../../src/engine/log/read/log_read.ts";
 import { enforceRetention } from "../../../../../src/engine/log/retention/retention.ts";
 import { BrokerCounters } from "../../../../../src/common/metrics/traffic.ts";
@@ -347,6 +348,7 @@ Deno.test("a throttled out-of-sync follower gets no records until the replicatio
     minInSyncReplicas: 1,
     flushing: "never",
     admission: plainAdmission,
+    writeMode: FOR_PRODUCERS,
     throttled: { leader: true, follower: false },
   };
   world.limit.rate = 10;

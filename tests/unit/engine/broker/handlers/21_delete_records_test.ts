@@ -7,6 +7,7 @@ import { nodeId } from "../../../../../src/common/core/ids.ts";
 import { emptyImage } from "../../../../../src/common/metadata/image.ts";
 import { ErrorCode } from "../../../../../src/common/protocol/error_codes.ts";
 import type { DeleteRecordsResponse } from "../../../../../src/common/protocol/messages/21_delete_records.ts";
+import { Plugins } from "../../../../../src/engine/broker/plugins.ts";
 import { handlerOf } from "../../../../../src/engine/server/declaration.ts";
 import { answerOf } from "../../../../harness/handler.ts";
 import { batchOf } from "../../../../harness/log_world.ts";
@@ -47,6 +48,7 @@ function deleteBelow3({ partition, time }: TestReplica): Promise<DeleteRecordsRe
       saveLogStartOffsets: () => Promise.resolve(true),
     },
     platform: { timers: time },
+    plugins: new Plugins(),
   } as unknown as BrokerContext;
   const topics = [{ name: "t", partitions: [{ partitionIndex: 0, offset: 3 }] }];
   return answerOf(handlerOf(deleteRecordsApi, broker), { topics, timeoutMs: 1000 }, {});

@@ -5,6 +5,7 @@ import type { BrokerContext } from "../../../../../src/engine/broker/context.ts"
 import { txnOffsetCommitApi } from "../../../../../src/engine/broker/handlers/28_txn_offset_commit.ts";
 import { ErrorCode } from "../../../../../src/common/protocol/error_codes.ts";
 import type { TxnOffsetCommitResponse } from "../../../../../src/common/protocol/messages/28_txn_offset_commit.ts";
+import { Plugins } from "../../../../../src/engine/broker/plugins.ts";
 import { handlerOf } from "../../../../../src/engine/server/declaration.ts";
 import { openAccess } from "../../../../harness/access.ts";
 import { answerOf } from "../../../../harness/handler.ts";
@@ -17,6 +18,7 @@ async function codeFor(refusal: number, apiVersion: number): Promise<number> {
     metadata: { topic: (name: string) => ({ name, id: "", partitions: [{}] }) },
     groups: { shards: { shardOf: () => runner } },
     transactions: { verify: () => Promise.resolve(refusal) },
+    plugins: new Plugins(),
   } as unknown as BrokerContext;
   const topics = [{ name: "t", topicId: "", partitions: [{ partitionIndex: 0 }] }];
   const request = { transactionalId: "x", groupId: "g", producerId: 1, producerEpoch: 0, topics };

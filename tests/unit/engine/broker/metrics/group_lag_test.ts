@@ -5,6 +5,7 @@ import {
   BrokerMetrics,
   type MeasuredParts,
 } from "../../../../../src/engine/broker/metrics/broker_metrics.ts";
+import { Plugins } from "../../../../../src/engine/broker/plugins.ts";
 import { LogActivity } from "../../../../../src/engine/log/log_context.ts";
 
 Deno.test("a group's time lag does not decrease when a follower's segments move to remote storage", () => {
@@ -21,6 +22,7 @@ Deno.test("a group's time lag does not decrease when a follower's segments move 
   const summaries = () => [{ group: { groupId: "g", members: new Map() }, offsets, assigned: [] }];
   const activity = new LogActivity();
   const metrics = new BrokerMetrics({
+    plugins: new Plugins(),
     nodeId: 1,
     platform: { clock: { wallMs: () => nowMs } },
     metadata: { topic: () => ({ partitions: [follower.state] }) },

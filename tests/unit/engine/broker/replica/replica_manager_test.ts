@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { MetadataCache } from "../../../../../src/engine/broker/metadata/metadata_cache.ts";
+import { Plugins } from "../../../../../src/engine/broker/plugins.ts";
 import {
   type ReplicaEvents,
   ReplicaManager,
@@ -72,6 +73,7 @@ async function topicToOpen(
   };
   const unchecked = { has: () => false, want: () => false };
   const replicas = new ReplicaManager({
+    plugins: new Plugins(),
     compactedElsewhere: () => Promise.resolve(Infinity),
     onAwaiting: () => {},
     nodeId: nodeId(1),
@@ -168,6 +170,7 @@ async function uncheckedTopic() {
   const late: string[] = [];
   const unneeded = Promise.withResolvers<void>();
   const replicas = new ReplicaManager({
+    plugins: new Plugins(),
     compactedElsewhere: () => Promise.resolve(Infinity),
     onAwaiting: () => {},
     nodeId: nodeId(1),

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../../../src/common/config/broker_config.ts";
 import { type LogFields, silentLogger } from "../../../../../src/common/core/logger.ts";
 import { emptyImage, lookupsOf } from "../../../../../src/common/metadata/image.ts";
-import { APIS } from "../../../../../src/node/apis.ts";
+import { APIS } from "../../../../../src/node/features.ts";
 import { deleteRecords } from "../../../../../src/common/protocol/messages/21_delete_records.ts";
 import { createDelegationToken } from "../../../../../src/common/protocol/messages/38_create_delegation_token.ts";
 import { renewDelegationToken } from "../../../../../src/common/protocol/messages/39_renew_delegation_token.ts";
