@@ -65,7 +65,7 @@ Deno.test("install: npx runs the sluice command from a git URL without a prior i
 
 for (
   const [name, ...add] of [
-    ["pnpm", "pnpm@12.31.0", "add", "--allow-build=sluice@URL"],
+    ["pnpm", "pnpm@12.32.0", "add", "--allow-build=sluice@URL"],
     ["Yarn", "yarn@1.22.22", "add", "--cache-folder", "cache"],
   ] as const
 ) {

@@ -180,7 +180,7 @@ Deno.test("install: the libraries load from ES modules, CommonJS, Jest, Deno and
 
 for (
   const [name, add] of [
-    ["pnpm", ["npx", "-y", "pnpm@12.31.0", "add"]],
+    ["pnpm", ["npx", "-y", "pnpm@12.32.0", "add"]],
     ["Yarn", ["npx", "-y", "yarn@1.22.22", "add", "--cache-folder", "cache"]],
     ["Bun", [bunPath(), "add"]],
   ] as const

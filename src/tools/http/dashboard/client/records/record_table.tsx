@@ -2,6 +2,7 @@
 /** A table of records; a row expands to show the whole record. */
 
 import { useSignal } from "@preact/signals";
+import { Fragment } from "preact";
 import { useMemo } from "preact/hooks";
 import { visible, visibleLines } from "../../../../../common/core/text/visible.ts";
 import { count, plural, timestamp } from "../format.ts";
@@ -130,12 +131,12 @@ function RecordRows({ record, columns, search }: TableProps & { record: StoredRe
                   <h3>Headers</h3>
                   <dl class="facts">
                     {headers.map((header, index) => (
-                      <>
-                        <dt key={`${index}-name`} class="mono">{visible(header.key)}</dt>
-                        <dd key={`${index}-value`} class="mono">
+                      <Fragment key={index}>
+                        <dt class="mono">{visible(header.key)}</dt>
+                        <dd class="mono">
                           {headerValue(header)}
                         </dd>
-                      </>
+                      </Fragment>
                     ))}
                   </dl>
                 </div>
