@@ -60,10 +60,10 @@ async function denoCompile({ output, target }: Build): Promise<Ran> {
   try {
     await bundleForDeno(cwd, target);
     const system = triple === undefined ? [] : ["--target", triple];
-    const flags = ["--allow-all", "--no-check", "--no-config", "--include", BUNDLE_ADDON, ...system];
-    return await runProgram(Deno.execPath(), ["compile", ...flags, "--output", output, BUNDLE_ENTRY], {
-      cwd,
-    });
+    // Deno keeps the code cache in the temporary directory and does not check its owner, so another user could supply it.
+    const flags = ["--allow-all", "--no-check", "--no-config", "--no-code-cache", ...system];
+    const files = ["--include", BUNDLE_ADDON, "--output", output, BUNDLE_ENTRY];
+    return await runProgram(Deno.execPath(), ["compile", ...flags, ...files], { cwd });
   } catch (error) {
     return { success: false, output: messageOf(error) };
   } finally {

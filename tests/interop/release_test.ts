@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { root, runProgram } from "../../scripts/checks/check.ts";
-import { BUNDLE_ENTRY, bundleForDeno } from "../../scripts/build/deno_bundle.ts";
+import { BUNDLE_ADDON, BUNDLE_ENTRY, bundleForDeno } from "../../scripts/build/deno_bundle.ts";
 import { RELEASE_FILES, tagProblem } from "../../scripts/release.ts";
 import { VERSION } from "../../src/common/core/version.ts";
 import { denoPath } from "../../scripts/runtimes.ts";
@@ -23,6 +23,26 @@ Deno.test("the bundle built for deno compile passes the smoke test without acces
     "--no-remote",
     `${folder}/${BUNDLE_ENTRY}`,
   ]);
+});
+
+Deno.test("if the bundler's addon cannot be loaded, Deno's bundle names the temporary directory and the remedy", async () => {
+  const [folder, temporary] = [temporaryDirectory(), temporaryDirectory()];
+  await bundleForDeno(folder);
+  // Only a compiled executable copies the addon. Loading an empty file fails at the same call as loading that copy.
+  Deno.truncateSync(`${folder}/${BUNDLE_ADDON}`);
+  Deno.writeTextFileSync(
+    `${folder}/copy.ts`,
+    'import { stream } from "sluice/stream";\nstream("in").to("out");\n',
+  );
+  const { success, output } = await runProgram("env", [
+    `TMPDIR=${temporary}`,
+    ...[denoPath(), "run", "-A", "--no-config", "--no-npm", "--no-remote", `${folder}/${BUNDLE_ENTRY}`],
+    ...["stream", "test", `${folder}/copy.ts`],
+  ]);
+  assert.equal(success, false);
+  assert(output.includes(`cannot load the bundler from the temporary directory ${temporary}: `), output);
+  assert.match(output, /rolldown\.node.*read-only or mounted noexec, set TMPDIR/);
+  assert.doesNotMatch(output, /npm/);
 });
 
 Deno.test("when a build lacks a codec, the smoke test fails with an error that states the failing feature and command", async () => {

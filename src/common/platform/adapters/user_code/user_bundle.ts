@@ -5,6 +5,7 @@
  */
 
 import { readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, resolve } from "node:path";
 import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
@@ -121,7 +122,22 @@ export function loadRolldown(): Promise<typeof Rolldown> {
   const { [loader]: load } = globalThis as { readonly [loader]?: () => Promise<typeof Rolldown> };
   // The module name is in a variable, so that Bun's compiler does not include Rolldown in the executable.
   const name = "rolldown";
-  return load === undefined ? import(name) : load();
+  if (load === undefined) return import(name);
+  return load().catch((error) => {
+    throw unloadableBundler(error);
+  });
+}
+
+/**
+ * Deno's executable copies Rolldown's native addon to the temporary directory, and loads it from there. Rolldown's own
+ * message blames npm, and has the system's reason as its innermost cause.
+ */
+function unloadableBundler(error: unknown): UsageError {
+  while (error instanceof Error && error.cause instanceof Error) error = error.cause;
+  return new UsageError(
+    `cannot load the bundler from the temporary directory ${tmpdir()}: ${messageOf(error).split("\n")[0]}. ` +
+      "If that directory is read-only or mounted noexec, set TMPDIR (TMP on Windows) to another one",
+  );
 }
 
 function rolldownPlugin(options: BundleOptions): Rolldown.Plugin {
