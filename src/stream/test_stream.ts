@@ -43,8 +43,6 @@ export interface TestOptions {
    * stands for those whose subject is missing here.
    */
   readonly schemas?: Readonly<Record<string, SchemaText>>;
-  /** `read` always returns keys and values exactly as the application wrote them. */
-  readonly exact?: true;
 }
 
 export interface StreamTest {
@@ -65,14 +63,12 @@ export interface StreamTest {
  * `() => import("./app.ts")`.
  */
 export async function testStream(declare: () => unknown, options: TestOptions = {}): Promise<StreamTest> {
-  const { applicationId = "test", idleTimeout, schemas = {}, exact = true } = checked("testStream", options, [
+  const { applicationId = "test", idleTimeout, schemas = {} } = checked("testStream", options, [
     "applicationId",
     "startMs",
     "idleTimeout",
     "schemas",
-    "exact",
   ]);
-  if (exact !== true) throw new UsageError("testStream: read() is always exact; remove the option exact");
   const application = await declared(declare);
   const topology = topologyOf(application, applicationId);
   let lateCount = 0;

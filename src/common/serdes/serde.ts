@@ -93,8 +93,6 @@ export interface SchemaChoice {
 export interface NamedTypes {
   /** A number that JavaScript cannot hold is read as `bigint` or `Decimal`. */
   readonly json: unknown;
-  /** Reads and writes like "json". Its tables have a changelog of their own. */
-  readonly "json-bigint": unknown;
   /** Bytes that are not UTF-8 stay a `Uint8Array`. */
   readonly text: string;
   readonly bytes: Uint8Array;
@@ -188,8 +186,6 @@ export const jsonSerde: Serde<unknown> = {
     isTextInQuotes(bytes) ? jsonTextOf(bytes).slice(1, -1) : exactValueOf(jsonTextOf(bytes)),
 };
 
-const bigintJsonSerde: Serde<unknown> = { ...jsonSerde, inner: jsonSerde };
-
 /** The JSON serde for stores and internal topics. It also preserves types that JSON lacks, such as Date and Map. */
 export const storedSerde: Serde<unknown> = {
   serialize: (value) => simpleJson(value) ?? bytesOfText(storedText(value)),
@@ -275,7 +271,6 @@ const isLong = (value: unknown) =>
 
 const named: { readonly [Name in SerdeName]: Serde<NamedTypes[Name]> } = {
   json: jsonSerde,
-  "json-bigint": bigintJsonSerde,
   text: textSerde,
   bytes: {
     serialize: (value) => wanted(value, "bytes", isBytes(value)),
@@ -426,5 +421,5 @@ export function keyBesideSchema(
 
 /** Returns the default serde for an operator's results, if the operator's input uses `serde`. */
 export function serdeAfter(serde: AnySerde): AnySerde {
-  return serde === jsonSerde || serde === bigintJsonSerde ? serde : plainSerde;
+  return serde === jsonSerde ? serde : plainSerde;
 }

@@ -192,7 +192,6 @@ export interface Health {
  */
 export type Format<T> =
   | "json"
-  | "json-bigint"
   | "text"
   | "bytes"
   | "int"

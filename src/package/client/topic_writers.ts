@@ -18,7 +18,7 @@ import {
 import type { Encoding } from "./encoding.ts";
 
 /** The formats that write text. An application that names another format has stated its bytes. */
-const TEXT_FORMATS: readonly unknown[] = [undefined, "text", "json", "json-bigint"];
+const TEXT_FORMATS: readonly unknown[] = [undefined, "text", "json"];
 
 const ADVICE: Advice = {
   schema: (part) => `pass { ${part}: "schema" }`,

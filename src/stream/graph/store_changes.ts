@@ -147,10 +147,10 @@ function closingNote({ closing: former }: KnownStore, { name, layout, closing }:
 }
 
 function shapeNotes({ shapes: former = {} }: KnownStore, { name, shapes = {} }: KnownStore): string[] {
-  // The two JSON serdes read the same values.
+  // Release 0.2.0 may have recorded "json-bigint", which read the same values as "json".
   const read = (shape: string) => shape === "json-bigint" ? "json" : shape;
   return Object.entries(shapes).flatMap(([part, shape]) =>
-    shape === undefined || read(former[part] ?? shape) === read(shape)
+    shape === undefined || read(former[part] ?? shape) === shape
       ? []
       : `store "${name}" was built from the ${part} read as ${
         former[part]

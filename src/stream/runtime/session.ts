@@ -27,7 +27,6 @@ import { Commits } from "./output/commits.ts";
 import { RecordFailure, withRecords } from "./output/failures.ts";
 import { GlobalReader } from "./state/global_reader.ts";
 import type { StreamOptions } from "./options.ts";
-import { withOrderedVariants } from "./order/assignors.ts";
 import { OrderPlan } from "../graph/order_plan.ts";
 import { changelogRanks } from "../graph/flow.ts";
 import { WaitingTasks } from "./order/watermarks.ts";
@@ -100,8 +99,6 @@ export class Session {
   readonly #parts: SessionParts;
   readonly #time: StreamTime;
   readonly #waiting: WaitingTasks;
-  /** Whether all members support the header by which readers sort repartition topics, so that tasks may write it. */
-  #writesOrder = false;
   #hasGlobals = false;
   #globalsDatabase: Database | null = null;
   readonly #clusters: StreamClusters;
@@ -167,7 +164,6 @@ export class Session {
       options,
       outbox,
       state,
-      writesOrder: () => this.#writesOrder,
       stepTimeoutMs: Math.floor(STEP_SHARE * parts.writer.timeoutMs),
       standbys: this.#standbys,
       globals: this.#globals,
@@ -205,8 +201,9 @@ export class Session {
     const consumer: GroupConsumer = new GroupConsumer(clusters.reads, {
       groupId,
       topics: [...new Set(topology.subtopologies.flatMap(({ sources }) => sources))],
+      // The suffix tells the group that this member reads and writes the headers by which repartition topics are sorted.
       assignors: plan.hasOrderedTopics
-        ? withOrderedVariants(assignors, (isOrdered) => session!.#writesOrder = isOrdered)
+        ? assignors.map((assignor) => ({ ...assignor, name: `${assignor.name}-ordered` }))
         : assignors,
       startAt: { at: options.startAt },
       firstTopics: parts.firstTopics,

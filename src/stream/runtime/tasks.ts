@@ -47,8 +47,6 @@ interface TasksParts extends Tallies {
   readonly globals: GlobalTables;
   readonly state: StateParts;
   readonly plan: OrderPlan;
-  /** Whether all members of the group support the header by which readers sort repartition topics. */
-  readonly writesOrder: () => boolean;
   /** How long an asynchronous step may take, in milliseconds. */
   readonly stepTimeoutMs: number;
   /** The standby replicas of this instance; null if standby replicas are disabled. */
@@ -216,8 +214,7 @@ export class Tasks {
   }
 
   #start({ subtopology, partition, inputs: unsorted, commitMetadata }: NewTask): void {
-    const { clusters, options, outbox, state, globals, standbys, stepTimeoutMs, plan, writesOrder } =
-      this.#parts;
+    const { clusters, options, outbox, state, globals, standbys, stepTimeoutMs, plan } = this.#parts;
     const { clock, timers } = clusters.reads.options;
     const local = standbys?.take(`${subtopology.id}_${partition}`) ??
       new LocalState(state, subtopology, partition);
@@ -234,9 +231,7 @@ export class Tasks {
           state.limits.check(topic, record);
           return outbox.withPartition(topic, record);
         },
-        order: plan.hasWaits
-          ? { isOrdered: (topic) => plan.isOrdered(topic) && writesOrder(), of: (topic) => plan.of(topic) }
-          : undefined,
+        order: plan.hasWaits ? plan : undefined,
         endsAtFailure: options.deadLetterTopic === null,
         failed: (failure) => this.#onFailure(failure, partition),
         late: (late) => this.#onLate(late, partition),

@@ -31,7 +31,6 @@ import {
   jsonSerde,
   partitionKeyOf,
   plainSerde,
-  serdeOf,
   type Serdes,
   textSerde,
 } from "../../../common/serdes/serde.ts";
@@ -359,7 +358,7 @@ function rowOf(key: unknown): string | null {
   }
 }
 
-const TEXT_SERDES: readonly unknown[] = [plainSerde, textSerde, jsonSerde, serdeOf("json-bigint")];
+const TEXT_SERDES: readonly unknown[] = [plainSerde, textSerde, jsonSerde];
 
 /** Throws {@link UsageError} if a sink would write plain text to a topic with a schema. */
 async function checkSubjects(cluster: Cluster, topic: string, serdes: Serdes): Promise<void> {

@@ -132,7 +132,14 @@ Deno.test("changing a source's serde or reader schema is a conflict for its down
   }
   assert.deepEqual(await changesOf(rows("schema"), rows(schema({ typed: false }))), NONE);
   assert.deepEqual(await changesOf(rows("json"), rows("text")), NONE);
-  assert.deepEqual(await changesOf(counts("json"), counts("json-bigint")), NONE);
+});
+
+Deno.test("a store that release 0.2.0 recorded with the serde json-bigint continues with json", async () => {
+  const counts = () => stream("a", { key: "json" }).groupBy((_, key) => key).count({ store: "n" });
+  const now = knownStores(topologyOf(await declared(counts), "app"));
+  const former = JSON.stringify(now).replace('"keys of a":"json"', '"keys of a":"json-bigint"');
+  assert.match(former, /json-bigint/);
+  assert.deepEqual(storeChanges(JSON.parse(former), now), { conflicts: [], notes: [] });
 });
 
 Deno.test("a re-added store whose changelog still exists is reported as continuing with its old state", async () => {

@@ -58,7 +58,6 @@ async function withTasks(
     stepTimeoutMs: Infinity,
     standbys: null,
     plan: new OrderPlan(topology),
-    writesOrder: () => true,
     onError: (error) => errors.push(error),
   });
   try {

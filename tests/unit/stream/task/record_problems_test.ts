@@ -49,9 +49,9 @@ Deno.test("the default formats keep the digits of a JSON number at any position"
   assert.deepEqual((await run(longs, [new Uint8Array(8).fill(1), "1"])).values, ["72340172838076673"]);
 });
 
-Deno.test("json-bigint keeps the digits of integers in keys, stores and sinks", async () => {
+Deno.test("the json serde keeps the digits of integers in keys, stores and sinks", async () => {
   const declare = () =>
-    stream<{ id: bigint }>("in", { value: "json-bigint" }).groupBy(({ id }) => id)
+    stream<{ id: bigint }>("in", { value: "json" }).groupBy(({ id }) => id)
       .aggregate(() => [] as bigint[], (ids, { id }) => [...ids, id]).to("out");
   const [odd, even] = ["9007199254740993", "9007199254740992"];
   assert.deepEqual(await run(declare, ...[odd, even, odd].map((id) => ["k", `{"id":${id}}`] as const)), {
