@@ -28,7 +28,7 @@ export async function run(command: string, args: string[], cwd?: string): Promis
 }
 
 /** Resolves Kafka's jars through Maven, as a class path. */
-export async function kafkaJars(): Promise<string> {
+async function kafkaJars(): Promise<string> {
   const jars = await mavenClassPath(`${here}pom.xml`);
   if (jars === null) throw new Error("failed to resolve Kafka's jars; expected a JDK and Maven");
   return jars;

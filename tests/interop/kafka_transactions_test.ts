@@ -18,7 +18,7 @@ const tools = await kafkaTools();
 const broker = sharedBroker({ configs: { "transaction.partition.verification.enable": false } });
 
 const HOUR_MS = 3_600_000;
-const driver = fileURLToPath(new URL("../../scripts/bench/peers/java/Driver.java", import.meta.url));
+const driver = fileURLToPath(new URL("./Driver.java", import.meta.url));
 
 /** Runs kafka-transactions once for each command, all in one JVM; gives the rows of what it printed, as cells. */
 async function kafkaTransactions(classPath: string, commands: readonly string[]): Promise<string[][][]> {

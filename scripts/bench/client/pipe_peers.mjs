@@ -73,7 +73,7 @@ const JOBS = {
     }
   },
   async "sluice/client"() {
-    const kafka = await (await import("./common.mjs")).connect(address);
+    const kafka = await requirePackage("../../../src/package/client/index.cjs").connect(address);
     await sendAll((values) => kafka.send("sent", values.map((value) => ({ key: `k${value.id}`, value }))));
     await kafka.close();
   },

@@ -16,7 +16,7 @@ import {
 import { runClient } from "./process.ts";
 
 /** KAFKA_HEAP_OPTS and KAFKA_JVM_PERFORMANCE_OPTS of kafka-server-start and kafka-run-class. */
-export const KAFKA_JVM = [
+const KAFKA_JVM = [
   ...["-Xmx1G", "-Xms1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"],
   ...["-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent"],
   "-Djava.awt.headless=true",

@@ -5,12 +5,16 @@
 
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { CLIENT_JVM } from "./java_process.ts";
 import { endWithUs } from "./peer.ts";
 import type { LoadWorkload } from "./workloads/under_load.ts";
 
 export const PYTHON = Deno.env.get("SLUICE_BENCH_PYTHON") ?? "/usr/bin/python3";
 const TIMEOUT_MS = 180_000;
+/**
+ * The same for all peers. The young generation holds the garbage of a whole run at a fixed rate, because the client's
+ * pauses would otherwise dominate the tail latency.
+ */
+const CLIENT_JVM = ["-Xms3g", "-Xmx3g", "-Xmn2600m", "-XX:+UseParallelGC", "-XX:+AlwaysPreTouch"];
 
 export type Configs = Readonly<Record<string, string>>;
 

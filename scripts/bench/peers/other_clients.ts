@@ -1,9 +1,18 @@
 /** librdkafka through kcat, as a producer. */
 
-import type { ProduceLoad } from "./clients.ts";
 import { runClient } from "./process.ts";
 
 const TIMEOUT_MS = 180_000;
+
+interface ProduceLoad {
+  readonly bootstrap: string;
+  readonly topic: string;
+  readonly records: number;
+  readonly recordBytes: number;
+  readonly acks: "0" | "1" | "all";
+  /** Further producer configs, by librdkafka's names. */
+  readonly configs?: Readonly<Record<string, string | number>>;
+}
 
 /** kcat takes lines; all of them are alike. */
 export async function kcatProduce(load: ProduceLoad): Promise<void> {

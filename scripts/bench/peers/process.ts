@@ -141,7 +141,7 @@ export function resetPeak(pids: readonly number[]): void {
 }
 
 /** A client did not do its work. */
-export class ClientFailure extends Error {
+class ClientFailure extends Error {
   override readonly name = "ClientFailure";
 }
 
@@ -174,12 +174,6 @@ export async function runClient(
 /** Resolves after `ms`. */
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
-}
-
-/** For how long the host of this virtual machine has kept its processors from work that was there, in seconds. */
-export function stolenSeconds(): number {
-  const all = Deno.readTextFileSync("/proc/stat").split("\n", 1)[0]!.split(/ +/);
-  return Number(all[8] ?? 0) / TICKS_PER_SECOND;
 }
 
 /** The number of CPUs, and the seconds for which they have been idle. `ioWait` is the part of that with pending disk I/O. */

@@ -7,21 +7,17 @@ import { parseArgs } from "node:util";
 import { addTo } from "../../../src/common/core/collections/lists.ts";
 import { messageOf } from "../../../src/common/core/errors.ts";
 import { root } from "../../checks/check.ts";
-import { measureBackups } from "./backups.ts";
 import { type CompanyCluster, startCompanyCluster } from "./company_cluster.ts";
 import { declaredWorkloads } from "./declared_workloads.ts";
 import { measure, type Measured, type Workload } from "./meter.ts";
 import { groupScenarios, idleNode, mirrorScenarios } from "./scenarios.ts";
 import { measureLargeTopics } from "./large_topics.ts";
-import { measureTeams } from "./teams.ts";
 import { measureTieredStorage } from "./tiered_storage.ts";
 
 const USAGE =
   "usage: deno task scale [--program PATH] [--sizes 1,10] [--nodes 1,3] [--users admin,restricted] " +
   "[--only REGEX] [--no-stalls]\n" +
-  "       deno task scale --teams [--program PATH] [--only REGEX] [--seconds N]\n" +
   "       deno task scale --tiered-storage [--program PATH] [--only REGEX]\n" +
-  "       deno task scale --backups [--program PATH] [--sizes 1,10] [--only REGEX]\n" +
   "       deno task scale --large-topics [--program PATH] [--only REGEX] [--no-kafka] [--minutes N]";
 
 const { values: options } = parseArgs({
@@ -32,12 +28,9 @@ const { values: options } = parseArgs({
     "nodes": { type: "string", default: "1,3" },
     "users": { type: "string", default: "admin,restricted" },
     "only": { type: "string", default: "" },
-    "teams": { type: "boolean", default: false },
-    "seconds": { type: "string", default: "60" },
     "no-stalls": { type: "boolean", default: false },
     "large-topics": { type: "boolean", default: false },
     "tiered-storage": { type: "boolean", default: false },
-    "backups": { type: "boolean", default: false },
     "no-kafka": { type: "boolean", default: false },
     "minutes": { type: "string", default: "" },
     "help": { type: "boolean", default: false },
@@ -50,7 +43,7 @@ if (options.help) {
 
 type Result = Partial<Measured> & Pick<Measured, "remark">;
 
-function numbersOf(name: "sizes" | "nodes" | "minutes" | "seconds"): number[] {
+function numbersOf(name: "sizes" | "nodes" | "minutes"): number[] {
   if (/^[1-9]\d*(,[1-9]\d*)*$/.test(options[name])) return options[name].split(",").map(Number);
   throw new Error(`invalid --${name} "${options[name]}"; expected positive integers, such as 1,3`);
 }
@@ -60,14 +53,6 @@ const only = new RegExp(options.only);
 if (options["large-topics"]) {
   const minutes = options.minutes === "" ? undefined : numbersOf("minutes")[0];
   await measureLargeTopics({ program: options.program, only, withKafka: !options["no-kafka"], minutes });
-  Deno.exit();
-}
-if (options.backups) {
-  await measureBackups(options.program, { sizes, only });
-  Deno.exit();
-}
-if (options.teams) {
-  await measureTeams({ program: options.program, only, seconds: numbersOf("seconds")[0]! });
   Deno.exit();
 }
 if (options["tiered-storage"]) {

@@ -1,12 +1,12 @@
 /**
  * What a record costs under the load of many small services, on three nodes of each contender:
  *
- *     deno run -A scripts/bench/services/main.ts CONTENDER... [--services N,...] [--rates N,...] [--variants NAME,...] [--warm-up S] [--max-warm-up S] [--seconds S] [--pairs N] [--counts] [--together]
+ *     deno run -A scripts/bench/services/main.ts CONTENDER... [--services N,...] [--rates N,...] [--variants NAME,...] [--warm-up S] [--max-warm-up S] [--seconds S] [--pairs N] [--together]
  *
- * A contender is `bare`, `kafka`, `deno`, `node`, or the path of an executable. All stay up, so that they stay
+ * A contender is `kafka`, `deno`, `node`, or the path of an executable. All stay up, so that they stay
  * warm, and get the load in turn. Each number of services has its own cluster of each contender. The ratios are to the
  * first cluster. With `--together`, all get their load at the same time, so that the machine's noise hits all alike;
- * that resolves differences of a few percent. It needs Go. `--counts` needs `perf`, and works for `bare` and for Bun builds.
+ * that resolves differences of a few percent. It needs Go.
  */
 
 import { BUNDLE_ENTRY, bundleForDeno } from "../../build/deno_bundle.ts";
@@ -23,15 +23,8 @@ import {
   WARM_COMPILER_SHARE,
   watchCompilerShare,
 } from "../peers/process.ts";
-import {
-  allocationRate,
-  type Counts,
-  installAllocationProbe,
-  requestCounts,
-  systemCallRates,
-} from "./counts.ts";
 import { buildLoad, GROUPS_PER_SERVICE, startLoad, type Variant, VARIANTS } from "./load.ts";
-import { type Servers, startBare, startKafka, startSluice } from "./servers.ts";
+import { type Servers, startKafka, startSluice } from "./servers.ts";
 
 const SIZES = (option("services") ?? "50").split(",").map(Number);
 /** Records per second. The first rate is also that of the warm-up. */
@@ -44,13 +37,14 @@ const WARM_UP_SECONDS = numberOption("warm-up", 90);
 const MAX_WARM_UP_SECONDS = numberOption("max-warm-up", 600);
 const SECONDS = numberOption("seconds", 30);
 const PAIRS = numberOption("pairs", 3);
-const WITH_COUNTS = Deno.args.includes("--counts");
 const IS_TOGETHER = Deno.args.includes("--together");
 /** A run counts only if the stored and the received records are this close to the offered load. */
 const TOLERANCE = 0.1;
 const COMPARED = ["CPU time, µs", "median latency, ms", "p99 latency, ms"] as const;
 
 type Load = ReturnType<typeof startLoad>;
+/** The figures of one run, by their labels. */
+type Counts = ReadonlyMap<string, number>;
 
 interface Cluster {
   readonly name: string;
@@ -101,19 +95,6 @@ async function measure(servers: Servers, load: Load, rate: number): Promise<Coun
   ]);
 }
 
-/** These are counted after the measurement, because counting costs CPU time. */
-async function count(servers: Servers, load: Load, rate: number): Promise<Counts> {
-  const [requestsBefore, before] = [await requestCounts(servers), await load.totals()];
-  const systemCalls = await systemCallRates(servers, SECONDS);
-  const [requests, after] = [await requestCounts(servers), await load.totals()];
-  const records = after.acknowledged - before.acknowledged;
-  return new Map([
-    ...[...requests].map(([name, count]) => [name, (count - requestsBefore.get(name)!) / records] as const),
-    ...[...systemCalls].map(([name, calls]) => [name, calls / rate] as const),
-    ["allocated objects", await allocationRate(servers, directory) / rate],
-  ]);
-}
-
 function report(clusters: readonly Cluster[], runs: readonly (readonly Counts[])[], title: string): void {
   const names = clusters.map(({ name }) => name);
   const medians = (row: string) =>
@@ -131,7 +112,6 @@ function report(clusters: readonly Cluster[], runs: readonly (readonly Counts[])
 }
 
 async function start(name: string, services: number): Promise<Servers> {
-  if (name === "bare") return await startBare();
   const setup = { services, isSecure: CHOSEN_VARIANTS.includes("secure") };
   if (name === "kafka") return await startKafka(setup);
   if (name === "node") return await startSluice(["node", `${root}src/package/sluice.js`], setup);
@@ -184,7 +164,7 @@ async function compare(
           const measured = await measure(servers, load, rate);
           if (measured === null) return;
           console.error(name, COMPARED.map((row) => `${row}: ${measured.get(row)!.toFixed(1)}`).join("; "));
-          pair.set(at, new Map([...measured, ...WITH_COUNTS ? await count(servers, load, rate) : []]));
+          pair.set(at, measured);
         }));
       if (pair.size === clusters.length) { for (const [at, figures] of pair) runs[at]!.push(figures); }
     }
@@ -194,12 +174,11 @@ async function compare(
 
 const unknown = CHOSEN_VARIANTS.find((variant) => !VARIANTS.includes(variant));
 if (unknown !== undefined) throw new Error(`invalid variant "${unknown}"; expected ${VARIANTS.join(", ")}`);
-const contenders = Deno.args.filter((word) => /\/|^(bare|kafka|deno|node)$/.test(word));
-if (contenders.length === 0) throw new Error("missing contender; expected bare, kafka, deno, node or a path");
+const contenders = Deno.args.filter((word) => /\/|^(kafka|deno|node)$/.test(word));
+if (contenders.length === 0) throw new Error("missing contender; expected kafka, deno, node or a path");
 const directory = await Deno.makeTempDir({ prefix: "sluice-services-" });
 try {
   const program = await buildLoad(directory);
-  if (WITH_COUNTS) installAllocationProbe(directory);
   await using stack = new AsyncDisposableStack();
   const clusters: Cluster[] = [];
   for (const services of SIZES) {

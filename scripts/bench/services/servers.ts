@@ -12,8 +12,7 @@ import {
 } from "../../../src/common/security/acl/names.ts";
 import { SCRAM_MECHANISMS } from "../../../src/common/security/sasl/scram/scram_keys.ts";
 import { clientOf } from "../../../tests/harness/client.ts";
-import { bunPath } from "../../runtimes.ts";
-import { freePort, untilListening } from "../../testing/free_ports.ts";
+import { freePort } from "../../testing/free_ports.ts";
 import { kafkaTools } from "../../../tests/harness/kafka_tools.ts";
 import { startCluster, writeCertificates } from "../peers/cluster.ts";
 import { UNSYNCED } from "../peers/sluice_peer.ts";
@@ -29,7 +28,6 @@ const START_MS = 60_000;
 export interface Servers extends AsyncDisposable {
   readonly port: number;
   readonly pids: readonly number[];
-  readonly metricsPorts: readonly number[];
   /** The port and the CA file of a listener with TLS and SCRAM, if there is one. */
   readonly secure?: { readonly port: number; readonly authority: string } | undefined;
 }
@@ -91,17 +89,8 @@ async function start(
   return {
     port: ports.client[0]!,
     pids,
-    metricsPorts: ports.metrics,
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   };
-}
-
-export function startBare(): Promise<Servers> {
-  return start((node, directory, { client, peer, metrics }) => [
-    bunPath(),
-    `${import.meta.dirname}/bare_node.mjs`,
-    ...[node, directory, metrics[node], client, peer].map(String),
-  ], (port) => untilListening(port, START_MS));
 }
 
 /** Starts three nodes of Sluice, and creates the topics of the services. */
@@ -132,7 +121,7 @@ export async function startKafka(setup: Setup): Promise<Servers> {
   });
   const port = Number(cluster.bootstrap.split(":").at(-1));
   await createServices(port, setup);
-  return { ...cluster, port, metricsPorts: [], secure };
+  return { ...cluster, port, secure };
 }
 
 /** Creates the topic of each service, and its user, who may use that topic and the groups that are named after it. */

@@ -1,6 +1,6 @@
 /**
  * A load generator that costs little itself: it sends frames that were encoded beforehand, keeps a number of them
- * under way on each connection, and counts the answers. It speaks to the broker and to the bare server alike.
+ * under way on each connection, and counts the answers.
  */
 
 import { ByteWriter, concatenate } from "../../../src/common/core/bytes/bytes.ts";

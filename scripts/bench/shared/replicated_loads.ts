@@ -73,7 +73,7 @@ async function light({ bootstrap, name, leaderPorts }: Topic, batches: number): 
   return results.reduce((sum, { requests }) => sum + requests, 0);
 }
 
-/** Pre-encoded requests for one partition, one at a time, as in `floor/main.ts`. */
+/** Pre-encoded requests for one partition, one at a time. */
 function oneInFlight(records: number): ReplicatedLoad["send"] {
   return async ({ name, leaderPorts: [port] }, batches) => {
     const frame = produceFrame(name, { count: records, size: 1000 }, { partitions: [0], acks: -1 });

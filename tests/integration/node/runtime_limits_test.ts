@@ -1,7 +1,7 @@
 /** Each limit in the tables of the manual's page "Limits" holds on every runtime, within bounded memory. */
 
 import assert from "node:assert/strict";
-import { costlyRecords } from "../../../scripts/bench/limits/schema_offenders.ts";
+import { costlyRecords } from "../../unit/tools/registry/costly_records.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { fetch as fetchApi } from "../../../src/common/protocol/messages/01_fetch.ts";
 import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";

@@ -1,7 +1,7 @@
 /** Work on schemas and records that passes a limit fails alone, whoever asked for it. */
 
 import assert from "node:assert/strict";
-import { costlyRecords } from "../../../scripts/bench/limits/schema_offenders.ts";
+import { costlyRecords } from "../../unit/tools/registry/costly_records.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { withId } from "../../../src/common/schemas/wire_format.ts";

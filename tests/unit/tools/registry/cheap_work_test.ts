@@ -1,7 +1,7 @@
 /** Work that a schema bounds needs no helper process, and a helper that does not respond is replaced. */
 
 import assert from "node:assert/strict";
-import { costlyRecords } from "../../../../scripts/bench/limits/schema_offenders.ts";
+import { costlyRecords } from "./costly_records.ts";
 import { encodeUtf8, textOf } from "../../../../src/common/core/bytes/utf8.ts";
 import { currentPlatform } from "../../../../src/common/platform/adapters/current.ts";
 import type { ChildProcess } from "../../../../src/common/platform/process.ts";

@@ -7,7 +7,7 @@ import type { ChildProcess } from "../../../../src/common/platform/process.ts";
 import { Sandbox } from "../../../../src/tools/registry/sandbox/sandbox.ts";
 import { SandboxedSchema } from "../../../../src/tools/registry/sandbox/sandboxed_schema.ts";
 import { outcomesOf } from "../../../../src/tools/registry/sandbox/record_jobs.ts";
-import { costlyRecords } from "../../../../scripts/bench/limits/schema_offenders.ts";
+import { costlyRecords } from "./costly_records.ts";
 import { sandboxInProcess } from "./sandbox_in_process.ts";
 
 const platform = await currentPlatform();

@@ -1,3 +1,0 @@
-import { stream } from "sluice/stream";
-
-stream("orders").groupByKey().count().to("sums");
