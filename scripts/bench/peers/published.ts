@@ -1,6 +1,7 @@
 /**
  * Generates the README's figures and the sizing guide's CPU table, from complete results only. `deno task bench` saves
- * the README's rows in headlines.json, so that scripts/generate/docs.ts can combine them with ../services/results.json.
+ * the README's rows in headlines.json, so that scripts/generate/docs.ts can combine them with ../services/results.json
+ * and the tables of ../README.md.
  */
 
 import { root } from "../../checks/check.ts";
@@ -84,19 +85,31 @@ function servicesHeadline(result: ServicesResult): Headline {
   };
 }
 
-/** Replaces the list of reasons on the README's first screen. */
-export function withReasons(readme: string, headlines: Headlines, services: ServicesResult): string {
-  const { start, memory, replicated } = headlines;
-  const cpu = servicesHeadline(services);
+/** Returns the cells that follow `label` in a table of the benchmark guide. */
+function cellsOf(guide: string, label: string): string[] {
+  const row = guide.split("\n").map((line) => line.split("|").slice(1, -1).map((cell) => cell.trim()))
+    .find(([first]) => first === label);
+  if (row === undefined) throw new Error(`the benchmark guide has no row "${label}"`);
+  return row.slice(1);
+}
+
+/** Replaces the list of reasons on the README's first screen. `guide` is the text of ../README.md. */
+export function withReasons(readme: string, { start, memory }: Headlines, guide: string): string {
+  const [oneRate] = cellsOf(guide, "one caller, 300 bytes");
+  const [manyRate, , manyP99] = cellsOf(guide, "64 callers, 100 partitions, 300 bytes");
+  const ratioOf = (job: string) => cellsOf(guide, job)[1]!.split(" ")[0];
   const reasons = [
     `- **It starts at once.** With no JVM or config file, it stores its first record after ${start.ours} and uses ` +
-    `${memory.ours}. Kafka needs ${start.theirs} and ${memory.theirs}.`,
-    `- **It is cheap to run.** With ${services.services} services that send ${
-      services.rate / services.services
-    } records a second each, a record takes ${cpu.ours} of CPU time, ` +
-    `and ${cpu.theirs} on Kafka.`,
-    `- **It replaces Kafka.** Clients, configs and data directories keep working. With three replicas in memory on ` +
-    `one machine, Sluice stores ${replicated.ours} and Kafka ${replicated.theirs}. It is young, so read [its limits](#limits).`,
+    `${memory.ours}. Kafka needs ${start.theirs} and ${memory.theirs} ([method](#performance)).`,
+    "- **One node is durable.** It syncs to disk before it acknowledges `acks=all`, and stores " +
+    `${oneRate} records a second for one caller, or ${manyRate} for 64 callers with a p99 of ${manyP99} ` +
+    "([method](scripts/bench/README.md#durable-writes)).",
+    `- **It works in pipes.** Producing lines takes ${
+      ratioOf("produce lines")
+    } the CPU time of kcat, and printing ` +
+    `records as JSON ${ratioOf("consume JSON records")} ([method](scripts/bench/README.md#shell-pipelines)).`,
+    "- **It replaces Kafka.** Clients, configs and data directories keep working. It is young, so read " +
+    "[its limits](#limits).",
   ];
   return replaced(readme, /^- \*\*It starts at once[^]*?(?=\n\n)/m, reasons.join("\n"));
 }
@@ -106,12 +119,14 @@ export function withPerformanceSection(
   headlines: Headlines,
   services: ServicesResult,
 ): string {
-  const { kafka, machine, fileSystem, start, memory, replicated, leastFavourable } = headlines;
-  const rows = [start, memory, servicesHeadline(services), replicated, leastFavourable];
+  const { kafka, machine, fileSystem, replicated, leastFavourable } = headlines;
+  const rows = [servicesHeadline(services), replicated, leastFavourable];
   const section = [
     "## Performance",
-    `The table compares the Sluice executable on Bun with ${kafka}. Brokers and clients share one machine: ` +
-    `${machine}. For the CPU time per record, it is ${services.machine}. Each ratio is the median of the ratios of ` +
+    `These figures compare the Sluice executable on Bun with ${kafka}. Brokers and clients share one machine: ` +
+    `${machine}. The start time at the top of this page runs from the start of the process to the first acknowledged ` +
+    "record, and the memory is the resident memory 5 s later.",
+    `For the CPU time per record, the machine is ${services.machine}. Each ratio is the median of the ratios of ` +
     "paired runs, with their range, so it can differ from the quotient of the two medians. A result is level if the " +
     "pairs disagree on which side is better.",
     table(
@@ -126,12 +141,13 @@ export function withPerformanceSection(
   return replaced(readme, /^## Performance\n[^]*?(?=^## )/m, `${section.join("\n\n")}\n\n`);
 }
 
-/** Returns the README with the figures of the two saved files. */
+/** Returns the README with the saved figures. */
 export function readmeWithFigures(): string {
   const read = (path: string) => Deno.readTextFileSync(root + path);
   const headlines: Headlines = JSON.parse(read(HEADLINES_PATH));
   const services: ServicesResult = JSON.parse(read("scripts/bench/services/results.json"));
-  return withPerformanceSection(withReasons(read("README.md"), headlines, services), headlines, services);
+  const readme = withReasons(read("README.md"), headlines, read("scripts/bench/README.md"));
+  return withPerformanceSection(readme, headlines, services);
 }
 
 /** The table has the cost of one node, for the workloads that produce at the highest rate. */

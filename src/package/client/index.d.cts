@@ -187,8 +187,8 @@ export interface Health {
 /**
  * The serialization format of keys or values. Without a format, these defaults apply:
  * - Writing: strings and bytes are written unchanged, and everything else as JSON. They are read back with their type.
- * - Reading from other producers: a value is parsed if it is a JSON object or array, or a scalar that prints as the same
- *   text. Keys and all other values are returned as strings, or as bytes if they are not valid UTF-8.
+ * - Reading from other producers: a value is parsed if it is valid JSON. Keys and all other values are returned as
+ *   strings, or as bytes if they are not valid UTF-8.
  */
 export type Format<T> =
   | "json"

@@ -105,22 +105,27 @@ Deno.test("the generated README keeps a row that Sluice loses, and changes no ot
   const headlines = headlinesOf(resultsWith({ tls: resultWith([50, 60, 70]) }));
   const after = withPerformanceSection(before, headlines, services);
   assert.match(after, /TLS, two consumers \| 60.0 MB\/s \| 100 MB\/s \| 0.6x \(0.5 to 0.7\) \|/);
-  assert.match(after, /first record \| 180 ms \| 100 ms \| 1.8x \(1.5 to 2\) \|/);
+  assert.match(after, /three replicas \| 180 MB\/s \| 100 MB\/s \| 1.8x \(1.5 to 2\) \|/);
   assert.match(after, /50 services, 1,000 records\/s \| 400 µs \| 2,000 µs \| 0.21x \(0.2 to 0.3\) \|/);
-  assert.equal(after.match(/^\|.*x \(.* to .*\) \|$/gm)!.length, 5);
+  assert.equal(after.match(/^\|.*x \(.* to .*\) \|$/gm)!.length, 3);
   assert.equal(after.split("## Performance")[0], before.split("## Performance")[0]);
   assert.equal(after.split("## Manual")[1], before.split("## Manual")[1]);
   assert.equal(withPerformanceSection(after, headlines, services), after);
 });
 
-Deno.test("the reasons on the README's first screen have the figures of its table", async () => {
-  const [firstScreen] = withReasons(await page("README.md"), headlinesOf(resultsWith()), services).split(
-    "\n## ",
-  );
+Deno.test("the README's first screen has the figures of the results and of the benchmark guide", async () => {
+  const guide = [
+    "| one caller, 300 bytes | 1,111 | 300 µs | 1.0 ms |",
+    "| 64 callers, 100 partitions, 300 bytes | 22,222 | 30 µs | 3.3 ms |",
+    "| produce lines | kcat | 4.4x (4.3 to 4.5) |",
+    "| consume JSON records | kcat | 0.55x (0.5 to 0.6) |",
+  ].join("\n");
+  const [readme, headlines] = [await page("README.md"), headlinesOf(resultsWith())];
   assert.match(
-    firstScreen!,
-    /after 180 ms and uses 180 MiB.*\n.*400 µs.*2,000 µs.*\n.*180 MB\/s and Kafka 100 MB\/s.*\n\n/,
+    withReasons(readme, headlines, guide).split("\n## ")[0]!,
+    /after 180 ms and uses 180 MiB. Kafka needs 100 ms and 100 MiB.*\n.*1,111 .*22,222 .*3.3 ms.*\n.*4.4x .*0.55x .*\n.*\n\n/,
   );
+  assert.throws(() => withReasons(readme, headlines, ""), /has no row "one caller, 300 bytes"/);
 });
 
 Deno.test("RESULTS.md withdraws the p99 ratio if Kafka did far better in a tuning trial", () => {

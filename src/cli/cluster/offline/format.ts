@@ -13,7 +13,7 @@ export const formatCommand = defineCommand({
     }),
   },
   description:
-    message`Allows the node with this data directory to form a new cluster at its next start. Run it once, on the first node of the --join list, as the user that runs the node, and never from a service file: a disk that is not mounted would then form a second cluster. A node whose controller is on loopback, and nodes that share a list of --controllers, do not need it.`,
+    message`Allows the node with this data directory to form a new cluster at its next start. Run it once, on the first node of the --join list, as the user that runs the node, and never from a service file: a disk that is not mounted would then form a second cluster. A node does not need it if its controller is on loopback, or if its --controllers list names another node.`,
   examples: [["sluice cluster format /var/lib/sluice", "Before the first start of the first node"]],
   async run({ directory }, context) {
     const { disk } = context.platform;

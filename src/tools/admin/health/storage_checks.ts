@@ -37,7 +37,7 @@ function records(dirs: readonly LogDirDescription[], { brokers }: ClusterOvervie
         status: "wrong",
         check: `records of ${topic}-${partition}`,
         detail: isLost
-          ? `broker ${brokerId} has lost ${offsets}, and no replica has a copy; put the segment back from a backup, ` +
+          ? `broker ${brokerId} has lost ${offsets}, and no replica has a copy; restore a copy of the segment file, ` +
             `or accept the loss with ${command}`
           : `broker ${brokerId} is missing ${offsets} and is waiting for a copy from another replica. ` +
             "If these offsets are at the end of the log, later ones may be missing too. " +

@@ -134,7 +134,7 @@ export const groupConfigs = {
     min: 1,
     acts: true,
   }),
-  "offsets.retention.minutes": int("How many minutes the offsets of an empty group are kept.", 10_080, {
+  "offsets.retention.minutes": int("How many minutes an unused committed offset is kept.", 10_080, {
     min: 1,
     acts: true,
   }),
