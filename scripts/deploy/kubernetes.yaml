@@ -1,7 +1,7 @@
-# Generated from scripts/deploy/helm/sluice by scripts/generate/kubernetes.ts (2ce6fa8664b1).
+# Generated from scripts/deploy/helm/sluice by scripts/generate/kubernetes.ts (bdc2f603b009).
 #
 # Three nodes, each broker and controller, behind the name "sluice": kubectl apply -f scripts/deploy/kubernetes.yaml
-# Build the image as sluice:0.2.0 and load it into the cluster, or push it to your registry and name that below.
+# Build the image as sluice:0.3.0 and load it into the cluster, or push it to your registry and name that below.
 # Clients connect to sluice.NAMESPACE.svc:9092.
 #
 # For more brokers raise "replicas": only the first three are controllers. Before you LOWER it, take out each pod
@@ -70,7 +70,7 @@ spec:
                   matchLabels: { app: sluice }
       containers:
         - name: sluice
-          image: sluice:0.2.0
+          image: sluice:0.3.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

@@ -7,7 +7,7 @@ import { taskArguments, TEXT } from "../../arguments.ts";
 import { root, runProgram } from "../../checks/check.ts";
 
 /** Stands for the last release until one is tagged. */
-const UNTAGGED = "e3d20f3d";
+const UNTAGGED = "276d15a2";
 
 async function run(cwd: string, command: string, ...args: string[]): Promise<void> {
   const { success } = await new Deno.Command(command, { args, cwd }).spawn().status;
