@@ -10,7 +10,7 @@ import { checksumOf, intactOf, type Repository } from "./repository.ts";
 
 /** Up to this many objects, a listing is one request, and each run does all upkeep. */
 const SMALL_BACKUP = 1_000;
-export const UPKEEP_INTERVAL_MS = 6 * 3_600_000;
+const UPKEEP_INTERVAL_MS = 6 * 3_600_000;
 const NEVER: Upkeep = { objectCount: 0, checkedMs: 0, reports: "", pruned: null };
 
 export interface UpkeepPlan {
