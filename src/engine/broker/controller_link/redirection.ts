@@ -33,10 +33,13 @@ export class Redirection {
   readonly #parts: RedirectionParts;
   readonly #timer: Timer;
   #contactMs = -Infinity;
-  /** The checks in a row without contact with the quorum. A count leaves out the pauses of this process. */
+  /** How many consecutive checks found no contact with the quorum. Unlike a duration, this excludes process pauses. */
   #silentChecks = 0;
   #hadLostReplica = false;
-  /** When the first round and the last one began; null while the broker is not cut off. */
+  /**
+   * A broker that is cut off from its cluster closes its client connections in repeated rounds. These are the start
+   * times of the first and the latest round, in monotonic milliseconds; null while the broker is in contact.
+   */
   #rounds: { readonly firstMs: number; readonly lastMs: number } | null = null;
 
   constructor(parts: RedirectionParts) {
@@ -48,7 +51,7 @@ export class Redirection {
     this.#timer.cancel();
   }
 
-  /** Makes the handler of a lookup close the connection instead, while a round lasts. */
+  /** During a round of disconnections, closes the connection instead of serving Metadata or FindCoordinator. */
   guard(handler: Handler): Handler {
     if (handler.api !== metadata && handler.api !== findCoordinator) return handler;
     const handle: Handler["handle"] = (request, context) => {
