@@ -17,8 +17,11 @@ import { Retries } from "../../../common/platform/time/retries.ts";
 import type { Cluster } from "../../cluster.ts";
 import { BrokerError, isTransient } from "../../errors.ts";
 import { EVERY_MINUTE, SILENT_MS } from "../../warnings.ts";
-import { type Assignments, type Assignor, type AssignorMember } from "../assignors/assignor.ts";
-import { assignorOf } from "../assignors/index.ts";
+import type { Assignments, Assignor, AssignorMember } from "../assignors/assignor.ts";
+import { cooperativeStickyAssignor } from "../assignors/cooperative_sticky.ts";
+import type { AssignorName } from "../assignors/names.ts";
+import { rangeAssignor } from "../assignors/range.ts";
+import { roundRobinAssignor } from "../assignors/round_robin.ts";
 import {
   CONSUMER_PROTOCOL,
   decodeAssignment,
@@ -462,4 +465,16 @@ function memberOf({ memberId, groupInstanceId, metadata }: JoinResponse["members
     const nothing = { topics: new Set<string>(), userData: null, owned: new Map(), rackId: null };
     return { memberId, groupInstanceId, subscription: { ...nothing, generationId: NO_GENERATION } };
   }
+}
+
+// The assignors by their names.
+
+const assignors: Readonly<Record<AssignorName, Assignor>> = {
+  range: rangeAssignor,
+  roundrobin: roundRobinAssignor,
+  "cooperative-sticky": cooperativeStickyAssignor,
+};
+
+function assignorOf(name: AssignorName): Assignor {
+  return assignors[name];
 }

@@ -4,7 +4,7 @@
  */
 
 import { isInternalTopic } from "../../../common/core/topic_names.ts";
-import { ErrorCode } from "../../../common/protocol/error_codes.ts";
+import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
 import {
   addPartitionsToTxn,
   type AddPartitionsToTxnRequest,
@@ -16,7 +16,6 @@ import {
   TransactionPermission,
 } from "../../../common/security/acl/permissions.ts";
 import type { BrokerContext } from "../context.ts";
-import { addPartitions, resultOf } from "../transactions/add_partitions.ts";
 import { fencedErrorCode } from "../transactions/errors.ts";
 import { brokerApi } from "./declaration.ts";
 
@@ -94,4 +93,77 @@ export async function addPartitionsOfBroker(
 ): Promise<AddPartitionsToTxnResponse> {
   const results = transactions.map((one) => addPartitions(broker, one, ADDED_BY_BROKERS));
   return { resultsByTransaction: await Promise.all(results) };
+}
+
+// Handles AddPartitionsToTxn for one transaction. The request comes from a client, or from a broker that receives the
+// transaction's records.
+
+type Transaction = NonNullable<AddPartitionsToTxnRequest["transactions"]>[number];
+type Result = NonNullable<AddPartitionsToTxnResponse["resultsByTransaction"]>[number];
+
+/** Gives the error code of a partition. */
+type ErrorOf = (topic: string, partition: number) => number;
+
+/**
+ * Adds partitions to a transaction, or checks whether they are in it. `transactionVersion` is the client's
+ * `transaction.version`. All partitions are added, or none.
+ */
+async function addPartitions(
+  broker: BrokerContext,
+  transaction: Transaction,
+  transactionVersion: number,
+): Promise<Result> {
+  const exists: ErrorOf = (topic, partition) =>
+    broker.metadata.topic(topic)?.partitions[partition] === undefined
+      ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      : ErrorCode.NONE;
+  const hasUnknown = transaction.topics.some(({ name, partitions }) =>
+    partitions.some((partition) => exists(name, partition) !== ErrorCode.NONE)
+  );
+  if (hasUnknown) {
+    return resultOf(
+      transaction,
+      (topic, partition) => exists(topic, partition) || ErrorCode.OPERATION_NOT_ATTEMPTED,
+    );
+  }
+  const { transactionalId, producerEpoch, verifyOnly } = transaction;
+  const producerId = Number(transaction.producerId);
+  const partitions = transaction.topics.map(({ name, partitions }) => ({ topic: name, partitions }));
+  if (verifyOnly) {
+    const codes = broker.transactions.look(transactionalId, { producerId, producerEpoch }, partitions);
+    let next = 0;
+    return resultOf(transaction, () => unlessStale(broker, codes[next++]!));
+  }
+  const { errorCode } = await broker.transactions.ask({
+    type: "addPartitions",
+    transactionalId,
+    producerId,
+    producerEpoch,
+    partitions,
+    transactionVersion,
+  });
+  return resultOf(transaction, () => errorCode);
+}
+
+/**
+ * A coordinator that has been replaced does not know what the producer has told its successor. Its refusal would be
+ * fatal for the producer, so without a lease it gives a retriable error instead.
+ */
+function unlessStale({ hasLease }: BrokerContext, errorCode: number): number {
+  const isFinal = errorCode !== ErrorCode.NONE && !errorInfo(errorCode).retriable;
+  return isFinal && !hasLease() ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode;
+}
+
+/** Builds the result for one transaction: an error code for each partition, in the order of the request. */
+function resultOf({ transactionalId, topics }: Transaction, errorOf: ErrorOf): Result {
+  return {
+    transactionalId,
+    topicResults: topics.map(({ name, partitions }) => ({
+      name,
+      resultsByPartition: partitions.map((partitionIndex) => ({
+        partitionIndex,
+        partitionErrorCode: errorOf(name, partitionIndex),
+      })),
+    })),
+  };
 }

@@ -3,10 +3,11 @@
  * coordinator/group/consumer.
  */
 
+import { type Matcher, matcherOf } from "../../../common/core/text/patterns.ts";
 import { AWAY_EPOCH } from "../../coordinator/group/assigned/member.ts";
 import { heartbeatError } from "../../coordinator/group/consumer/heartbeat.ts";
 import type { Later } from "../../../common/core/work/later.ts";
-import type { Steps } from "../../../common/core/work/steps.ts";
+import { mapSteps, type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   consumerGroupHeartbeat,
@@ -17,7 +18,6 @@ import { GroupPermission, TopicPermission } from "../../../common/security/acl/p
 import type { RequestContext } from "../../server/handlers.ts";
 import type { BrokerContext } from "../context.ts";
 import { groupRequestContext, isBlank } from "../groups/member_request.ts";
-import { matchTopics } from "../groups/topic_patterns.ts";
 import { brokerApi } from "./declaration.ts";
 
 const LEAVING_EPOCH = -1;
@@ -111,4 +111,39 @@ function problemOf(request: ConsumerGroupHeartbeatRequest, apiVersion: number): 
   return request.subscribedTopicNames === null && request.subscribedTopicRegex === null
     ? "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining."
     : null;
+}
+
+// Finds the topics that match a consumer group member's subscription pattern (KIP-848). Only topics that the member may
+// describe are considered.
+
+interface InvalidPattern {
+  readonly pattern: string;
+  readonly problem: string;
+}
+
+/**
+ * Returns, for each pattern, the sorted names of the matching topics. If any pattern is invalid, returns the first
+ * invalid pattern instead.
+ */
+function* matchTopics(
+  broker: BrokerContext,
+  patterns: readonly string[],
+  context: RequestContext,
+): Steps<ReadonlyMap<string, readonly string[]> | InvalidPattern> {
+  if (patterns.length === 0) return new Map();
+  const matchers: (readonly [string, Matcher])[] = [];
+  for (const pattern of patterns) {
+    const matcher = yield* waitFor(matcherOf(pattern));
+    if (typeof matcher !== "function") return { pattern, ...matcher };
+    matchers.push([pattern, matcher]);
+  }
+  const names = [...broker.metadata.image.topics.byName.keys()].sort();
+  const matching = yield* mapSteps(names, (name) => {
+    const found = matchers.filter(([, matches]) => matches(name)).map(([pattern]) => pattern);
+    return found.length > 0 && broker.access.has(context, TopicPermission.DESCRIBE, name) ? found : [];
+  });
+  return new Map(patterns.map((pattern) => [
+    pattern,
+    names.filter((_, index) => matching[index]!.includes(pattern)),
+  ]));
 }

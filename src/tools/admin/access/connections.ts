@@ -4,6 +4,7 @@ import type { Cluster } from "../../../client/cluster.ts";
 import { mustSucceed, NotServedError } from "../../../client/errors.ts";
 import { NetworkError } from "../../../common/platform/network/network.ts";
 import { listConnections as listConnectionsApi } from "../../../common/protocol/own/list_connections.ts";
+import type { Decoded } from "../../../common/protocol/schema.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { brokerId } from "../fields.ts";
 import { operation } from "../operation.ts";
@@ -20,7 +21,6 @@ import {
   withDefault,
 } from "../schema.ts";
 import { otherBrokers, runningBrokers } from "../cluster/brokers.ts";
-import { clientTotals } from "./client_totals.ts";
 
 const openConnection = named(
   "Connection",
@@ -134,4 +134,31 @@ export async function connectionsOf(
       : error.message;
     return { broker, reason };
   }
+}
+
+// Combines the reports of a client that pushes its metrics to several brokers (KIP-714), as the Java client does.
+
+type Reported = Decoded<typeof listConnectionsApi.response>["connections"][number]["metrics"][number];
+type Total = Pick<Reported, "name" | "attributes" | "value">;
+
+/**
+ * Takes the metrics of each connection, and returns those to show with it. A client's values are shown only with the
+ * connection of its last push, and its counters are summed over all brokers.
+ */
+function clientTotals(reports: readonly (readonly Reported[])[]): Total[][] {
+  const shown = reports.map((): Total[] => []);
+  const newestFirst = reports
+    .flatMap((metrics, connection) => metrics.map((one) => ({ ...one, connection })))
+    .sort((one, other) => one.ageMs - other.ageMs);
+  for (const values of Map.groupBy(newestFirst, (one) => one.instanceId || one.connection).values()) {
+    const newest = values[0]!.connection;
+    const totals = new Map<string, Total>();
+    for (const { name, attributes, value, isCounter, connection } of values) {
+      if (!isCounter && connection !== newest) continue;
+      const key = JSON.stringify([name, attributes]);
+      totals.set(key, { name, attributes, value: value + (isCounter ? totals.get(key)?.value ?? 0 : 0) });
+    }
+    shown[newest]!.push(...totals.values());
+  }
+  return shown;
 }

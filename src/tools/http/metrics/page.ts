@@ -8,13 +8,14 @@
 import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { mapSteps, type PlainSteps } from "../../../common/core/work/steps.ts";
+import { maxLagSeconds } from "../../../common/metrics/catalog.ts";
+import { THRESHOLDS } from "../../../common/metrics/thresholds.ts";
 import { collect } from "./collect.ts";
 import type { HttpContext } from "../context.ts";
 import * as catalog from "../../../common/metrics/catalog.ts";
 import { PartitionTotals } from "../../../common/metrics/partition_totals.ts";
 import type { GroupSample, PartitionSample } from "../../../common/metrics/samples.ts";
 import { Traffic } from "../../../common/metrics/traffic.ts";
-import { groupPartitionWeight, groupWeight, heaviest, partitionWeight, trafficWeight } from "./selection.ts";
 import type { SeesGroup } from "./shared_pages.ts";
 import { labelsText, type MetricsFormat, MetricsText } from "../../../common/metrics/text.ts";
 
@@ -195,4 +196,43 @@ export function metricsPage(
   } = {},
 ): PlainSteps<PagePieces> {
   return new Page(context, format).write(groups, seesGroup);
+}
+
+// Chooses the series that `/metrics` keeps when there are more than its limits allow.
+
+/** The weight of a series that an alert rule needs. It is kept even beyond the limit. */
+const ALERTING = Infinity;
+
+/** Returns the `limit` items with the largest weights, in their order. Only numbers are sorted, which is fast. */
+function heaviest<T>(
+  items: readonly T[],
+  { limit, weightOf }: { readonly limit: number; weightOf(item: T): number },
+): readonly T[] {
+  if (items.length <= limit) return items;
+  const weights = new Float64Array(items.map(weightOf));
+  const least = weights.toSorted()[items.length - limit] ?? ALERTING;
+  // Items with exactly that weight get the room that the heavier ones leave.
+  let room = least === ALERTING ? Infinity : limit - weights.filter((weight) => weight > least).length;
+  return items.filter((_, index) => weights[index]! > least || (weights[index] === least && room-- > 0));
+}
+
+function trafficWeight({ bytesIn, bytesOut }: Traffic): number {
+  return bytesIn + bytesOut;
+}
+
+function partitionWeight({ isAlerting, isUnderReplicated, traffic }: PartitionSample): number {
+  if (isAlerting) return ALERTING;
+  return isUnderReplicated ? Number.MAX_VALUE : trafficWeight(traffic);
+}
+
+/** The time lag. A group whose time lag is unknown still comes before those that have caught up. */
+function groupWeight(group: GroupSample): number {
+  const seconds = maxLagSeconds(group) ?? 0;
+  if (seconds > THRESHOLDS.groupLagSeconds) return ALERTING;
+  return group.unknownPartitions > 0 || group.lags.some(Boolean) ? 1 + seconds : 0;
+}
+
+/** The lag in records. A partition that is old enough to fire the alert of its group comes before the others. */
+function groupPartitionWeight({ lag, lagSeconds }: GroupSample["partitions"][number]): number {
+  return lagSeconds > THRESHOLDS.groupLagSeconds ? Number.MAX_SAFE_INTEGER + lag : lag;
 }
