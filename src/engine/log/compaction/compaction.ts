@@ -141,13 +141,15 @@ class Compaction {
     const { isStopped = () => false } = this.#options;
     const appendedBefore = loop.activity.compactableBytes;
     const urgency = () => this.#urgency(loop.activity.compactableBytes - appendedBefore);
-    const outcome = await runSteps(this.#attempt(), {
+    const attempted = await runSteps(this.#attempt(), {
       loop,
       what: COMPACTION,
       hasShortTurns: true,
       urgency,
       isStopped,
     });
+    // After a truncation, new records take the offsets that this pass has compacted.
+    const outcome = attempted === "done" && this.#isOutdated ? "interrupted" : attempted;
     const endOffset = this.#map.latestOffset + 1;
     const log = this.#log;
     if (outcome === "done") log.cleaning.onCompacted(endOffset);
@@ -310,7 +312,7 @@ class Compaction {
 
   #throwIfCorrupt(segment: Segment, { fault }: OrderedBatches): void {
     if (fault === null) return;
-    if (segment.deleted) throw new Stopped("the segment is being removed");
+    if (segment.deleted || this.#isOutdated) throw new Stopped("the segment is being removed or truncated");
     const path = segment.path(LOG_SUFFIX);
     throw new Corruption(
       `cannot compact ${this.#log.name}: ${path} has an invalid batch (${fault})`,
@@ -347,6 +349,8 @@ class Compaction {
       if (!writer.isUnchanged) {
         writer.finish();
         yield this.#log.cleaning.beforeCompacting(this.#map.latestOffset + 1);
+        // The swap notices only truncations that begin after this point.
+        if (this.#isOutdated) return false;
         if (!(yield* waitFor(swapSegments(this.#log, copied, writer.segments)))) return false;
       }
       this.#bytesBefore += bytesBefore;

@@ -8,6 +8,7 @@
 
 import { assert } from "../../../common/core/assert.ts";
 import type { ByteQuota } from "../../../common/core/work/byte_quota.ts";
+import { Stopped } from "../../../common/core/work/runner.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import type { BatchView } from "../../../common/records/batch.ts";
 import { Segment } from "../segments/segment.ts";
@@ -81,7 +82,7 @@ export class SegmentWriter {
 
   /**
    * Creates the output file. The unchanged batches that were added so far are copied from `source` into that file.
-   * Throws DiskError.
+   * Throws DiskError, or Stopped if `source` no longer has them.
    */
   *begin(source: Segment | null): Steps<void> {
     this.#hasBegun = true;
@@ -92,7 +93,9 @@ export class SegmentWriter {
       assert(source !== null, "what was kept is in the segment that is copied");
       const part = this.#buffer.subarray(0, Math.min(this.#buffer.length, this.#position - at));
       const length = yield* waitFor(source.read(part, at));
-      assert(length === part.length, "what was read from a segment can be read again");
+      if (length < part.length) {
+        throw new Stopped("the segment has been truncated or removed since it was read");
+      }
       this.#write(part);
       yield segment.room();
     }

@@ -567,6 +567,45 @@ Deno.test("a log in the middle of a full truncation has no dirty bytes to compac
   await emptied;
 });
 
+/**
+ * Compacts a closed segment with one record for each key, and truncates the log to 2 records around the pass's
+ * `readNumber`th read. Returns null if the pass has fewer reads.
+ */
+async function truncateDuringPass(keys: readonly string[], readNumber: number, when: "before" | "after") {
+  const { log, events } = await open(new CrashDisk(), new ManualTime(), { segmentBytes: 1 << 20 });
+  for (const key of keys) appended(log.append(batchOf(["v"], { key }), { leaderEpoch: 1 }));
+  log.roll();
+  const segment = log.segments.first;
+  const read = segment.read.bind(segment);
+  let reads = 0;
+  segment.read = async (target, position) => {
+    const isDue = ++reads === readNumber;
+    if (isDue && when === "before") await log.truncateTo(2);
+    const length = await read(target, position);
+    if (isDue && when === "after") await log.truncateTo(2);
+    return length;
+  };
+  const { outcome } = await compact(log);
+  return reads < readNumber ? null : { log, events, outcome };
+}
+
+Deno.test("a pass changes nothing after a truncation into the segment that it is reading", async () => {
+  for (const keys of [["a", "b", "c", "a"], ["a", "b", "c", "d", "d"], ["a", "b", "c", "d"]]) {
+    for (const when of ["before", "after"] as const) {
+      let readNumber = 1;
+      for (let run; (run = await truncateDuringPass(keys, readNumber, when)) !== null; readNumber++) {
+        const { log, events, outcome } = run;
+        const what = `keys ${keys}, truncated ${when} read ${readNumber}`;
+        appended(log.append(batchOf(["v"], { key: "new" }), { leaderEpoch: 2 }));
+        assert.deepEqual((await recordsIn(log)).map(({ key }) => key), ["a", "b", "new"], what);
+        assert.deepEqual([outcome, log.firstDirtyOffset], ["interrupted", 0], what);
+        assert.deepEqual(events.filter(({ kind }) => kind === "damaged" || kind === "uncleanable"), [], what);
+      }
+      assert.ok(readNumber > 2, "the pass reads the segment for its keys and for the copy");
+    }
+  }
+});
+
 Deno.test("compaction splits a segment that grows past the size limit, or that already exceeds it", async () => {
   for (const hasTombstones of [true, false]) {
     const disk = new CrashDisk();
