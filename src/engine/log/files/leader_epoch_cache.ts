@@ -123,6 +123,10 @@ export class LeaderEpochCache {
     const known = this.#entries;
     const last = entries.at(-1);
     if (last === undefined || last.epoch > (known[0]?.epoch ?? Infinity)) return;
+    assert(
+      last.startOffset < (known[0]?.startOffset ?? Infinity),
+      "prepended epochs begin before the known ones",
+    );
     this.#entries = [...entries, ...(last.epoch === known[0]?.epoch ? known.slice(1) : known)];
   }
 

@@ -6,7 +6,7 @@
  * which is in the producer state but not in the abort marker.
  */
 
-import { InvariantError } from "../../../common/core/assert.ts";
+import { assert, InvariantError } from "../../../common/core/assert.ts";
 import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
@@ -119,6 +119,10 @@ export function* rebuildProducers(
     segment.abortedTxns ??= new TxnIndex();
   }
   yield* advance(to, to);
+  assert(
+    snapshot === 0 || snapshot <= to,
+    "the producer state is not rebuilt from a snapshot of later records",
+  );
   return snapshot;
 }
 

@@ -7,6 +7,7 @@
  * 5. Marks corrupt or missing offsets. The broker repairs them later, from other replicas.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
@@ -136,6 +137,10 @@ function checkLogEnd(
   }
   const writtenEnd = Math.max(recoveryPoint, listedEnd, committedEnd, minimumEnd);
   log.repair.inheritEnd(log.integrity, writtenEnd, former.entries);
+  assert(
+    log.isShort || logEndOffset >= writtenEnd,
+    "a log that lacks records it once had is marked as short",
+  );
   if (log.isShort) onLoss?.();
 }
 

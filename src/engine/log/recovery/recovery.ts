@@ -132,6 +132,14 @@ function* recoverSegments(
     if (action !== "keep" && action !== "repair") {
       reason = found.fault ?? `offsets ${found.nextOffset} to ${endOffset - 1} are missing`;
     }
+    assert(
+      reason === null || !isComplete,
+      "recovery never truncates a closed segment that was safely written",
+    );
+    assert(
+      reason !== null || found.end === segment.sizeBytes,
+      "recovery removes bytes only for a stated reason",
+    );
     if (found.corruption !== null) {
       suspects.push({ baseOffset: segment.baseOffset, reason: found.corruption });
     }
@@ -145,6 +153,7 @@ function* recoverSegments(
     }
     const isSealed = endOffset < Infinity && reason === null;
     yield* finishSegment(segment, found, { isSealed, isDurable: !shutdown.isCacheIntact });
+    assert(segment.sizeBytes === found.end, "a recovered segment ends where recovery has decided");
     if (reason !== null) break;
   }
   if (cutBytes > 0) cut.prune();
@@ -274,6 +283,10 @@ function* scanAndIndex(
   options: SegmentRecovery & { readonly checkCrc: boolean },
 ): Steps<RecoveredSegment> {
   const { config, recoveryPoint, endOffset, checkCrc } = options;
+  assert(
+    checkCrc || options.shutdown.isCacheIntact,
+    "checksums are skipped only if the page cache has survived",
+  );
   const epochs = new EpochLearner(options.epochs);
   let lastAt = 0;
   let skipped: ScanFault | null = null;
@@ -331,6 +344,10 @@ function* scanAndIndex(
       return !isTorn;
     },
   });
+  assert(
+    segment.baseOffset <= nextOffset && nextOffset <= endOffset,
+    "a scan accepts only batches within the offsets of their segment",
+  );
   epochs.finish();
   noteGap(fault === null ? endOffset : Infinity);
   // If the segment has transaction markers, its index of aborted transactions is built later, from the producer state.
@@ -364,6 +381,7 @@ function* finishSegment(
   { isSealed, isDurable }: { readonly isSealed: boolean; readonly isDurable: boolean },
 ): Steps<void> {
   const { end, unflushedFrom } = found;
+  assert(unflushedFrom <= end, "recovery keeps each valid batch that it has found below the recovery point");
   if (end < segment.sizeBytes) {
     segment.truncate(end);
     yield* resumeSegment(segment);
@@ -450,7 +468,11 @@ export function* openSegments(found: Segment[], options: RecoveryOptions): Steps
   });
   if (action === "scan") return yield* recoverSegments(found, options);
   if (action === "resume") {
-    return { list: found, nextOffset: nextOffset!, end: "whole", suspects: [], sparseTo: 0 };
+    assert(
+      nextOffset !== null,
+      "a log opens without a scan only after a clean shutdown, with a readable end",
+    );
+    return { list: found, nextOffset, end: "whole", suspects: [], sparseTo: 0 };
   }
   const message = `${active.path(LOG_SUFFIX)} or ${OFFSET_INDEX_SUFFIX} is not in the state expected ` +
     "after a clean shutdown";

@@ -3,6 +3,7 @@
  * segment files differ from the inventory, and plans and applies the file changes. recovery_table.ts has the cases.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
 import {
   absence,
@@ -57,11 +58,11 @@ export function decideStart(saved: SavedState, firstBase: number): LogStart {
     isAheadOfEpochs: savedStart > provenStart,
     mayHaveLostTrim: saved.expected.isStartLost && epochStart > Math.max(firstBase, trimmedTo),
   });
-  const startAt = (offset: number, warning: string | null) => ({
-    offset,
-    heldFrom: Math.max(offset, Math.min(epochStart, firstBase)),
-    warning,
-  });
+  const startAt = (offset: number, warning: string | null): LogStart => {
+    assert(offset <= savedStart, "recovery deletes no record above the saved log start offset");
+    assert(offset >= trimmedTo, "recovery never undoes a trim that the inventory records");
+    return { offset, heldFrom: Math.max(offset, Math.min(epochStart, firstBase)), warning };
+  };
   switch (action) {
     case "use saved start":
       return startAt(savedStart, null);
@@ -278,7 +279,10 @@ export function planRecovery(
 
 /** Removes and renames files, and adds an empty segment in place of each that is missing. Throws DiskError. */
 export function applyPlan(files: LogFiles, plan: RecoveryPlan): void {
-  for (const name of plan.obsoleteFiles) files.context.disk.remove(join(files.directory, name));
+  for (const name of plan.obsoleteFiles) {
+    assert(!name.endsWith(LOG_SUFFIX), "a recovery plan deletes no segment");
+    files.context.disk.remove(join(files.directory, name));
+  }
   for (const range of plan.setAside) setAside(files, range);
   for (const { from } of plan.repairs) addIfMissing(files, from);
   if (plan.missingActive === null) return;
@@ -292,7 +296,9 @@ export function applyPlan(files: LogFiles, plan: RecoveryPlan): void {
 
 function setAside(files: LogFiles, { from, reason }: FoundCorruption): void {
   const { segments } = files;
-  const segment = segments.splice(segments.findIndex(({ baseOffset }) => baseOffset === from), 1)[0]!;
+  const index = segments.findIndex(({ baseOffset }) => baseOffset === from);
+  assert(index > 0, "a segment is set aside only after an earlier one that covers its offsets");
+  const segment = segments.splice(index, 1)[0]!;
   const cut = new CutRecords(files.context, files.directory);
   cut.keepWhole(segment);
   segment.removeFiles();

@@ -6,6 +6,7 @@
  * that lists the log's segments and compaction progress.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { boundsUpTo } from "../compaction/compaction_bounds.ts";
@@ -54,6 +55,8 @@ export function* restoreState(
   const wasScanned = opened.end !== "whole";
   const extent = trimToStart(files, opened, saved.logStartOffset);
   const { segments, logStartOffset, logEndOffset } = extent;
+  assert(logStartOffset >= saved.logStartOffset, "recovery brings no deleted record back");
+  assert(segments[0]!.baseOffset <= logStartOffset, "recovery keeps the segment with the log start offset");
   const active = segments.at(-1)!;
   // The index may have outlived the last records.
   active.abortedTxns?.truncateToOffset(logEndOffset);

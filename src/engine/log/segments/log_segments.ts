@@ -66,7 +66,16 @@ export class LogSegments {
     this.#context = context;
     this.directory = directory;
     this.#list = [...segments];
-    for (const segment of segments) this.#sizeBytes += segment.sizeBytes;
+    assert(segments.length > 0, "a log has an active segment");
+    for (const [index, segment] of segments.entries()) {
+      const next = segments[index + 1];
+      // Two foreign file names, such as `5.log` and `05.log`, can have the same base offset.
+      assert(segment.baseOffset <= (next?.baseOffset ?? Infinity), "a log opens with its segments in order");
+      assert(segment.sealed === (next !== undefined), "a log opens with all segments sealed but the last");
+      assert(segment.abortedTxns !== null, "a log opens with the aborted transactions of every segment");
+      this.#sizeBytes += segment.sizeBytes;
+    }
+    assert(this.active.indexes !== null, "a log opens with the indexes of its active segment in memory");
   }
 
   /** The segments, oldest first. */
