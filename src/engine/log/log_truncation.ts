@@ -84,6 +84,7 @@ export class LogTruncation {
    * The journal first loses the entries of the closed segments. Throws DiskError.
    */
   async holdOff<T>(task: () => Promise<T>): Promise<T> {
+    assert(this.#swapUnderWay === null, "compaction, repair and splits replace segments one at a time");
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#swapUnderWay = promise;
     try {
@@ -157,6 +158,7 @@ export class LogTruncation {
     // Makes the removal of the later segments durable before this segment is truncated. Otherwise a crash could bring
     // them back, and leave an offset gap after this segment.
     if (gone.length > 0) yield log.context.disk.syncDirectory(log.directory);
+    assert(segments.active === segment, "the segment that is truncated has become the active one");
     segments.cutActive(point.position);
     segment.abortedTxns?.truncateToOffset(endOffset);
     yield* resumeSegment(segment);
@@ -189,6 +191,7 @@ export class LogTruncation {
     // The new file is created only once the removal is durable.
     yield log.context.disk.syncDirectory(log.directory);
     segments.active.createFile();
+    assert(segments.count === 1 && segments.sizeBytes === 0, "a log restarts with one empty segment");
     flusher.restartAt(offset);
     yield* this.#endAt(offset);
   }
@@ -239,6 +242,15 @@ export class LogTruncation {
     state.highWatermark = Math.min(state.highWatermark, endOffset);
     state.assertOrder();
     assert(flusher.flushedOffset <= endOffset, "truncated records do not count as flushed");
+    assert(flusher.recoveryPoint <= endOffset, "recovery scans the records that replace truncated ones");
+    assert(state.firstDirtyOffset <= endOffset, "compaction reads the records that replace truncated ones");
+    assert(state.logStartOffset >= segments.first.baseOffset, "a truncated log starts within its segments");
+    // A log that deletion has emptied keeps the epoch of its start offset.
+    const lastEpochStart = epochs.entries.at(-1)?.startOffset ?? -Infinity;
+    assert(
+      lastEpochStart < endOffset || lastEpochStart === state.logStartOffset,
+      "a truncation removes the leader epochs of the truncated records",
+    );
     const { context, directory } = this.#log;
     const snapshots = snapshotsIn(context, directory);
     removeSnapshots(context, directory, snapshots.filter((offset) => offset > endOffset));

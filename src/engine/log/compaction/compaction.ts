@@ -13,6 +13,7 @@
  * Otherwise recovery and verification would report the removed records as lost.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { ByteQuota } from "../../../common/core/work/byte_quota.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
 import { runSteps, Stopped } from "../../../common/core/work/runner.ts";
@@ -409,13 +410,29 @@ class Compaction {
         if (this.#beginsEpoch(batch)) kept ??= BatchFilter.placeOf(batch);
         if (isLast && reader.isLast) kept ??= BatchFilter.placeOf(batch);
         if (writer.isUnchanged && (kept !== batch || !writer.fits(batch))) yield* writer.begin(segment);
-        if (kept !== null) writer.add(kept);
+        if (kept !== null) {
+          assertSamePlace(batch, kept);
+          writer.add(kept);
+        }
         if (batch.isControl && kept !== null && kept.recordsCount > 0) keepAbortedTxn(segment, writer, batch);
         yield writer.room();
       }
     }
     this.#throwIfCorrupt(segment, reader);
   }
+}
+
+/** Replicas and producers identify a batch by these fields. A message of magic 0 or 1 gets a new header. */
+function assertSamePlace(batch: BatchView, kept: BatchView): void {
+  if (kept === batch || batch.isMessage) return;
+  assert(
+    kept.baseOffset === batch.baseOffset && kept.lastOffset === batch.lastOffset,
+    "compaction keeps the offset range of a batch",
+  );
+  assert(
+    kept.partitionLeaderEpoch === batch.partitionLeaderEpoch,
+    "compaction keeps the leader epoch of a batch",
+  );
 }
 
 /**

@@ -43,6 +43,8 @@ export interface OffsetMapSize {
 export class OffsetMap {
   /** The map covers the dirty records up to this offset. It has no information about later records. */
   latestOffset = -1;
+  /** The highest offset that was stored for any key; -1 if the map is empty. */
+  highestOffset = -1;
   /** The maximum number of keys in the map. */
   readonly capacity: number;
   readonly #hash: KeyHash;
@@ -112,6 +114,7 @@ export class OffsetMap {
     }
     words[at + OFFSET_WORD] = relativeOffset;
     this.latestOffset = offset;
+    if (offset > this.highestOffset) this.highestOffset = offset;
     return true;
   }
 

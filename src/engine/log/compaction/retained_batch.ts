@@ -3,6 +3,7 @@
  * aborted records are dropped. Tombstones and markers follow KIP-534.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
 import type { Long } from "../../../common/core/bytes/long.ts";
 import type { Loop } from "../../../common/core/work/runner.ts";
@@ -181,8 +182,18 @@ export class BatchFilter {
       if (!cursor.next()) return false;
       const { offset } = cursor;
       if (offset <= map.latestOffset) {
-        if (!cursor.hasKey || map.isReplaced(cursor.payload, cursor.keyAt, cursor.keyEnd, offset)) continue;
-        if (!cursor.hasValue && !this.#keepsTombstones) continue;
+        if (!cursor.hasKey) continue;
+        if (map.isReplaced(cursor.payload, cursor.keyAt, cursor.keyEnd, offset)) {
+          assert(offset < map.highestOffset, "only a later record replaces a record");
+          continue;
+        }
+        if (!cursor.hasValue && !this.#keepsTombstones) {
+          assert(
+            this.#horizonOf(this.#batch) !== null,
+            "a tombstone outlives the pass that first compacts it",
+          );
+          continue;
+        }
       }
       this.#kept.add(cursor, from);
     }

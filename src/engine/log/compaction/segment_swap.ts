@@ -11,6 +11,7 @@
  * A copy can consist of several segments. Its first segment is renamed last, and that rename makes all of them valid.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import {
@@ -67,6 +68,10 @@ async function exchange(
   const isStillThere = () =>
     !log.isBusy && truncations === log.truncations && old.every((each) => !each.deleted);
   if (!isStillThere()) return false;
+  assert(
+    copy.every(({ isSynced }) => isSynced),
+    "a replacement is durable before it becomes the valid version",
+  );
   try {
     for (const segment of copy.toReversed()) {
       // A power cut must not leave some `.swap` files of the copy without the `.cleaned` file before them.
@@ -131,6 +136,7 @@ async function finishExchange(
   copy: readonly Segment[],
 ): Promise<void> {
   const { context, directory } = log;
+  assert(old.every(({ deleted }) => deleted), "the originals give up their file names before a swap ends");
   try {
     // Removes the producer snapshots of the merged segments, except the snapshot of the first segment. Recovery needs
     // only snapshots at segment boundaries, and the merge has removed the other boundaries.

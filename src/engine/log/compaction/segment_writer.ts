@@ -150,6 +150,7 @@ export class SegmentWriter {
   /** Writes the buffered bytes and seals the segment. Throws DiskError. */
   finish(): void {
     this.#flush();
+    assert(this.#segment.sizeBytes === this.#position, "a new segment has every batch that was added to it");
     this.#segment.seal();
   }
 

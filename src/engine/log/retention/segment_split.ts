@@ -8,6 +8,7 @@
  * {@link finishSplit} cuts the overlap when the log is opened.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import { runSteps, type Work } from "../../../common/core/work/runner.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
@@ -108,6 +109,7 @@ async function split(log: PartitionLog, first: Segment, start: Boundary): Promis
   if (
     !maySplit(log) || first.deleted || log.endOf(first) > Math.min(log.highWatermark, log.recoveryPoint)
   ) return;
+  assert(start.offset <= log.logStartOffset, "a split drops only batches below the log start offset");
   if (start.position < first.sizeBytes) {
     disk.open(join(directory, SPLIT_MARKER), { create: true }).close();
     await disk.syncDirectory(directory);
@@ -227,6 +229,7 @@ function* movePiece(log: PartitionLog, segment: Segment, boundary: Boundary): St
     const shortened = head;
     const isMoved = yield* waitFor(log.cleaning.holdOffCuts(async () => {
       if (isOutdated()) return false;
+      assert(piece.isSynced, "moved batches are durable before their old file may shrink");
       piece.rename("");
       log.cleaning.splitSegment(segment, shortened, piece);
       await saveSplit(log, shortened);

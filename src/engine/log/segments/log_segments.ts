@@ -219,7 +219,13 @@ export class LogSegments {
     } finally {
       this.#list = this.#list.filter((segment) => !gone.has(segment));
     }
+    this.#assertSize();
     this.#removeLater(segments, delayMs);
+  }
+
+  /** Retention deletes by the total size, which is maintained incrementally. */
+  #assertSize(): void {
+    assert(this.#sizeBytes === totalBytes(this.#list), "the size of a log is the sum of its segments");
   }
 
   /** Removes the files of segments that are not part of the log any more. */
@@ -289,6 +295,9 @@ export class LogSegments {
   replace(old: readonly Segment[], compacted: readonly Segment[], delayMs: number): void {
     const at = this.#list.indexOf(old[0]!);
     assert(at >= 0 && this.#list[at + old.length - 1] === old.at(-1), "segments are replaced where they are");
+    assert(old.at(-1) !== this.active, "the active segment is never replaced");
+    assert(compacted[0]!.baseOffset === old[0]!.baseOffset, "a replacement begins where its originals begin");
+    assert(compacted.every(({ sealed }) => sealed), "a replacement is complete before it enters the log");
     const marked: Segment[] = [];
     try {
       for (const segment of old) {
@@ -301,6 +310,7 @@ export class LogSegments {
     }
     this.#list = [...this.#list.slice(0, at), ...compacted, ...this.#list.slice(at + old.length)];
     this.#sizeBytes += totalBytes(compacted) - totalBytes(old);
+    this.#assertSize();
     this.#removeLater(old, delayMs);
   }
 
@@ -310,6 +320,8 @@ export class LogSegments {
       old === this.first && old.sizeBytes === head.sizeBytes + piece.sizeBytes,
       "a split keeps all batches",
     );
+    assert(old !== this.active, "the active segment is never split");
+    assert(head.sealed && piece.sealed, "both parts of a split are complete before they enter the log");
     old.supersede();
     this.#list = [head, piece, ...this.#list.slice(1)];
     this.#superseded.add(old);
@@ -339,6 +351,7 @@ export class LogSegments {
   *removeBefore(offset: () => number, delayMs: number): Generator<void> {
     for (let gone = this.#firstBefore(offset()); gone.length > 0; gone = this.#firstBefore(offset())) {
       this.remove(gone, delayMs);
+      assert(this.first.baseOffset <= offset(), "no record at or above the log start offset is removed");
       const snapshots = [...this.#lastSnapshot, ...gone.map(({ baseOffset }) => baseOffset)];
       this.#lastSnapshot = snapshots.splice(-1);
       removeSnapshots(this.#context, this.directory, snapshots);

@@ -115,6 +115,8 @@ export class Segment implements Poolable, GrowingFile {
   #closed = false;
   #isSuperseded = false;
   #bytesSinceIndexEntry = 0;
+  /** The size at the start of the last successful {@link sync}; -1 if there was none since the last truncation. */
+  #syncedBytes = -1;
 
   constructor(
     context: {
@@ -240,6 +242,7 @@ export class Segment implements Poolable, GrowingFile {
 
   /** Appends whole batches to the file, in one write. Throws DiskError, in which case the segment is unchanged. */
   write(bytes: Uint8Array): void {
+    assert(!this.sealed, "nothing is appended to a sealed segment");
     const file = this.file();
     const position = this.sizeBytes;
     try {
@@ -273,7 +276,13 @@ export class Segment implements Poolable, GrowingFile {
     if (this.deleted) return;
     const { sizeBytes } = this;
     await this.withFile((file) => file.sync());
+    this.#syncedBytes = sizeBytes;
     this.#writeBack?.onSynced(this, sizeBytes);
+  }
+
+  /** Whether a call of {@link sync} has made all batches durable. */
+  get isSynced(): boolean {
+    return this.#syncedBytes === this.sizeBytes;
   }
 
   /**
@@ -457,6 +466,8 @@ export class Segment implements Poolable, GrowingFile {
 
   /** Truncates the file. The caller rebuilds the indexes. Throws DiskError. */
   truncate(sizeBytes: number): void {
+    assert(sizeBytes <= this.sizeBytes, "a truncation does not extend a segment");
+    this.#syncedBytes = -1;
     this.file().truncate(sizeBytes);
     this.sizeBytes = sizeBytes;
   }
