@@ -59,6 +59,7 @@ interface SealedSegment {
 }
 
 function release({ segment, snapshot }: SealedSegment): void {
+  assert(segment.indexPins > 0, "the indexes of a sealed segment stay pinned until it is released");
   segment.indexPins--;
   snapshot?.discard();
 }
@@ -124,6 +125,9 @@ export class LogFlusher implements JournalWriter {
   /** The directories that need a sync because files were created in them. */
   readonly #unsyncedDirectories = new Set<string>();
   #directorySyncs: SharedRuns | null = null;
+  /** The number of files that were created, and how many of them have a durable directory entry. */
+  #createdFiles = 0;
+  #durableFiles = 0;
   /** Work on another disk that must end before further records count as durable. */
   #prerequisite: Promise<unknown> | null = null;
 
@@ -148,6 +152,7 @@ export class LogFlusher implements JournalWriter {
    */
   onFileCreated(options: { readonly newDirectory: boolean }): void {
     this.#durableEnd = null;
+    this.#createdFiles++;
     this.#unsyncedDirectories.add(this.#log.directory);
     if (options.newDirectory) this.#unsyncedDirectories.add(parentOf(this.#log.directory));
   }
@@ -215,6 +220,11 @@ export class LogFlusher implements JournalWriter {
     const { segment, position: from } = end;
     if (topicId === null || from === segment.sizeBytes) return null;
     assert(segment === this.#log.active, "the journal gets only appends to the active segment");
+    assert(
+      this.#sealed.at(-1)?.isSynced !== false,
+      "the journal gets appends only after all earlier segments are durable",
+    );
+    assert(from < segment.sizeBytes, "the durable part of a segment lies within it");
     const label = end.label ??= encodeLabel({ topicId, log, baseOffset: segment.baseOffset });
     const recent = end.recent ??= new RecentBytes();
     return { segment, label, recent, from, to: segment.sizeBytes, endOffset };
@@ -233,6 +243,7 @@ export class LogFlusher implements JournalWriter {
 
   onJournaled({ segment, to, endOffset }: PendingAppends): void {
     if (this.#copiedGeneration !== this.#generation || this.#isStopped) return;
+    assert(to <= segment.sizeBytes, "journaled bytes count only while their segment has them");
     const end = this.#durableEnd;
     if (end?.segment === segment) end.position = Math.max(end.position, to);
     this.#onFlushed(endOffset);
@@ -351,6 +362,10 @@ export class LogFlusher implements JournalWriter {
     const hasAdvanced = offset > this.flushedOffset;
     if (hasAdvanced) this.flushedOffset = offset;
     assert(this.flushedOffset <= this.#log.logEndOffset, "a flush ends within the log");
+    assert(
+      this.recoveryPoint <= this.syncedOffset && this.syncedOffset <= this.flushedOffset,
+      "the recovery point follows the synced offset, and that follows the flushed offset",
+    );
     const reached = (waiter: Waiter) => waiter.needsSync ? this.syncedOffset : this.flushedOffset;
     this.#settleWaiters((waiter) => waiter.offset <= reached(waiter), true);
     if (hasAdvanced) this.#options.onFlushed();
@@ -392,6 +407,7 @@ export class LogFlusher implements JournalWriter {
       const active = this.#isSyncAwaited ? this.#log.active : null;
       const endOffset = active === null ? sealed.at(-1)?.endOffset ?? 0 : this.#log.logEndOffset;
       const position = active?.sizeBytes ?? 0;
+      const createdFiles = this.#createdFiles;
       await this.#syncSegments(sealed, active);
       isSynced = true;
       await this.syncDirectories();
@@ -402,6 +418,10 @@ export class LogFlusher implements JournalWriter {
       // If the log was truncated during the sync, new records may have replaced the synced ones at the same offsets.
       // The new records are not durable until the next sync.
       if (generation !== this.#generation || this.#isStopped) return true;
+      assert(
+        this.#durableFiles >= createdFiles,
+        "records count as synced only when their file's name is durable",
+      );
       for (const each of sealed) each.isSynced = true;
       if (active === this.#log.active && this.#unsyncedDirectories.size === 0) {
         const end = this.#durableEnd ??= { segment: active, position };
@@ -461,6 +481,7 @@ export class LogFlusher implements JournalWriter {
   }
 
   async #syncDirectories(): Promise<void> {
+    const createdFiles = this.#createdFiles;
     for (const directory of this.#unsyncedDirectories) {
       this.#unsyncedDirectories.delete(directory);
       try {
@@ -470,6 +491,7 @@ export class LogFlusher implements JournalWriter {
         throw error;
       }
     }
+    this.#durableFiles = createdFiles;
   }
 
   #onSynced(offset: number): void {

@@ -56,6 +56,8 @@ class Generation {
   readonly writers = new Set<JournalWriter>();
   /** The segments that have entries, by the name of their log. */
   readonly segments = new Map<string, Set<Segment>>();
+  /** True once the segments have all these entries durably. */
+  isSynced = false;
 }
 
 interface Block {
@@ -187,6 +189,10 @@ export class Journal {
     if (this.#closed.length === 0 && !this.#mustRemove) return;
     const mustRemove = this.#mustRemove;
     await this.#syncSegments(this.#closed);
+    assert(
+      this.#closed.every(({ isSynced }) => isSynced),
+      "entries are erased only after their segments are synced",
+    );
     if (mustRemove) await this.#removeFile();
     else if (!await this.#tryErase(this.#closed.flatMap(({ blocks }) => blocks))) await this.#checkpoint();
     this.#closed = [];
@@ -197,6 +203,7 @@ export class Journal {
     const writers = new Set(generations.flatMap(({ writers }) => [...writers]));
     await Promise.all(Array.from(writers, (writer) => runs.run(() => writer.syncCopied())));
     this.#mustRun();
+    for (const generation of generations) generation.isSynced = true;
   }
 
   /** Returns false if the file must be removed instead, for example because a copy-on-write file system is full. */
@@ -296,6 +303,7 @@ class JournalFile {
     }
     this.#buffered = block;
     block.usedBytes += entryBytes(appends);
+    assert(block.usedBytes <= BLOCK_BYTES, "an entry does not overwrite the next block");
     return true;
   }
 
@@ -324,6 +332,8 @@ class JournalFile {
   }
 
   async erase({ index, usedBytes }: Block): Promise<void> {
+    assert(this.#buffered === null, "all buffered entries are written before a block is erased");
+    assert(!this.#free.includes(index), "only a block that is in use is erased");
     const { file, zeros } = this.#open!;
     file.write(zeros.subarray(0, usedBytes), index * BLOCK_BYTES);
     await file.sync();
