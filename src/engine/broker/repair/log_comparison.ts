@@ -13,6 +13,7 @@
  * | follower, fetching    | {@link cutOffset}       | The records after the last epoch that the leader shares.     |
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
 import type { SavedBounds } from "../../log/compaction/compaction_bounds.ts";
 import {
@@ -155,6 +156,15 @@ export function planEndCopy(local: LocalReplica, other: ReplicaResponse): EndPla
   const { log, role } = local;
   const from = continuationOf(local, other);
   if (from === null) return { action: "keep" };
+  // During a full truncation, the log start offset may be above the log end offset.
+  assert(
+    from <= Math.max(log.logStartOffset, log.logEndOffset),
+    "fetched records continue the log without a gap",
+  );
+  assert(
+    !role.repeatsEndCheck || from >= log.highWatermark,
+    "a serving leader never replaces its committed records",
+  );
   if (role.predecessor !== null && from >= log.logEndOffset) {
     return { action: "copy", from, mayBeForked: false, kind: "handover" };
   }

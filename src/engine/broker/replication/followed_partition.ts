@@ -3,6 +3,7 @@
  * responses. Each leader epoch gets a new object, so that late responses from an older epoch are ignored.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { ByteQuota } from "../../../common/core/work/byte_quota.ts";
 import type { AppendResult } from "../../log/append/append_result.ts";
 import { isPlaceholder, placeholderFor } from "../../log/corruption/placeholder.ts";
@@ -129,6 +130,7 @@ export class FollowedPartition {
     const { records, highWatermark, logStartOffset, isUndelayed, compaction: bounds = null } = data;
     const { partition } = this;
     const { log } = partition;
+    assert(this.isActive, "a follower takes nothing from the leader of an earlier epoch");
     this.isCompared = true;
     this.warnings?.clear();
     if (records !== null && records.length > 0) {

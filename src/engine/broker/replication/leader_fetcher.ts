@@ -12,6 +12,7 @@
  * any problem.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import { ClientConnection, type ClientConnectionOptions } from "../../../client/connection/connection.ts";
 import { ResponseBuffer } from "../../../client/connection/response_buffer.ts";
 import { messageOf } from "../../../common/core/errors.ts";
@@ -254,6 +255,7 @@ export class LeaderFetcher {
     // Sends nothing if no partition is ready. The leader would respond to an empty request at once, and this follower
     // would then send empty requests in an endless loop.
     if (this.#closed || this.#readyCount === 0 || this.#backoff !== null) return;
+    assert(this.#readyCount > 0 && this.#readyCount <= this.#size, "only followed partitions count as ready");
     // The leader closes a connection that was idle while no partition was ready.
     if (this.#connection?.closed === true && this.#request === "none") this.#connection = null;
     const connection = this.#connection;

@@ -259,15 +259,20 @@ export class LeaderState {
     if (isSame && leaderRecoveryState !== RECOVERING && !hasNews) return null;
     this.#proposed = members;
     this.#recount();
-    this.#assertProposal(members, at);
+    this.#assertProposal(members, isr, at);
     return members;
   }
 
-  #assertProposal(members: readonly IsrMember[], { highWatermark }: LeaderPoint): void {
+  /** `isr` is the ISR that the controller had committed when the proposal was made. */
+  #assertProposal(
+    members: readonly IsrMember[],
+    isr: readonly NodeId[],
+    { highWatermark }: LeaderPoint,
+  ): void {
     const isMember = (id: NodeId) => members.some(({ brokerId }) => brokerId === id);
     assert(isMember(this.#context.nodeId), "a leader stays in the ISR that it proposes");
     for (const { id, counts, endOffset } of this.#followers) {
-      const isInSync = this.#state.isr.includes(id);
+      const isInSync = isr.includes(id);
       assert(
         isInSync || !isMember(id) || endOffset >= highWatermark,
         "a replica joins the ISR with all committed records",

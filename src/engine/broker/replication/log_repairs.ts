@@ -11,6 +11,7 @@
  * the partition that is being repaired.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { ClientConnection } from "../../../client/connection/connection.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
@@ -172,6 +173,7 @@ export class LogRepairs {
   cut(followed: FollowedPartition, data: FetchedData): void {
     const { logger, leaderId, backoffMs, hold, resume } = this.#parts;
     const { log } = followed.partition;
+    assert(followed.isAskedFor, "a divergence counts only for the log end offset that the leader was sent");
     const { logEndOffset: from, highWatermark } = log;
     const epoch = log.epochs.latestEpoch;
     hold(followed);

@@ -6,6 +6,8 @@
  * health.ts has the states and their transitions.
  */
 
+import { assert } from "../../../common/core/assert.ts";
+import { sum } from "../../../common/core/collections/lists.ts";
 import { runSteps, Stopped } from "../../../common/core/work/runner.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
 import {
@@ -204,6 +206,7 @@ export class LogRepair {
       // The range is saved first, or a crash could leave an unmarked gap.
       await inventory.save();
       if (this.#log.isBusy) return;
+      assert(state.logEndOffset === range.from, "a log does not change while it skips missing offsets");
       state.logEndOffset = offset;
       this.#log.roll();
     } finally {
@@ -397,11 +400,20 @@ async function canResolveAny(source: CopySource, ranges: readonly OffsetRange[])
   for (const { from, to } of ranges) {
     for (let offset = from; offset < to;) {
       const copy = await source({ from: offset, to });
+      assertCoversStart(copy, { from: offset, to });
       if (copy.kind !== "unknown") return true;
       offset = copy.to;
     }
   }
   return false;
+}
+
+/** A {@link CopySource} limits whatever another replica sends to the requested range. */
+function assertCoversStart(result: RepairBatches, { from, to }: OffsetRange): void {
+  assert(
+    from < result.to && result.to <= to,
+    "a repair source covers the first offsets of the requested range",
+  );
 }
 
 /**
@@ -427,6 +439,8 @@ class SegmentRepair {
   readonly #epochs: (OffsetRange & { readonly epoch: number })[] = [];
   /** Whether the new segment may lack offsets of which no copy was found. */
   #mayLack = true;
+  /** The size of the batches that the source has supplied for the new segment. */
+  #suppliedBytes = 0;
 
   constructor(log: PartitionLog, parts: LogParts, options: RepairOptions) {
     const { segment, source, isAlone = false } = options;
@@ -499,7 +513,13 @@ class SegmentRepair {
     try {
       await this.#runSteps(this.#write(repaired, gaps));
       this.#parts.state.onPossibleDelayedJobs(this.#log.endOf(this.#old));
-      return this.#mayContinue && await swapSegments(this.#log, [this.#old], [repaired]);
+      if (!this.#mayContinue) return false;
+      const gapBytes = sum(gaps.map(({ start, endPosition }) => endPosition - start.position));
+      assert(
+        repaired.sizeBytes >= this.#old.sizeBytes - gapBytes + this.#suppliedBytes,
+        "a repaired segment has the valid batches of the old one, and all that were supplied",
+      );
+      return await swapSegments(this.#log, [this.#old], [repaired]);
     } finally {
       repaired.pins--;
       if (repaired.path("").endsWith(CLEANED_SUFFIX)) repaired.removeFiles();
@@ -651,6 +671,8 @@ class SegmentRepair {
     if (start === gap.to) yield* this.#addPlaceholders(repaired, gap);
     for (let from = start; from < gap.to;) {
       const copy = yield* waitFor(this.#source({ from, to: gap.to }));
+      assertCoversStart(copy, { from, to: gap.to });
+      if (copy.kind === "found") this.#suppliedBytes += copy.batches.length;
       if (copy.kind === "unknown" && !this.#mayLack) throw new Stopped("the copy is incomplete");
       if (from === start) {
         const hasBatch = copy.kind === "found" && copy.batches.length > 0;
