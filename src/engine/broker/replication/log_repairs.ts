@@ -21,6 +21,8 @@ import { LimitedRuns } from "../../../common/core/work/limited_runs.ts";
 import { keepRecords } from "../../log/recovery/cut_records.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
+import { listOffsets } from "../../../common/protocol/messages/02_list_offsets.ts";
+import { fetchSnapshot } from "../../../common/protocol/messages/59_fetch_snapshot.ts";
 import { BatchView } from "../../../common/records/batch.ts";
 import {
   cutOffset,
@@ -30,8 +32,6 @@ import {
 } from "../repair/log_comparison.ts";
 import { findFork, type OtherReplicas } from "../repair/other_replicas.ts";
 import type { FetchedData, FollowedPartition } from "./followed_partition.ts";
-import { leaderOffsets } from "./leader_offsets.ts";
-import { leaderProducers } from "./leader_producers.ts";
 
 /** The parts of the fetcher that repairs use. */
 export interface LogRepairsParts {
@@ -412,4 +412,78 @@ export class LogRepairs {
       return null;
     }
   }
+}
+
+// The start and end offsets of a leader's log, requested by a follower (ListOffsets).
+
+const LATEST = -1;
+const EARLIEST = -2;
+
+/**
+ * Requests the leader's log start offset and log end offset. Rejects if the leader does not respond or returns an
+ * error.
+ */
+async function leaderOffsets(
+  connection: ClientConnection,
+  followed: FollowedPartition,
+  replicaId: NodeId,
+): Promise<{ readonly logStartOffset: number; readonly logEndOffset: number }> {
+  const [logEndOffset, logStartOffset] = await Promise.all([
+    leaderOffset(connection, followed, { replicaId, timestamp: LATEST }),
+    leaderOffset(connection, followed, { replicaId, timestamp: EARLIEST }),
+  ]);
+  return { logStartOffset, logEndOffset };
+}
+
+async function leaderOffset(
+  connection: ClientConnection,
+  { partition, leaderEpoch }: FollowedPartition,
+  { replicaId, timestamp }: { readonly replicaId: NodeId; readonly timestamp: number },
+): Promise<number> {
+  const response = await connection.send(listOffsets, {
+    replicaId,
+    isolationLevel: 0,
+    topics: [{
+      name: partition.topic,
+      partitions: [{ partitionIndex: partition.index, currentLeaderEpoch: leaderEpoch, timestamp }],
+    }],
+  });
+  const result = response.topics[0]?.partitions[0];
+  const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+  if (result === undefined || errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name);
+  return result.offset;
+}
+
+// Fetches from the leader the producer state at a given offset (FetchSnapshot).
+//
+// A follower whose log begins at that offset cannot compute the state from its own records. It needs the state to
+// detect duplicate batches if it later becomes the leader. Kafka's followers get this state from remote storage.
+
+/**
+ * Resolves with a producer snapshot; empty when there is none. Rejects when the leader does not respond or returns an
+ * error.
+ */
+async function leaderProducers(
+  connection: ClientConnection,
+  { partition, leaderEpoch }: FollowedPartition,
+  { replicaId, offset }: { readonly replicaId: NodeId; readonly offset: number },
+): Promise<Uint8Array> {
+  // Returns an empty snapshot if the leader does not support FetchSnapshot, as may happen during a rolling upgrade.
+  if (connection.versionsOf(fetchSnapshot) === undefined) return new Uint8Array(0);
+  const response = await connection.send(fetchSnapshot, {
+    replicaId,
+    topics: [{
+      name: partition.topic,
+      partitions: [{
+        partition: partition.index,
+        currentLeaderEpoch: leaderEpoch,
+        snapshotId: { endOffset: offset, epoch: -1 },
+        position: 0,
+      }],
+    }],
+  });
+  const result = response.topics[0]?.partitions[0];
+  const errorCode = result?.errorCode ?? response.errorCode;
+  if (result === undefined || errorCode !== ErrorCode.NONE) throw new Error(errorInfo(errorCode).name);
+  return result.unalignedRecords ?? new Uint8Array(0);
 }
