@@ -7,6 +7,7 @@
 import { assert } from "../../common/core/assert.ts";
 import type { Uuid } from "../../common/core/ids.ts";
 import { DiskError } from "../../common/platform/disk.ts";
+import type { Timers } from "../../common/platform/platform.ts";
 import { CompactionRunner, type CompactionRunnerSettings } from "./compaction/compaction_runner.ts";
 import { Scrubber } from "./corruption/scrubber.ts";
 import { parsePartitionDirectoryName, partitionDirectoryName } from "./files/file_names.ts";
@@ -16,7 +17,6 @@ import { LogDirectory } from "./log_directory.ts";
 import { LogDisk } from "./files/log_disk.ts";
 import { endOf, hadRecords } from "./manager/found_logs.ts";
 import { KeptLogs } from "./manager/kept_logs.ts";
-import { NewTopicIds } from "./manager/new_topic_ids.ts";
 import { OpenLogs } from "./manager/open_logs.ts";
 import { LogScheduler } from "./manager/scheduler.ts";
 import { closeDirectories, type ShutdownOptions } from "./manager/shutdown.ts";
@@ -523,5 +523,50 @@ export class LogManager {
   #releaseLocks(): void {
     this.#forgetPool?.();
     for (const lock of this.#startup.locks.splice(0)) lock.release();
+  }
+}
+
+// Writes the topic ids of new logs to disk.
+//
+// Thousands of logs may be created together. Each write of an id needs a sync, which blocks the creation of files. So
+// the ids are written only after all these logs exist. They are written a few at a time, so that the event loop can
+// also serve the network.
+
+const SAVED_AT_ONCE = 8;
+
+class NewTopicIds {
+  readonly #timers: Pick<Timers, "yield">;
+  readonly #scheduler: LogScheduler;
+  #waiting: PartitionLog[] = [];
+  #isSaving = false;
+
+  constructor(timers: Pick<Timers, "yield">, scheduler: LogScheduler) {
+    this.#timers = timers;
+    this.#scheduler = scheduler;
+  }
+
+  /**
+   * Saves the id that a log was created with, in the background. A temporary error such as a full disk is retried; any
+   * other disk error takes the log offline.
+   */
+  save(log: PartitionLog): void {
+    this.#waiting.push(log);
+    if (!this.#isSaving) this.#scheduler.inBackground(this.#saveAll());
+  }
+
+  async #saveAll(): Promise<void> {
+    this.#isSaving = true;
+    for (let created = 0; created < this.#waiting.length;) {
+      created = this.#waiting.length;
+      await this.#timers.yield();
+    }
+    while (this.#waiting.length > 0) {
+      await Promise.all(this.#waiting.splice(0, SAVED_AT_ONCE).map((log) => this.#saveOne(log)));
+    }
+    this.#isSaving = false;
+  }
+
+  #saveOne(log: PartitionLog): Promise<void> {
+    return this.#scheduler.forLog(log, async () => await log.ensureTopicIdSaved());
   }
 }
