@@ -110,11 +110,11 @@ export class LogFlusher implements JournalWriter {
   #durableEnd: DurableEnd | null = null;
   /** The last appends that were copied for the journal, until a sync of their segment begins. */
   #copied: PendingAppends | null = null;
-  /** The value of `#generation` at that time. */
+  /** The value of `#generation` when appends were last copied for the journal. */
   #copiedGeneration = 0;
   #copiedSync: Promise<void> = Promise.resolve();
   #syncing: Promise<void> | null = null;
-  /** Ends the last wait for write-back. */
+  /** Stops waiting for the paced write-back of a sealed segment, so that its sync begins at once. */
   #endDrain: (() => void) | null = null;
   #saving: Promise<void> | null = null;
   /** Whether a sync has ended since the derived files were last saved. */
@@ -256,7 +256,7 @@ export class LogFlusher implements JournalWriter {
     return this.#copiedSync = copied.segment.sync().catch((error) => {
       if (!(error instanceof DiskError)) throw error;
       if (isAboutRemoved(error)) return;
-      // Entries cannot bring back a file that somebody has removed.
+      // Journal entries cannot restore a segment file that another program has removed, so only this log fails.
       if (error.code === "not-found") return this.#log.fail(error);
       if (error.code !== "too-many-files") throw this.#context.journal!.failWith(error);
       // A closed log cannot try again. It was deleted, or another sync of its files follows.
@@ -575,7 +575,10 @@ const DONE = Promise.resolve(true);
 /** The memory for the unsaved snapshots of one log. A snapshot takes 46 bytes for each producer. */
 const UNSAVED_SNAPSHOTS_BYTES = 256 * 1024;
 
-/** The garbage collector would let dozens of large snapshots pile up. Small ones may share their buffer. */
+/**
+ * Frees the memory of a large snapshot at once, because the garbage collector would let dozens accumulate. A small
+ * snapshot may share its buffer with other data, and is left alone.
+ */
 function free(bytes: Uint8Array): void {
   if (bytes.length > UNSAVED_SNAPSHOTS_BYTES) (bytes.buffer as ArrayBuffer).transfer(0);
 }

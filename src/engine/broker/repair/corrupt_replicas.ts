@@ -134,7 +134,7 @@ export class CorruptReplicas {
   }
 
   /**
-   * Ends all back-offs. Called when this broker is stopping, or when a broker that has a copy of the missing records
+   * Ends all back-offs. Called when this broker is stopping, or when a broker that has the missing records
    * may have started.
    */
   wake(): void {

@@ -33,7 +33,7 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 type Others = Pick<OtherReplicas, "of" | "ask">;
 
 /**
- * Asks every live replica for its log end offset, and copies the records that the local log lacks. Returns the replicas
+ * Queries the log end offset of every live replica, and copies the records that the local log lacks. Returns the replicas
  * that responded and from which nothing is left to copy. Throws DiskError.
  *
  * If the local log is known to have lost its last records, two more rules apply:
@@ -54,7 +54,7 @@ export async function checkEnd(others: Others, partition: Partition): Promise<re
 }
 
 /**
- * Asks the replicas `ids` for their log end offsets, and copies the records that the local log lacks. `compared` lists
+ * Queries the log end offsets of the replicas `ids`, and copies the records that the local log lacks. `compared` lists
  * the replicas that responded and from which nothing is left to copy. Throws DiskError.
  */
 async function copyEnds(
@@ -235,7 +235,7 @@ export async function takeOver(
   if (predecessor === null) return;
   const { id, untilMs } = predecessor;
   const endBefore = log.logEndOffset;
-  // A stopping leader is fenced during the handover, and still responds. So it is asked once more after that.
+  // A stopping leader is fenced during the handover, and still responds. So it is queried once more after that.
   const wasAlive = isAlive(id);
   const { responses: [response], compared } = await copyEnds(others, partition, [id]);
   if (compared.length === 0 && wasAlive && clock.monotonicMs() < untilMs) return;

@@ -52,7 +52,7 @@ export interface ReplicaResponse extends History {
   readonly isLossAccepted?: boolean;
   /** Whether the replica lacks records whose loss nobody has accepted; false by default. */
   readonly lacksRecords?: boolean;
-  /** For a replica that was moved away: the offsets whose loss was accepted; none by default. */
+  /** For a replica that a reassignment has removed: the offsets whose loss was accepted; none by default. */
   readonly acceptedLosses?: readonly OffsetRange[];
   /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
@@ -364,7 +364,7 @@ function lacksReplacements(
   log: LocalLog,
   { replacementsEnd, replacementsEpoch }: SavedBounds,
 ): boolean {
-  // A copy that crashed before it saved its inventory does not know whose records it counts on.
+  // A follower that crashed before it saved its inventory does not know in which leader epoch it fetched the batches.
   if (replacementsEpoch < 0) return replacementsEnd > log.logEndOffset && !log.isShort;
   const { endOffset } = new LeaderEpochCache(leader.epochs).endOffsetFor(
     replacementsEpoch,

@@ -1,5 +1,5 @@
 /**
- * Serves repair fetches: Fetch requests with `isRepair` set, in which a corrupt replica asks for its missing records.
+ * Serves repair fetches: Fetch requests with `isRepair` set, in which a corrupt replica requests its missing records.
  *
  * Both leaders and followers respond, with records up to their log end offset. The response includes their leader
  * epochs, so that the corrupt replica can check that the two logs have not diverged. A new leader uses the same request

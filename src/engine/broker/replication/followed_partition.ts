@@ -46,7 +46,7 @@ export class FollowedPartition {
    * forwarded, or in back-off after a failure.
    */
   isReady = true;
-  /** Whether the disk had no room at the last check. The follower then asks for as few records as possible. */
+  /** Whether the disk was full at the last check. The follower then requests as few records as possible. */
   isFull = false;
   /** Whether the next fetch has had to wait for the disk. */
   isDiskBehind = false;
@@ -85,7 +85,7 @@ export class FollowedPartition {
     return `${this.partition.topic}-${this.partition.index}`;
   }
 
-  /** Whether the request in flight has asked for the records that the log needs next. */
+  /** Whether the request in flight starts at the current log end offset. */
   get isAskedFor(): boolean {
     return this.sentOffset === this.partition.log.logEndOffset;
   }
@@ -100,7 +100,7 @@ export class FollowedPartition {
   }
 
   /**
-   * How long the next fetch must wait for a throttle; ask again after that time. A replica that has caught up does not
+   * How long the next fetch must wait for a throttle; call it again after that time. A replica that has caught up does not
    * wait, because the leader is about to add it to the ISR.
    */
   throttleMs(quotas: ReplicationQuotas): number {

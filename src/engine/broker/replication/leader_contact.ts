@@ -12,7 +12,7 @@ import type { PausedMs } from "../../../common/platform/time/pauses.ts";
 export interface LeaderContactParts {
   readonly clock: Clock;
   readonly pausedMs: PausedMs;
-  /** The first wait, and the longest. */
+  /** The initial and the maximum timeout for a leader that does not respond. */
   readonly patienceMs: number;
   readonly maxWaitMs: number;
   /** Called for each failed attempt to connect, once they have failed for a while. */
@@ -23,7 +23,7 @@ export interface LeaderContactParts {
 
 export class LeaderContact {
   readonly #parts: LeaderContactParts;
-  /** The silent connections so far, and when the last of them was given up. */
+  /** The number of connections that have timed out, and the time at which the last one did. */
   #silences = 0;
   #lastSilenceMs = -Infinity;
   /** Since when the last connection was silent; null once another one is open. */

@@ -50,7 +50,7 @@ export interface LeaderFetcherParts {
   readonly settings: FetcherSettings;
   /** The quota of throttled replicas. */
   readonly quotas: ReplicationQuotas;
-  /** Whether the disk of a partition has room for more records. */
+  /** Whether the disk of a partition has free space for more records. */
   readonly hasRoom: (partition: Partition) => boolean;
   readonly others: Pick<OtherReplicas, "ask">;
 }

@@ -177,7 +177,8 @@ export class LogRepairs {
     const { logEndOffset: from, highWatermark } = log;
     const epoch = log.epochs.latestEpoch;
     hold(followed);
-    // A divergence without an epoch asks for a new copy. The leader stops asking once the log is marked as stale.
+    // A divergence without an epoch means that the follower must fetch the whole compacted log again. The leader
+    // repeats it until the log is marked as stale.
     if (data.divergingEpoch.epoch < 0) {
       if (log.integrity.stale !== null || from <= log.logStartOffset) return resume(followed, backoffMs);
       log.repair.markStale("this replica has missed tombstones or markers, or an unclean election");

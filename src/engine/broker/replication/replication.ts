@@ -39,10 +39,10 @@ export interface ReplicationParts extends Pick<Platform, "clock" | "timers" | "r
   readonly softwareVersion: string;
   /** Proves to brokers that a connection belongs to this node. */
   readonly nodeSecret?: string | undefined;
-  /** Whether the disk of a partition has room for more records. */
+  /** Whether the disk of a partition has free space for more records. */
   readonly hasRoom: (partition: Partition) => boolean;
   readonly others: OtherReplicas;
-  /** The credentials with which this broker logs in to partition leaders. Null if no authentication is required. */
+  /** The credentials with which this broker authenticates to partition leaders. Null if no authentication is required. */
   readonly login: ClientLogin | null;
   readonly pausedMs: PausedMs;
   /** Sends the next heartbeat at once. */
@@ -205,7 +205,10 @@ export function fetcherSettings(
 
 const MAX_IDLE_WAIT_MS = 7_500;
 
-/** The wait stays far below the timeouts. With a minimum size, it would also delay records. */
+/**
+ * The longest wait of an idle follower's fetch. It stays far below the timeouts, and does not grow if the fetch has a
+ * minimum size, because it would then delay records.
+ */
 function idleWaitMsOf(config: BrokerConfig): number {
   const usualMs = config.get("replica.fetch.wait.max.ms");
   if (config.statics.has("replica.fetch.wait.max.ms") || config.get("replica.fetch.min.bytes") > 1) {

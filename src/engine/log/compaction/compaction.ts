@@ -39,7 +39,7 @@ import { MAX_SEGMENT_BYTES } from "../segments/offset_index.ts";
 const RECORDS_AT_ONCE = 256;
 const IO_BUFFER_BYTES = 512 * 1024;
 const MIN_IO_BUFFER_BYTES = 4 * 1024;
-/** A pass that is this far behind the appends takes its largest share of a busy event loop. */
+/** A pass that lags the producers by this many bytes gets its maximum share of the event loop's time. */
 const FAR_BEHIND_BYTES = 128 * 1024 * 1024;
 
 export interface CompactionOptions {
@@ -167,7 +167,10 @@ class Compaction {
     };
   }
 
-  /** A pass keeps pace if it compacts twice as much as is appended to all compacted logs meanwhile. */
+  /**
+   * Returns how far the pass lags the producers, from 0 to 1. It does not lag if it compacts twice as many bytes as are
+   * appended to all compacted logs meanwhile.
+   */
   #urgency(appendedBytes: number): number {
     const { cleanBytes, dirtyBytes } = this.#plan;
     // The dirty bytes are read once for the map, and once for the copy.

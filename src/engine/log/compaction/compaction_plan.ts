@@ -77,11 +77,14 @@ function msBefore(segment: Segment, limitMs: number): number {
   return firstMs > 0 ? limitMs - Number(firstMs) : 0;
 }
 
-/** An output up to this fraction of `segment.bytes` takes another group too, so it can exceed that size by as much. */
+/**
+ * While a compacted segment is below this fraction of `segment.bytes`, the next group is merged into it. The result can
+ * exceed `segment.bytes` by that fraction.
+ */
 const SMALL_OUTPUT_SHARE = 1 / 8;
-/** A smaller backlog is freed group by group, which keeps the peak disk use lower. */
+/** Groups share a swap only if more segments than this are dirty. Separate swaps keep the peak disk use lower. */
 const MIN_DIRTY_SEGMENTS = 4;
-/** The input of one swap stays on the disk until that swap, and its files are renamed without a pause. */
+/** Limits on the input of one swap: it occupies the disk until the swap, and renaming it blocks the event loop. */
 const MAX_JOINED_BYTES = 1024 ** 3;
 const MAX_JOINED_SEGMENTS = 32;
 

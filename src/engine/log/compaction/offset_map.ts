@@ -90,8 +90,8 @@ export class OffsetMap {
   }
 
   /**
-   * Stores `offset` as the latest offset of a key. The key is the bytes from `from` up to `to`. Returns false if there
-   * is no room for another key, or if the offset is too far from the first one to fit into a slot.
+   * Stores `offset` as the latest offset of a key. The key is the bytes from `from` up to `to`. Returns false if the
+   * map is full, or if the offset is too far from the first one to fit into a slot.
    */
   put(bytes: Uint8Array, from: number, to: number, offset: number): boolean {
     if (this.#count === 0) this.#baseOffset = offset;

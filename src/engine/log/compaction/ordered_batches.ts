@@ -72,7 +72,7 @@ export class ReadAhead {
   #current: Block = { position: 0, bytes: new Uint8Array(0) };
   #next: Promise<Block> | null = null;
   #blockBytes = 0;
-  /** The blocks use two buffers in turn. */
+  /** The blocks alternate between two buffers. */
   readonly #buffers: (Uint8Array | undefined)[] = [undefined, undefined];
 
   /** Nothing at or after `endPosition` is read. */

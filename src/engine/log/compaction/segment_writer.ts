@@ -130,7 +130,7 @@ export class SegmentWriter {
     }
   }
 
-  /** Returns what to wait for between two batches, if the disk is behind. */
+  /** Returns a delay to await between two batches if write-back is lagging; otherwise undefined. */
   room(): Promise<void> | undefined {
     return this.#segment.room();
   }

@@ -100,7 +100,7 @@ export interface Health {
   readonly formerEpochs: readonly EpochEntry[];
   /** The end of the records that the log had at a clean stop and still has; 0 after a crash. */
   readonly endAtStop: number;
-  /** The offset at which this replica began to lead from an older copy of the log; -1 if it did not. */
+  /** The offset at which this replica began to lead from a log that was restored from a backup; -1 if it did not. */
   readonly restoredAt: number;
   /** Counts the repairs that have changed a segment or the end of the log, and the accepted losses. */
   readonly repairs: number;
@@ -201,7 +201,7 @@ function react(health: Health, event: HealthEvent): Health {
     case "deleted":
       return deleted(health, event.offset);
     case "moved": {
-      // A move repairs nothing: the newest records may still be missing, and stale segments must still be replaced.
+      // Moving a log repairs nothing: its newest records may still be missing, and its stale segments are still stale.
       const { end, formerEpochs, isEndProven, stale } = event.from;
       return { ...health, end, formerEpochs, isEndProven, stale };
     }

@@ -1,4 +1,4 @@
-/** Holds the current health of a log, and answers queries about it. health.ts has the states and their transitions. */
+/** Holds the current health of a log, and provides queries on it. health.ts has the states and their transitions. */
 
 import type { EpochEntry } from "../files/leader_epoch_cache.ts";
 import { type OffsetRange, overlaps } from "../offset_range.ts";

@@ -188,7 +188,7 @@ export class LogRepair {
     );
   }
 
-  /** Called when this replica begins to lead at `offset`, although its log is an older copy. */
+  /** Called when this replica begins to lead at `offset`, although its log was restored from a backup. */
   onLeadingAfterRestore(offset: number): void {
     this.#parts.integrity.step({ type: "ledAfterRestore", offset });
   }

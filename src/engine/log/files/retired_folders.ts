@@ -15,7 +15,7 @@ import { readOwner, saveOwner } from "./owner_file.ts";
 import { baseName } from "./paths.ts";
 
 /**
- * Returns true if the checkpoint entries of the folder's former name belong to another log. `savedId` is their topic
+ * Returns true if the checkpoint entries of the directory's former name belong to another log. `savedId` is their topic
  * id. Throws DiskError.
  */
 export function hasReleasedName(disk: Disk, folder: string, savedId: Uuid | null): boolean {
@@ -26,7 +26,7 @@ export function hasReleasedName(disk: Disk, folder: string, savedId: Uuid | null
 
 /**
  * Rewrites the owner file with the directory's current name. Call it only when no checkpoint file on disk has the
- * offsets of the folder's log. Throws DiskError.
+ * offsets of the directory's log. Throws DiskError.
  */
 export function releaseName(disk: Disk, folder: string): void {
   ifAccessible(() => {

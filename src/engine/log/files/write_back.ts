@@ -55,7 +55,7 @@ const SATURATED_FOR_MS = 30_000;
 export class WriteBack {
   isEnabled = true;
   readonly #platform: Pick<Platform, "disk" | "clock" | "timers">;
-  /** The files with waiting pieces, in the order of their turns. */
+  /** The files with waiting pieces, in the round-robin order in which they are written. */
   readonly #waiting = new Map<GrowingFile, Pieces>();
   /** Read at the first write, because finding it out costs a start some time. */
   #pieceBytes = 0;

@@ -227,7 +227,7 @@ export class Journal {
     this.#mustRemove = false;
   }
 
-  /** After a stop, the entries may be the only durable copy of some records. */
+  /** Throws DiskError if the journal is stopped, because its entries may then be the only durable copy of records. */
   #mustRun(): void {
     if (!this.#isStopped) return;
     throw new DiskError("io", this.#file.path, `cannot change ${this.#file.path}: the directory is offline`);

@@ -99,7 +99,7 @@ export class LogSearch {
     const deleted: string[] = [];
     const strays: string[] = [];
     const folders = disk.list(directory.path).filter(({ isDirectory }) => isDirectory);
-    // The logs whose checkpoint entries are those of a deleted or stray folder.
+    // The logs whose checkpoint entries are those of a deleted or stray directory.
     const retired = new Set<string>();
     for (const { name } of folders) {
       // The replica of a deleted topic that is kept stays on the disk, as a stray log does.

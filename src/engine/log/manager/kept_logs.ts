@@ -54,7 +54,7 @@ interface Return {
   readonly isInSync: boolean;
 }
 
-/** One task that has a kept directory to itself. */
+/** A task with exclusive access to the directory of a kept log. */
 interface Use {
   readonly disk: LogDisk;
   log: PartitionLog | null;
@@ -306,7 +306,7 @@ export class KeptLogs {
   }
 }
 
-/** Keeps the end of `work` in `ends` until it has come. Returns `work`. */
+/** Stores a promise for the completion of `work` in `ends`, and removes it when `work` has settled. Returns `work`. */
 function remember<T>(ends: Map<string, Promise<void>>, folder: string, work: Promise<T>): Promise<T> {
   const ended = Promise.allSettled([work]).then(() => {
     if (ends.get(folder) === ended) ends.delete(folder);

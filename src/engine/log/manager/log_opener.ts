@@ -182,7 +182,7 @@ export class LogOpener {
     log.repair.reportCorruption(
       `it had moved to a disk that is gone; any records from offset ${log.logEndOffset} on were there`,
     );
-    // Nothing here shows how many records followed. One missing offset makes the replica ask the others for all.
+    // The number of lost records is unknown. One missing offset makes the replica query the others for all of them.
     log.repair.expectEnd(log.logEndOffset + 1);
     onLoss();
     directory.removeRunningMarker();

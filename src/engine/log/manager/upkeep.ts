@@ -12,10 +12,10 @@ import type { LogScheduler } from "./scheduler.ts";
 
 /** The interval of the check for logs that are due to be flushed or rolled, in milliseconds. */
 const FLUSH_CHECK_INTERVAL_MS = 1000;
-/** Idle logs are checked in turns: each of them once in so many intervals, or less often if there are many. */
+/** Idle logs are checked in rotation: each once in this many intervals, or less often if there are many logs. */
 const IDLE_CHECK_TURNS = 15;
 const MAX_IDLE_CHECKS = 10;
-/** A roll after this time or more may wait for the turn of its log. */
+/** A log whose segments roll after at least this time counts as idle, so its rolls may be a few intervals late. */
 const LONG_ROLL_MS = 86_400_000;
 /** New records may stay unsynced until this many milliseconds have passed since the last flush of their log. */
 const UNFLUSHED_MS = 60_000;
@@ -99,7 +99,7 @@ export function startUpkeep(
   scheduler.every(producerIdCheckIntervalMs, expireProducers);
 }
 
-/** Returns the steps of one check: all busy logs, and the idle logs whose turn it is. */
+/** Returns the steps of one check: all busy logs, and the next idle logs of the rotation. */
 function logChecker(
   { context: { activity: { busyLogs }, clock }, logs }: UpkeepParts,
 ): () => PlainSteps<void> {

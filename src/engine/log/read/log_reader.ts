@@ -1,4 +1,4 @@
-/** Reads records from the fastest source: the cache of the log's tail, the system's page cache, or the disk. */
+/** Reads records from the fastest source: the cache of the log's tail, the page cache, or the disk. */
 
 import { DiskError, type DiskFile } from "../../../common/platform/disk.ts";
 import {

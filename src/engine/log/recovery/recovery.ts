@@ -179,7 +179,8 @@ function* recoverSegments(
     last.sealed = false;
     if (last.indexes === null) yield* rebuildIndexes(last, options.config.indexIntervalBytes);
   }
-  // Corrupt headers resemble the gaps of compaction. Without that policy, only intact segments can show it.
+  // Corrupt headers look like the offset gaps that compaction leaves. So unless the cleanup policy is `compact`, only
+  // intact segments count as evidence that the log was compacted.
   const evidence = list.filter(({ baseOffset }) =>
     options.config.cleanupCompact || !suspects.some((one) => one.baseOffset === baseOffset)
   );

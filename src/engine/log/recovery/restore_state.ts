@@ -257,7 +257,7 @@ function keepUsefulSnapshots(
 }
 
 // Verifies the leader epochs of a log against its batches when the log is opened. The epoch file has no checksum and
-// may be an older copy. A wrong entry would let a diverged replica keep its uncommitted records.
+// may be outdated. A wrong entry would let a diverged replica keep its uncommitted records.
 
 /** The size of a read at a boundary. It covers the default distance between two index entries. */
 const PROBE_BYTES = 8192;

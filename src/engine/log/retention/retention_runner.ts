@@ -19,8 +19,8 @@ import { RetentionClock } from "./retention_clock.ts";
 import { segmentBytesUnder } from "./segment_limits.ts";
 
 /**
- * Logs that have reached a limit stay just below it, where none has a share. So from this part of the limit on, their
- * segments are as small as under their shares.
+ * Logs get shares only while they exceed a limit together, and retention keeps them just below it. So their segment
+ * sizes are limited already when they use this fraction of the limit.
  */
 const NEAR_LIMIT = 0.75;
 
@@ -32,7 +32,7 @@ export class RetentionRunner {
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
   readonly #clockFiles: SuspectJumpFiles;
-  /** The count of config changes at which no log had a share; null if one has. */
+  /** The value of `activity.configChanges` when no log had a disk limit; null if one has. It lets a check be skipped. */
   #unlimitedAt: number | null = null;
 
   constructor(context: LogContext, directories: readonly LogDirectory[]) {

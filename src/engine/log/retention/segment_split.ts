@@ -28,16 +28,16 @@ import { TxnIndex } from "../segments/txn_index.ts";
 import { PIECE_BYTES } from "./gradual_removal.ts";
 import { retentionRollBytes, retentionRollMs, SEGMENTS_PER_LIMIT } from "./segment_limits.ts";
 
-/** A copy of this size is made at once, however little it frees. */
+/** A split that copies at most this many bytes starts at once, however little space it frees. */
 const SMALL_COPY_BYTES = 64 * 1024 * 1024;
-/** Any other copy waits this long unless it frees much. */
+/** A larger split is delayed by this long, unless it frees enough space (see {@link isWorthSplitting}). */
 const MAX_WAIT_MS = 3_600_000;
 const BUFFER_BYTES = 1024 * 1024;
 /** How long the responses that are being sent from the old file may delay its removal. Their clients then retry. */
 const READERS_WAIT_MS = 1_000;
 const READERS_CHECK_MS = 10;
 
-/** When the start of its log was first found inside a segment, on the monotonic clock. */
+/** For each segment that awaits a split, the monotonic time at which the log start offset was first found inside it. */
 const waitingSinceMs = new WeakMap<Segment, number>();
 /** The log start offset at the last call of {@link requestSplit}. */
 const requestedTo = new WeakMap<PartitionLog, number>();
@@ -123,7 +123,7 @@ async function split(log: PartitionLog, first: Segment, start: Boundary): Promis
   await segments.deleteNow(first.baseOffset);
 }
 
-/** Other work owns the segments of a log that is tiered, corrupt, or moving to another disk. */
+/** False for a log that is tiered, corrupt, or moving to another disk, because other work uses its segments. */
 function maySplit(log: PartitionLog): boolean {
   const { integrity, segments } = log;
   return !log.isBusy && log.config.tier === null && log.future === null && !log.isShort &&

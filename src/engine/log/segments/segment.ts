@@ -108,7 +108,7 @@ export class Segment implements Poolable, GrowingFile {
   readonly #directory: string;
   readonly #pool: SegmentPool;
   readonly #writeBack: WriteBack | undefined;
-  /** The failure of a write-back. The system may have dropped those bytes, and no sync would tell. */
+  /** The error of a failed write-back. The kernel may have dropped those bytes, and a later sync would still succeed. */
   #failure: DiskError | null = null;
   #suffix = "";
   #file: DiskFile | null = null;
@@ -295,7 +295,7 @@ export class Segment implements Poolable, GrowingFile {
       return await this.withFile((file) => (isOpen = true, file.writeBack(from, length)));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // The system writes a file that cannot be opened now in its own time.
+      // If the file could not be opened, nothing is lost: the kernel writes the bytes back later by itself.
       if (isOpen) this.#failure ??= new DiskError("io", error.path, error.message);
       return 0;
     }
@@ -477,7 +477,7 @@ export class Segment implements Poolable, GrowingFile {
     return this.#suffix === DELETED_SUFFIX || this.#isSuperseded;
   }
 
-  /** Leaves the files to a shorter segment. Running reads may still use them. */
+  /** Marks the segment as removed after a split, whose first part keeps its files. Running reads may still use them. */
   supersede(): void {
     this.#isSuperseded = true;
   }

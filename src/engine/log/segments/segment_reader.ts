@@ -145,7 +145,7 @@ export class SegmentReader {
     return this.#held >= needed || this.#stop("truncated");
   }
 
-  /** Moves the start of the next batch to the start of the window, which then has room for `bytes`. */
+  /** Moves the start of the next batch to the start of the window, which can then hold `bytes`. */
   #slide(bytes: number): void {
     const ahead = this.#window.subarray(Math.min(this.#nextAt - this.#windowAt, this.#held), this.#held);
     if (bytes > this.#window.length) this.batch.bytes = this.#window = new Uint8Array(bytes);
