@@ -13,6 +13,7 @@
  * | follower, fetching    | {@link cutOffset}       | The records after the last epoch that the leader shares.     |
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
 import type { SavedBounds } from "../../log/compaction/compaction_bounds.ts";
 import {
@@ -51,7 +52,7 @@ export interface ReplicaResponse extends History {
   readonly isLossAccepted?: boolean;
   /** Whether the replica lacks records whose loss nobody has accepted; false by default. */
   readonly lacksRecords?: boolean;
-  /** For a replica that was moved away: the offsets whose loss was accepted; none by default. */
+  /** For a replica that a reassignment has removed: the offsets whose loss was accepted; none by default. */
   readonly acceptedLosses?: readonly OffsetRange[];
   /** Whole batches with valid checksums. */
   readonly batches: Uint8Array;
@@ -155,6 +156,15 @@ export function planEndCopy(local: LocalReplica, other: ReplicaResponse): EndPla
   const { log, role } = local;
   const from = continuationOf(local, other);
   if (from === null) return { action: "keep" };
+  // During a full truncation, the log start offset may be above the log end offset.
+  assert(
+    from <= Math.max(log.logStartOffset, log.logEndOffset),
+    "fetched records continue the log without a gap",
+  );
+  assert(
+    !role.repeatsEndCheck || from >= log.highWatermark,
+    "a serving leader never replaces its committed records",
+  );
   if (role.predecessor !== null && from >= log.logEndOffset) {
     return { action: "copy", from, mayBeForked: false, kind: "handover" };
   }
@@ -354,7 +364,7 @@ function lacksReplacements(
   log: LocalLog,
   { replacementsEnd, replacementsEpoch }: SavedBounds,
 ): boolean {
-  // A copy that crashed before it saved its inventory does not know whose records it counts on.
+  // A follower that crashed before it saved its inventory does not know in which leader epoch it fetched the batches.
   if (replacementsEpoch < 0) return replacementsEnd > log.logEndOffset && !log.isShort;
   const { endOffset } = new LeaderEpochCache(leader.epochs).endOffsetFor(
     replacementsEpoch,

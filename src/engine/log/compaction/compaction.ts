@@ -13,6 +13,7 @@
  * Otherwise recovery and verification would report the removed records as lost.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { ByteQuota } from "../../../common/core/work/byte_quota.ts";
 import { DecodeError } from "../../../common/core/errors.ts";
 import { runSteps, Stopped } from "../../../common/core/work/runner.ts";
@@ -38,7 +39,7 @@ import { MAX_SEGMENT_BYTES } from "../segments/offset_index.ts";
 const RECORDS_AT_ONCE = 256;
 const IO_BUFFER_BYTES = 512 * 1024;
 const MIN_IO_BUFFER_BYTES = 4 * 1024;
-/** A pass that is this far behind the appends takes its largest share of a busy event loop. */
+/** A pass that lags the producers by this many bytes gets its maximum share of the event loop's time. */
 const FAR_BEHIND_BYTES = 128 * 1024 * 1024;
 
 export interface CompactionOptions {
@@ -141,13 +142,15 @@ class Compaction {
     const { isStopped = () => false } = this.#options;
     const appendedBefore = loop.activity.compactableBytes;
     const urgency = () => this.#urgency(loop.activity.compactableBytes - appendedBefore);
-    const outcome = await runSteps(this.#attempt(), {
+    const attempted = await runSteps(this.#attempt(), {
       loop,
       what: COMPACTION,
       hasShortTurns: true,
       urgency,
       isStopped,
     });
+    // After a truncation, new records take the offsets that this pass has compacted.
+    const outcome = attempted === "done" && this.#isOutdated ? "interrupted" : attempted;
     const endOffset = this.#map.latestOffset + 1;
     const log = this.#log;
     if (outcome === "done") log.cleaning.onCompacted(endOffset);
@@ -164,7 +167,10 @@ class Compaction {
     };
   }
 
-  /** A pass keeps pace if it compacts twice as much as is appended to all compacted logs meanwhile. */
+  /**
+   * Returns how far the pass lags the producers, from 0 to 1. It does not lag if it compacts twice as many bytes as are
+   * appended to all compacted logs meanwhile.
+   */
   #urgency(appendedBytes: number): number {
     const { cleanBytes, dirtyBytes } = this.#plan;
     // The dirty bytes are read once for the map, and once for the copy.
@@ -310,7 +316,7 @@ class Compaction {
 
   #throwIfCorrupt(segment: Segment, { fault }: OrderedBatches): void {
     if (fault === null) return;
-    if (segment.deleted) throw new Stopped("the segment is being removed");
+    if (segment.deleted || this.#isOutdated) throw new Stopped("the segment is being removed or truncated");
     const path = segment.path(LOG_SUFFIX);
     throw new Corruption(
       `cannot compact ${this.#log.name}: ${path} has an invalid batch (${fault})`,
@@ -347,6 +353,8 @@ class Compaction {
       if (!writer.isUnchanged) {
         writer.finish();
         yield this.#log.cleaning.beforeCompacting(this.#map.latestOffset + 1);
+        // The swap notices only truncations that begin after this point.
+        if (this.#isOutdated) return false;
         if (!(yield* waitFor(swapSegments(this.#log, copied, writer.segments)))) return false;
       }
       this.#bytesBefore += bytesBefore;
@@ -405,13 +413,29 @@ class Compaction {
         if (this.#beginsEpoch(batch)) kept ??= BatchFilter.placeOf(batch);
         if (isLast && reader.isLast) kept ??= BatchFilter.placeOf(batch);
         if (writer.isUnchanged && (kept !== batch || !writer.fits(batch))) yield* writer.begin(segment);
-        if (kept !== null) writer.add(kept);
+        if (kept !== null) {
+          assertSamePlace(batch, kept);
+          writer.add(kept);
+        }
         if (batch.isControl && kept !== null && kept.recordsCount > 0) keepAbortedTxn(segment, writer, batch);
         yield writer.room();
       }
     }
     this.#throwIfCorrupt(segment, reader);
   }
+}
+
+/** Replicas and producers identify a batch by these fields. A message of magic 0 or 1 gets a new header. */
+function assertSamePlace(batch: BatchView, kept: BatchView): void {
+  if (kept === batch || batch.isMessage) return;
+  assert(
+    kept.baseOffset === batch.baseOffset && kept.lastOffset === batch.lastOffset,
+    "compaction keeps the offset range of a batch",
+  );
+  assert(
+    kept.partitionLeaderEpoch === batch.partitionLeaderEpoch,
+    "compaction keeps the leader epoch of a batch",
+  );
 }
 
 /**

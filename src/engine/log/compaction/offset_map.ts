@@ -43,6 +43,8 @@ export interface OffsetMapSize {
 export class OffsetMap {
   /** The map covers the dirty records up to this offset. It has no information about later records. */
   latestOffset = -1;
+  /** The highest offset that was stored for any key; -1 if the map is empty. */
+  highestOffset = -1;
   /** The maximum number of keys in the map. */
   readonly capacity: number;
   readonly #hash: KeyHash;
@@ -88,8 +90,8 @@ export class OffsetMap {
   }
 
   /**
-   * Stores `offset` as the latest offset of a key. The key is the bytes from `from` up to `to`. Returns false if there
-   * is no room for another key, or if the offset is too far from the first one to fit into a slot.
+   * Stores `offset` as the latest offset of a key. The key is the bytes from `from` up to `to`. Returns false if the
+   * map is full, or if the offset is too far from the first one to fit into a slot.
    */
   put(bytes: Uint8Array, from: number, to: number, offset: number): boolean {
     if (this.#count === 0) this.#baseOffset = offset;
@@ -112,6 +114,7 @@ export class OffsetMap {
     }
     words[at + OFFSET_WORD] = relativeOffset;
     this.latestOffset = offset;
+    if (offset > this.highestOffset) this.highestOffset = offset;
     return true;
   }
 

@@ -6,6 +6,7 @@
  * that lists the log's segments and compaction progress.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import type { Steps } from "../../../common/core/work/steps.ts";
 import { DiskError } from "../../../common/platform/disk.ts";
 import { boundsUpTo } from "../compaction/compaction_bounds.ts";
@@ -54,6 +55,8 @@ export function* restoreState(
   const wasScanned = opened.end !== "whole";
   const extent = trimToStart(files, opened, saved.logStartOffset);
   const { segments, logStartOffset, logEndOffset } = extent;
+  assert(logStartOffset >= saved.logStartOffset, "recovery brings no deleted record back");
+  assert(segments[0]!.baseOffset <= logStartOffset, "recovery keeps the segment with the log start offset");
   const active = segments.at(-1)!;
   // The index may have outlived the last records.
   active.abortedTxns?.truncateToOffset(logEndOffset);
@@ -254,7 +257,7 @@ function keepUsefulSnapshots(
 }
 
 // Verifies the leader epochs of a log against its batches when the log is opened. The epoch file has no checksum and
-// may be an older copy. A wrong entry would let a diverged replica keep its uncommitted records.
+// may be outdated. A wrong entry would let a diverged replica keep its uncommitted records.
 
 /** The size of a read at a boundary. It covers the default distance between two index entries. */
 const PROBE_BYTES = 8192;

@@ -108,13 +108,15 @@ export class Segment implements Poolable, GrowingFile {
   readonly #directory: string;
   readonly #pool: SegmentPool;
   readonly #writeBack: WriteBack | undefined;
-  /** The failure of a write-back. The system may have dropped those bytes, and no sync would tell. */
+  /** The error of a failed write-back. The kernel may have dropped those bytes, and a later sync would still succeed. */
   #failure: DiskError | null = null;
   #suffix = "";
   #file: DiskFile | null = null;
   #closed = false;
   #isSuperseded = false;
   #bytesSinceIndexEntry = 0;
+  /** The size at the start of the last successful {@link sync}; -1 if there was none since the last truncation. */
+  #syncedBytes = -1;
 
   constructor(
     context: {
@@ -240,6 +242,7 @@ export class Segment implements Poolable, GrowingFile {
 
   /** Appends whole batches to the file, in one write. Throws DiskError, in which case the segment is unchanged. */
   write(bytes: Uint8Array): void {
+    assert(!this.sealed, "nothing is appended to a sealed segment");
     const file = this.file();
     const position = this.sizeBytes;
     try {
@@ -273,7 +276,13 @@ export class Segment implements Poolable, GrowingFile {
     if (this.deleted) return;
     const { sizeBytes } = this;
     await this.withFile((file) => file.sync());
+    this.#syncedBytes = sizeBytes;
     this.#writeBack?.onSynced(this, sizeBytes);
+  }
+
+  /** Whether a call of {@link sync} has made all batches durable. */
+  get isSynced(): boolean {
+    return this.#syncedBytes === this.sizeBytes;
   }
 
   /**
@@ -286,7 +295,7 @@ export class Segment implements Poolable, GrowingFile {
       return await this.withFile((file) => (isOpen = true, file.writeBack(from, length)));
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // The system writes a file that cannot be opened now in its own time.
+      // If the file could not be opened, nothing is lost: the kernel writes the bytes back later by itself.
       if (isOpen) this.#failure ??= new DiskError("io", error.path, error.message);
       return 0;
     }
@@ -457,6 +466,8 @@ export class Segment implements Poolable, GrowingFile {
 
   /** Truncates the file. The caller rebuilds the indexes. Throws DiskError. */
   truncate(sizeBytes: number): void {
+    assert(sizeBytes <= this.sizeBytes, "a truncation does not extend a segment");
+    this.#syncedBytes = -1;
     this.file().truncate(sizeBytes);
     this.sizeBytes = sizeBytes;
   }
@@ -466,7 +477,7 @@ export class Segment implements Poolable, GrowingFile {
     return this.#suffix === DELETED_SUFFIX || this.#isSuperseded;
   }
 
-  /** Leaves the files to a shorter segment. Running reads may still use them. */
+  /** Marks the segment as removed after a split, whose first part keeps its files. Running reads may still use them. */
   supersede(): void {
     this.#isSuperseded = true;
   }
