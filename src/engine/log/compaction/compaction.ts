@@ -109,8 +109,6 @@ class Compaction {
   readonly #options: CompactionOptions;
   readonly #bufferBytes: number;
   readonly #map: OffsetMap;
-  /** How often the log had been truncated when the pass began. */
-  readonly #truncations: number;
   /** Null until a transactional batch is found. */
   #outcomes: TxnOutcomes | null = null;
   #filter: BatchFilter | null = null;
@@ -125,7 +123,6 @@ class Compaction {
     this.#log = log;
     this.#plan = plan;
     this.#options = options;
-    this.#truncations = log.truncations;
     const bufferBytes = Math.floor((options.ioBufferBytes ?? IO_BUFFER_BYTES) / 2);
     this.#bufferBytes = Math.max(MIN_IO_BUFFER_BYTES, bufferBytes);
     const { random } = log.context;
@@ -179,14 +176,15 @@ class Compaction {
     return Math.min(Math.max(behindBytes / FAR_BEHIND_BYTES, 0), 1);
   }
 
-  /** After a truncation, the key map may refer to records that no longer exist. */
+  /** After a truncation, the plan and the key map may refer to records that no longer exist. */
   get #isOutdated(): boolean {
-    return this.#log.isBusy || this.#log.truncations !== this.#truncations;
+    return this.#log.isBusy || this.#log.truncations !== this.#plan.truncations;
   }
 
   *#attempt(): Steps<CompactionOutcome> {
     const log = this.#log;
     try {
+      if (this.#isOutdated) return "interrupted";
       yield* this.#mapDirtyKeys();
       const { firstDirtyOffset, firstUncleanableOffset } = this.#plan;
       const hasProgress = this.#map.latestOffset >= firstDirtyOffset;

@@ -21,6 +21,8 @@ export interface CompactionPlan {
   readonly dirtyBytes: number;
   /** The time by which the oldest dirty data has exceeded `max.compaction.lag.ms`; 0 if none has. */
   readonly overdueMs: number;
+  /** How often the log had been truncated. The offsets of the plan hold only until the next truncation. */
+  readonly truncations: number;
 }
 
 /** The dirty fraction of the compactable data, from 0 to 1. */
@@ -44,7 +46,7 @@ export async function planCompaction(
   nowMs: number,
   heldFrom = Infinity,
 ): Promise<CompactionPlan> {
-  const { minCompactionLagMs, maxCompactionLagMs } = log.config;
+  const { config: { minCompactionLagMs, maxCompactionLagMs }, truncations } = log;
   const firstDirtyOffset = Math.max(log.firstDirtyOffset, log.logStartOffset);
   // Compacts only segments below the recovery point. After a crash, recovery scans the segments above that point, and
   // it cannot handle a segment that compaction has only partly replaced.
@@ -67,7 +69,7 @@ export async function planCompaction(
       overdueMs = Math.max(overdueMs, msBefore(segment, nowMs - maxCompactionLagMs));
     }
   }
-  return { firstDirtyOffset, firstUncleanableOffset, cleanBytes, dirtyBytes, overdueMs };
+  return { firstDirtyOffset, firstUncleanableOffset, cleanBytes, dirtyBytes, overdueMs, truncations };
 }
 
 /** Returns how long before `limitMs` the first batch of a segment was written. Throws DiskError. */

@@ -606,6 +606,23 @@ Deno.test("a pass changes nothing after a truncation into the segment that it is
   }
 });
 
+Deno.test("a pass changes nothing if its log was truncated after the pass was planned", async () => {
+  const { log } = await open(new CrashDisk(), new ManualTime(), { segmentBytes: 1 << 20 });
+  for (const key of ["a", "b", "c", "d"]) appended(log.append(batchOf(["v"], { key }), { leaderEpoch: 1 }));
+  log.roll();
+  await log.flush();
+  await log.flusher.idle();
+  log.highWatermark = log.logEndOffset;
+  const plan = await planCompaction(log, log.context.clock.wallMs());
+  await log.truncateTo(2);
+  // These records are not committed, so they must not replace the first two.
+  for (const key of ["a", "b"]) appended(log.append(batchOf(["v"], { key }), { leaderEpoch: 2 }));
+  log.roll();
+  const { outcome } = await compactLog(log, plan, { mapBytes: LARGE_MAP_BYTES });
+  assert.deepEqual((await recordsIn(log)).map(({ key }) => key), ["a", "b", "a", "b"]);
+  assert.equal(outcome, "interrupted");
+});
+
 Deno.test("compaction splits a segment that grows past the size limit, or that already exceeds it", async () => {
   for (const hasTombstones of [true, false]) {
     const disk = new CrashDisk();
