@@ -152,7 +152,7 @@ const disks: readonly Mutation[] = [
     seconds: 30,
     in: "finishSegment",
     find:
-      "if (isDurable) yield* rewrite(segment.file(), { from: unflushedFrom, to: end }); if (isDurable && !isSealed) renewSize(segment.file(), end); if (isSealed || isDurable) yield segment.file().sync();",
+      "if (isDurable) yield* rewrite(segment, { from: unflushedFrom, to: end }); if (isDurable && !isSealed) renewSize(segment.file(), end); if (isSealed || isDurable) yield segment.file().sync();",
     replace: "",
   },
   {

@@ -18,7 +18,7 @@
 
 import { assert } from "../../../common/core/assert.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
-import type { DiskFile } from "../../../common/platform/disk.ts";
+import { type DiskFile, DiskError } from "../../../common/platform/disk.ts";
 import {
   type BatchView,
   LOG_OVERHEAD_BYTES,
@@ -389,7 +389,7 @@ function* finishSegment(
   }
   segment.pins++;
   try {
-    if (isDurable) yield* rewrite(segment.file(), { from: unflushedFrom, to: end });
+    if (isDurable) yield* rewrite(segment, { from: unflushedFrom, to: end });
     if (isDurable && !isSealed) renewSize(segment.file(), end);
     if (isSealed || isDurable) yield segment.file().sync();
     if (!isSealed) return;
@@ -407,14 +407,17 @@ function* finishSegment(
  * cached bytes as written although they are not on disk. Later syncs would skip them, and a power cut would lose them.
  */
 function* rewrite(
-  file: DiskFile,
+  segment: Segment,
   { from, to }: { readonly from: number; readonly to: number },
 ): Steps<void> {
+  const [file, path] = [segment.file(), segment.path(LOG_SUFFIX)];
   const buffer = new Uint8Array(Math.min(to - from, REWRITE_BYTES));
   for (let position = from; position < to; position += buffer.length) {
     const part = buffer.subarray(0, Math.min(buffer.length, to - position));
     const length = yield* waitFor(file.read(part, position));
-    assert(length === part.length, "what was verified can be read again");
+    if (length < part.length) {
+      throw new DiskError("io", path, `cannot recover ${path}: it has become shorter since it was verified`);
+    }
     file.write(part, position);
     if ((position - from) % UNSYNCED_BYTES === UNSYNCED_BYTES - REWRITE_BYTES) yield file.sync();
     yield;
